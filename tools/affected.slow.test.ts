@@ -172,7 +172,7 @@ describe('the nx project graph', () => {
     expect(builtinPrograms.filter((program) => !dependencies.has(program.package))).toEqual([]);
   });
 
-  it('lists kv-raft\'s dependencies in the "store-program" input of nx.json', () => {
+  it("has all of kv-raft's dependencies covered by the `store-program` input of nx.json", () => {
     const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
     const [, listedPackages = ''] =
       /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];
@@ -198,7 +198,7 @@ describe('the nx project graph', () => {
     ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
     ['docs/store.md', ['tools'], ['e2e']],
-  ])('reports the projects that a change to %s affects', (file, affected, unaffected) => {
+  ])('reports which projects are affected by a change to %s', (file, affected, unaffected) => {
     const dirs = listProjectDirs(root, '--affected', `--files=${file}`);
 
     expect(dirs).toEqual(expect.arrayContaining(affected));

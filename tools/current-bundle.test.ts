@@ -34,14 +34,14 @@ it('treats a complete bundle that is newer than its inputs as current', () => {
 });
 
 it.each(['launch.cjs', 'main.cjs', 'main.compiled', 'inputs.json', 'input'])(
-  'treats a bundle without %s as stale',
+  'treats a bundle as stale if the file `%s` is missing',
   (name) => {
     rmSync(join(dir, name));
     expect(isBundleCurrent()).toBe(false);
   },
 );
 
-it.each(['tool.js', 'input'])('treats a bundle that is older than %s as stale', (name) => {
+it.each(['tool.js', 'input'])('treats a bundle as stale if the file `%s` is newer', (name) => {
   writeWithMtime(name, '', 1_001);
   expect(isBundleCurrent()).toBe(false);
 });

@@ -20,7 +20,7 @@ function copyToEmptyDir(module: string): string {
   return copy;
 }
 
-describe('built entry points', () => {
+describe('the build output', () => {
   it.each([
     'packages/cluster/dist/keeper/launch-keeper-main.cjs',
     'packages/cluster/dist/keeper/keeper-main.js',
@@ -31,7 +31,7 @@ describe('built entry points', () => {
     'dist/doors.js',
     'dist/page.js',
     'dist/stand-in.js',
-  ])('still include the released path %s', (path) => {
+  ])('still contains %s, which earlier releases load by path', (path) => {
     expect(existsSync(join(root, path))).toBe(true);
   });
 });
@@ -40,7 +40,7 @@ describe('the client proxy worker', () => {
   it.each([
     ['a clone', 'packages/cluster/dist/nodes/doors/doors.worker.js'],
     ['the npm package', 'dist/doors.js'],
-  ])('is self-contained in %s, including the fault proxy', async (_, path) => {
+  ])('is a self-contained file in %s, with the fault proxy bundled in', async (_, path) => {
     const worker = new Worker(copyToEmptyDir(join(root, path)), { execArgv: [] });
     onTestFinished(async () => {
       await worker.terminate();
@@ -51,7 +51,7 @@ describe('the client proxy worker', () => {
     expect(await once(worker, 'message')).toEqual([{ id: 1 }]);
   });
 
-  it('resolves a self-contained fault proxy when it is from an earlier release', async () => {
+  it('can still import a self-contained fault proxy if the worker is from an earlier release', async () => {
     const importer = join(root, 'packages/cluster/dist/nodes/doors/door-witness.js');
     const faultProxy = copyToEmptyDir(createRequire(importer).resolve('@corral/witness'));
 

@@ -49,7 +49,7 @@ function listDependencies(name: string): readonly string[] {
   return [...new Set([...declared, ...imported])];
 }
 
-it.each(names)('%s declares a layer and imports only from allowed layers', (name) => {
+it.each(names)('the package `%s` declares a layer and imports only from allowed layers', (name) => {
   const layer = layerOf(name);
   const allowed = [layer, ...(allowedImports[layer] ?? [])];
 

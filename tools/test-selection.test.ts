@@ -34,11 +34,14 @@ it.each([
   ['the file itself has changed', fleetTest, affectedByCli, [fleetTest], true],
   ['its support code has changed', fleetTest, affectedByCli, ['e2e/support/fixtures.ts'], true],
   ['another test has changed', fleetTest, affectedByCli, ['e2e/tests/etcd/quorum.test.ts'], false],
-])('decides whether a test file runs when %s', (_, test, affected, changed, expected) => {
-  expect(isSelected(test, { affected, changed })).toBe(expected);
-});
+])(
+  '`isSelected` decides whether to run a test file when %s',
+  (_, test, affected, changed, expected) => {
+    expect(isSelected(test, { affected, changed })).toBe(expected);
+  },
+);
 
-it('lists only test files and packages that exist', () => {
+it('`packagesByTestFile` lists only test files and packages that exist', () => {
   const paths = Object.entries(packagesByTestFile).flatMap(([test, names]) => [
     test,
     ...names.map((name) => `packages/${name}`),

@@ -44,7 +44,7 @@ function grep(paths: readonly string[], pattern: RegExp): string[] {
   );
 }
 
-describe('files', () => {
+describe('repository files', () => {
   it('every production file starts with a header comment', () => {
     const withoutHeader = productionFiles.filter((path) => !/^(\/\/|\/\*)/.test(read(path)));
     expect(withoutHeader).toEqual([]);
@@ -70,7 +70,7 @@ describe('files', () => {
     ).toEqual([]);
   });
 
-  it('every package.json, the README and the corral launcher state the minimum Node version', () => {
+  it('every package.json, the README and the `corral` launcher state the minimum Node version', () => {
     const manifests = trackedFiles.filter((path) =>
       /^(packages\/[^/]+\/)?package\.json$/.test(path),
     );
@@ -130,7 +130,7 @@ describe('Markdown files', () => {
     expect(deadLinks).toEqual([]);
   });
 
-  it('in docs/ are all linked from the README', () => {
+  it('in docs/ are all linked from the README, which has at most 100 lines', () => {
     const readme = read('README.md');
     const inDocs = markdownFiles.filter((path) => path.startsWith('docs/'));
     expect(inDocs.filter((path) => !readme.includes(`(${path})`))).toEqual([]);
@@ -172,7 +172,7 @@ function listHeadingAnchors(text: string): readonly string[] {
   );
 }
 
-describe('code', () => {
+describe('the source code', () => {
   it('reports the same etcd version in the server, etcdctl and the CLI help', () => {
     const files = [
       'packages/kv-raft/src/config/version.ts',
@@ -274,7 +274,7 @@ describe('code', () => {
   });
 });
 
-describe('terminology', () => {
+describe("the project's terminology", () => {
   /**
    * Maps each banned word to the standard term. Text in backticks is exempt, so that comments can
    * still mention released names.

@@ -67,7 +67,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(fixtureRoot, { recursive: true }));
 
-it('reports a type error caused by a dependency without writing dist/', () => {
+it('reports a type error that a changed dependency causes, and does not write dist/', () => {
   const before = runTypecheck();
   write('packages/a/src/index.ts', `export const count = 'one';\n`);
   const after = runTypecheck();

@@ -42,10 +42,10 @@ it('the workflow parser reports an unknown key and an unknown job', async () => 
   expect(await validateWorkflow(`${job}    needs: b\n`)).toHaveLength(1);
 });
 
-describe.each(readdirSync(workflowsDir))('%s', (name) => {
+describe.each(readdirSync(workflowsDir))('the workflow %s', (name) => {
   const text = readFileSync(join(workflowsDir, name), 'utf8');
 
-  it('is valid', async () => {
+  it("passes GitHub's workflow parser", async () => {
     expect(await validateWorkflow(text)).toEqual([]);
   });
 
@@ -166,7 +166,7 @@ npm publish --tag first --access public
       /version .* is already published/,
     ],
     ['cannot be looked up', npmErrorScript('E503'), 1, /E503/],
-  ])('checks the name of an npm package that %s', (_, view, code, stderrPattern) => {
+  ])('checks whether it can publish to an npm package that %s', (_, view, code, stderrPattern) => {
     expect(publish('name', { view })).toEqual({
       code,
       calls: '',

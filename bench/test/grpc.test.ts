@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { frameMessage, encodeStreamingCall } from '../src/clients/grpc-encoding.js';
 import { parseSummary } from '../src/clients/h2load.js';
 
-it('encodes a call whose stream stays open after the first message', async () => {
+it('encodes a gRPC call whose stream stays open after the first message', async () => {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');

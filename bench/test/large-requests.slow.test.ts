@@ -23,7 +23,7 @@ beforeAll(() => {
 });
 
 it.runIf(hasH2load)(
-  'runs the same large requests against both clusters and measures them',
+  'the `v3-large-changes` benchmark sends the same requests to both clusters and measures them',
   async () => {
     const benchmark = largeRequestBenchmarks.find(({ id }) => id === 'v3-large-changes');
     const dir = mkdtempSync(join(tmpdir(), 'corral-bench-'));

@@ -33,7 +33,7 @@ it('points to --help after a usage error', () => {
   expect(formatUsageError(new Error('no'))).toBe('no\nSee npm run bench -- --help\n');
 });
 
-it('requires the v2 API in no v3 benchmark except the large lists', () => {
+it('only the large-list benchmarks among the v3 benchmarks require the v2 API', () => {
   const requiringV2 = allBenchmarks.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
 
   expect(requiringV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);

@@ -21,7 +21,7 @@ beforeAll(() => {
   execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
 }, 120_000);
 
-it('--trace shows the path of a write, and the README lists every file on it', () => {
+it('`--trace` shows the code path of a write, and the kv-raft README lists every file on that path', () => {
   const readme = readFileSync(join(repoRoot, 'packages/kv-raft/src/README.md'), 'utf8');
 
   const output = runBench('--trace');
@@ -42,7 +42,7 @@ it('--trace shows the path of a write, and the README lists every file on it', (
 }, 120_000);
 
 it.runIf(hasLoadGenerators)(
-  '--slowest reports the traced calls and the time spent on disk writes',
+  '`--slowest` reports the traced calls and the time spent on disk writes',
   () => {
     const output = runBench('--slowest', '--rounds', '1', '--seconds', '2');
 

@@ -44,7 +44,7 @@ it('computes the ratio as the median of the per-round ratios', () => {
   expect(medianRatio(requests!)).toBe(2.1);
 });
 
-it('renders medians, ratios and goal verdicts in the table', () => {
+it('renders a table with medians, ratios and whether each goal was met', () => {
   const lines = renderTable(results, ['corral', 'etcd']).split('\n');
 
   expect(lines.map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual([
@@ -73,7 +73,7 @@ it('shows the etcd version in the heading only if all results share it', () => {
   expect(renderChart(singleVersion, runInfo.sides)).toContain('times better than etcd 3.5.30');
 });
 
-it('reports no verdict for a metric without a goal', () => {
+it('`isGoalMet` returns undefined for a metric without a goal', () => {
   expect(results[0]!.figures.map(isGoalMet)).toEqual([true, false, undefined]);
 });
 
@@ -114,7 +114,7 @@ it('formats numbers with three significant digits', () => {
   ]);
 });
 
-it('picks an actual value as a quantile instead of interpolating', () => {
+it('`quantile` returns one of the samples instead of interpolating', () => {
   expect([0.5, 0.99].map((q) => quantile([3, 1, 2], q))).toEqual([2, 3]);
 });
 
@@ -128,6 +128,6 @@ it('reads saved results back with the commit that produced them', () => {
   expect(renderMarkdown(parsed, runInfo, 'results.svg')).not.toContain('earlier run');
 });
 
-it('ignores saved results from a comparison with something else', () => {
+it('ignores saved results that compared Corral with a different server or commit', () => {
   expect(parseResults(renderJson(results, runInfo), ['corral', 'abc1234'])).toEqual([]);
 });

@@ -72,7 +72,7 @@ it('splits a request into steps and attributes their time to causes', () => {
   ]);
 });
 
-it("omits a request whose client timing contradicts the members' marks", () => {
+it("omits a request if the times that the client recorded contradict the members' marks", () => {
   expect(
     buildTimelines([servingMember, leader, otherFollower], [[earlierCall, earlierCall]]),
   ).toEqual([]);

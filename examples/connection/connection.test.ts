@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { expect, test } from 'corral/vitest';
 
 test(
-  'reconnects after a reset and a partition',
+  'the application reconnects after a connection reset and after a partition',
   { timeout: 60_000 },
   async ({ cluster, onTestFinished }) => {
     const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };

@@ -38,7 +38,7 @@ beforeEach(({ skip }) => {
 });
 
 test(
-  'keeps all data when the etcd leader and then the primary are killed',
+  'PostgreSQL keeps all data when the etcd leader and then the primary are killed',
   { timeout: 180_000 },
   async ({ cluster }) => {
     const dir = await mkdtemp(join(tmpdir(), 'corral-patroni-'));

@@ -12,7 +12,7 @@ const readUnit = (unit: string): string =>
 test.override('spec', { preset: 'production', central: 1, workers: 2 });
 
 test(
-  'routes to a web service after it moves to another node',
+  'the proxy still reaches a web service after the service moves to another node',
   { timeout: 180_000 },
   async ({ cluster }) => {
     const fleet = cluster.fleet();

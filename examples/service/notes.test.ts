@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { expect, test } from 'corral/vitest';
 
 test(
-  'loses no saved note in a failover',
+  'loses no saved note when the etcd leader is killed',
   { timeout: 60_000 },
   async ({ cluster, onTestFinished }) => {
     const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };

@@ -124,7 +124,7 @@ describe("the steps of etcd's authentication guide", () => {
     expect(await etcdctl('--user root:pw user list')).toEqual(successWith('root\nuser0\n'));
   });
 
-  it('lets only root change members', async () => {
+  it('lets only root add and remove members', async () => {
     await expectRejected('member add n4 http://127.0.0.1:1', 'Insufficient credentials');
     await addAndRemoveMember('-u root:pw', 'http://127.0.0.1:1');
   });
@@ -134,7 +134,7 @@ describe("the steps of etcd's authentication guide", () => {
     expect(await etcdctl('--user root:pw snapshot save s.db')).toMatchObject({ code: 0 });
   });
 
-  it('allows anonymous requests to both APIs again after auth disable', async () => {
+  it('allows anonymous requests to both APIs again after `auth disable`', async () => {
     expect(await etcdctl('--user root:pw auth disable')).toEqual(
       successWith('Authentication Disabled\n'),
     );
@@ -145,7 +145,7 @@ describe("the steps of etcd's authentication guide", () => {
 });
 
 describe('authentication enabled for v3 only', () => {
-  it('warns that v2 keys remain unprotected', async () => {
+  it('warns on `auth enable` that v2 keys remain unprotected', async () => {
     const { code, stdout, stderr } = await etcdctl('auth enable', v3Options);
 
     expect([code, stdout]).toEqual([0, 'Authentication Enabled\n']);
@@ -159,7 +159,7 @@ describe('authentication enabled for v3 only', () => {
   });
 
   it.each(['--peer-urls=http://127.0.0.1:1', 'http://127.0.0.1:1'])(
-    'lets only root add and remove a member with %s',
+    'lets only root add and remove a member whose peer URL is given as `%s`',
     async (urls) => {
       await expectRejected(`member add n4 ${urls}`, /Insufficient credentials|user name is empty/);
       await addAndRemoveMember('--user root:pw', urls);
@@ -168,7 +168,7 @@ describe('authentication enabled for v3 only', () => {
 });
 
 describe('authentication enabled for v2 and then for v3', () => {
-  it("warns about unprotected v3 keys and lists the guest role's v2 keys", async () => {
+  it('warns about unprotected v3 keys, and lists the v2 keys that guests can access', async () => {
     await etcdctl('--user root:pw auth disable', v3Options);
     await etcdctl('role grant guest --path /pub/* --read', v2Options);
 

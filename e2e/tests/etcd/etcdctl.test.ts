@@ -24,7 +24,7 @@ const snapshotSaved = expect.objectContaining({
 }) as RunResult;
 
 describe('corral etcdctl with all members running', () => {
-  it('supports the v2 commands set, get, ls and member list', async () => {
+  it('supports the v2 commands `set`, `get`, `ls` and `member list`', async () => {
     expect(await etcdctl('set /app/color blue')).toEqual(successWith('blue\n'));
     expect(await etcdctl('get /app/color')).toEqual(successWith('blue\n'));
     expect(await etcdctl('ls /app')).toEqual(successWith('/app/color\n'));
@@ -133,7 +133,7 @@ describe('corral etcdctl with the first member down', () => {
   });
 
   it.runIf(existsSync(realEtcdctl))(
-    "lets etcd's own etcdctl save a snapshot under corral run",
+    "lets etcd's own etcdctl save a snapshot under `corral run`",
     async () => {
       const script = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
       const corralPath = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();

@@ -12,7 +12,7 @@ import {
 import { it } from '../../support/fixtures.js';
 import { killMember } from '../../support/helpers.js';
 
-it("a gRPC client of a worker's proxy can watch again and keeps its lease after a member dies", async ({
+it("a gRPC client of a worker's proxy keeps its lease and can start a new watch after a member dies", async ({
   sharedCluster,
 }) => {
   const cluster = await sharedCluster({ workers: 1 });

@@ -83,7 +83,7 @@ describe('membership', () => {
     await expectNoDataLoss(workload);
   });
 
-  it('fails no client write while members are added, replaced and removed', async ({
+  it('completes every client write while members are added, replaced and removed', async ({
     bootCluster,
   }) => {
     const cluster = await bootCluster({ central: 1, workers: 0 });

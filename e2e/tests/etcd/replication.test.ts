@@ -34,7 +34,7 @@ describe('replication', () => {
     await expectNoDataLoss(workload);
   });
 
-  it('makes a write through any node readable on every member and worker', async ({
+  it('makes a value written through any node readable on every member and worker', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster({ workers: 1 });

@@ -27,7 +27,7 @@ let tempDir: string;
 let cluster: Cluster;
 let testbed: Testbed;
 
-describe.runIf(binaries !== undefined)('API server reuse in corral try', () => {
+describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () => {
   beforeAll(async () => {
     tempDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
     const spec = {
@@ -192,7 +192,7 @@ describe.runIf(binaries !== undefined)('API server reuse in corral try', () => {
     await recordRun(testBody('second'));
   });
 
-  it('uses separate servers for concurrent environments and for different flags', async () => {
+  it('uses separate API servers for concurrent environments and for environments with different flags', async () => {
     const serverIds: string[] = [];
     const testBody = async (): Promise<void> => {
       await using firstEnv = await startEnvironment();
@@ -261,7 +261,7 @@ describe.runIf(binaries !== undefined)('API server reuse in corral try', () => {
     },
   );
 
-  it("records a test's changes on the KUBECONFIG server, but not those of a reset", async () => {
+  it('records the objects that a test changes through KUBECONFIG, but not the cleanup between runs', async () => {
     const config = JSON.parse(readFileSync(testbed.variables['KUBECONFIG']!, 'utf8')) as Kubeconfig;
     const testBody = async (): Promise<void> => {
       const { server, 'certificate-authority-data': ca } = config.clusters[0].cluster;
@@ -287,7 +287,7 @@ describe.runIf(binaries !== undefined)('API server reuse in corral try', () => {
     }
   });
 
-  it('neither reuses a server nor records changes with a custom storage media type', async () => {
+  it('neither reuses a server nor records changes if `--storage-media-type` is protobuf', async () => {
     const record = await recordRun(async () => {
       await using env = await startEnvironment({
         'storage-media-type': 'application/vnd.kubernetes.protobuf',

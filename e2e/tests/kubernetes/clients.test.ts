@@ -43,7 +43,7 @@ function buildMavenCommand(): readonly string[] {
 }
 
 describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
-  it('behaves like the real API server for repeated headers and WebSocket watches', async () => {
+  it('handles repeated headers and WebSocket watches as the real API server does', async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'e2e/corpus/kubernetes/java'), dir, { recursive: true });
     const maven = buildMavenCommand();

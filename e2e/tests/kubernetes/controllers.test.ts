@@ -43,7 +43,7 @@ await api.follow('/api/v1/pods', ({ type, object }) => {
 `;
 
 it.runIf(hasKubernetes)(
-  'runs pods with --controllers and resets the cluster between repeats',
+  '`corral run --controllers` runs pods and resets the cluster between repeated runs',
   async () => {
     const dir = createTempDir();
     writeFileSync(join(dir, 'test.mjs'), script);
@@ -57,25 +57,28 @@ it.runIf(hasKubernetes)(
   },
 );
 
-it.runIf(hasKubernetes)('kills the processes that envtest leaves running', async () => {
-  const dir = createTempDir();
-  const envtest = ['node', join(repoRoot, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
+it.runIf(hasKubernetes)(
+  '`corral run` kills the processes that envtest leaves running',
+  async () => {
+    const dir = createTempDir();
+    const envtest = ['node', join(repoRoot, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
 
-  const { code } = await runCorral(dir, [
-    'run',
-    '--kubernetes',
-    '--central',
-    '1',
-    '--',
-    ...envtest,
-  ]);
+    const { code } = await runCorral(dir, [
+      'run',
+      '--kubernetes',
+      '--central',
+      '1',
+      '--',
+      ...envtest,
+    ]);
 
-  expect(code).toBe(0);
-  await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
-});
+    expect(code).toBe(0);
+    await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
+  },
+);
 
 it.runIf(hasKubernetes)(
-  'reports no findings for a correct controller that shares its client with the test',
+  '`corral try` reports no findings for a correct controller that shares its client with the test',
   async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'examples/operator/node'), dir, { recursive: true });

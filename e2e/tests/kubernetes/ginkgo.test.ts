@@ -16,7 +16,7 @@ type Report = Record<'findings' | 'toReview', readonly ClassifiedFault[]> & {
 };
 
 it.runIf(ginkgo !== undefined)(
-  'corral try finds a bug that no assertion in a Ginkgo suite checks',
+  '`corral try` finds a bug that no assertion in a Ginkgo suite detects',
   async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'e2e/corpus/kubernetes/ginkgo'), dir, { recursive: true });

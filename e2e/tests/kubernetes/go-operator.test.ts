@@ -64,14 +64,14 @@ describe.runIf(canRun)('the Go operator example', { timeout: timeoutMs }, () => 
     return runCorral(dir, ['try', '--kubernetes', '--only', fault, '--', './operator.test']);
   }
 
-  it('creates a duplicate invoice when the response to the first create is lost', async () => {
+  it('creates a duplicate invoice when the response to its first create request is lost', async () => {
     const { code, stdout, stderr } = await tryBinary('original.test');
 
     expect(stdout, stderr).toContain('2 invoices');
     expect(code).toBe(9);
   });
 
-  it('survives the lost response once the fix is applied', async () => {
+  it('survives a lost response to its create request once fix.diff is applied', async () => {
     const { code, stdout, stderr } = await tryBinary('fixed.test');
 
     expect(code, stdout + stderr).toBe(0);

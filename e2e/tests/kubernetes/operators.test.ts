@@ -62,7 +62,7 @@ it.each([
   [['try', '--kubernetes', '--tls'], 'always uses TLS'],
   [['try', '--operator', 'shop'], 'requires --kubernetes'],
   [['try', '--kubernetes', '--only', 'a#1=no-leader'], 'stale-cache'],
-])('rejects the arguments %j as a usage error', async (args, expectedError) => {
+])('`corral` rejects the arguments %j as a usage error', async (args, expectedError) => {
   const { code, stderr } = await runCorral(createTempDir(), [...args, '--', 'true']);
 
   expect(stderr).toContain(expectedError);

@@ -21,7 +21,9 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => tempDir[Symbol.asyncDispose]());
 
-it('prints each build step and produces an archive below 45 MB', async ({ skip }) => {
+it('the release script prints each build step and produces an archive smaller than 45 MB', async ({
+  skip,
+}) => {
   if (build === undefined) return skip();
 
   expect(build.output.split('\n')).toEqual([
@@ -34,7 +36,9 @@ it('prints each build step and produces an archive below 45 MB', async ({ skip }
   expect((await stat(build.archive)).size).toBeLessThan(45e6);
 });
 
-it('runs a cluster and corral try on a machine that has only the archive', async ({ skip }) => {
+it('the release archive runs a cluster and `corral try` on a machine without Node', async ({
+  skip,
+}) => {
   const image = await findDebianImage();
   if (image === undefined || build === undefined) return skip();
   const unpackDir = join(tempDir.path, 'unpacked');

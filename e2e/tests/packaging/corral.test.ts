@@ -35,7 +35,7 @@ it.each(useDistributions('coreos-cloudinit'))(
 );
 
 describe.each(installedDistributions())('%s', { concurrent: true }, (_name, distribution) => {
-  it('corral boots a cluster, reports its status and removes it', async () => {
+  it('`corral` boots a cluster, reports its status and removes it', async () => {
     await using tempDir = await createTempDir();
     const env = { CORRAL_HOME: tempDir.path };
     const run = (...args: string[]) => distribution.run('corral', args, env);

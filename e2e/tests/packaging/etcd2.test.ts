@@ -70,7 +70,7 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
 // Run these tests on one distribution only. The test above already covers the Node features that
 // they use.
 describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distribution) => {
-  it('keeps data and users through a restart, a restore from backup and a member add', async () => {
+  it('keeps data and users through a restart, a restore from backup and the addition of a member', async () => {
     await using tempDir = await createTempDir();
     const [original, restored, joiner] = await createMemberConfigs(tempDir.path, [
       'one',
@@ -141,7 +141,7 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
     ).toBe('safe');
   });
 
-  it('starts a member from DNS SRV records, then a proxy and a discovery service on top of it', async () => {
+  it('starts a member from DNS SRV records, a proxy for that member, and a discovery service that uses the proxy', async () => {
     await using tempDir = await createTempDir();
     const [memberConfig, proxyConfig] = await createMemberConfigs(tempDir.path, ['one', 'proxy']);
     const srvRecord = { name: '127.0.0.1', port: Number(new URL(memberConfig!.peerUrl).port) };

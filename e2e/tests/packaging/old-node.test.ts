@@ -13,7 +13,7 @@ const binDir = join(import.meta.dirname, '../../../node_modules/.bin');
 it.each([
   ...['up --dry-run', 'status', 'down', '--help'].map((args) => `corral ${args}`),
   ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),
-])('%s reports the required Node version on an old Node', async (commandLine) => {
+])('`%s` reports the required Node version when run on an older one', async (commandLine) => {
   const [name = '', ...args] = commandLine.split(' ');
 
   const results = await runOnOldNodeVersions(join(binDir, name), args);
@@ -27,7 +27,7 @@ it.each([
   }
 });
 
-it('corral reports that Node is not on PATH', async () => {
+it('`corral` reports that Node is not on PATH', async () => {
   await using emptyDir = await createTempDir();
 
   const { status, stderr } = spawnSync('/bin/sh', [join(binDir, 'corral'), 'status'], {

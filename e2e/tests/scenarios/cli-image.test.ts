@@ -12,7 +12,7 @@ if (engine !== undefined && !canBuild) {
   reportNotTested('the cli image is not tested here: mmdebstrap is not installed');
 }
 
-describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
+describe.runIf(engine !== undefined && canBuild)('the `cli` image', () => {
   const imageRef = useImages(engine!, ['cli']);
 
   async function runImage(options: Parameters<typeof createContainer>[1]): Promise<string> {

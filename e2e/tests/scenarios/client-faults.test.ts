@@ -90,7 +90,9 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
     expect(await pendingRequests).toEqual(['ok', 'ok']);
   });
 
-  it('a reset closes open connections, and clients can reconnect', async ({ sharedCluster }) => {
+  it('a `reset` fault closes open connections, and clients can reconnect', async ({
+    sharedCluster,
+  }) => {
     const cluster = await sharedCluster(options);
     const { node, url, put, get } = await connectClients(cluster);
     const watch = openWatch(url);
@@ -104,7 +106,9 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
     await expect.poll(put, { timeout: 10_000 }).toBe('ok');
   });
 
-  it('a refuse fault causes "connection refused" until it is healed', async ({ sharedCluster }) => {
+  it('a `refuse` fault causes "connection refused" until it is healed', async ({
+    sharedCluster,
+  }) => {
     const cluster = await sharedCluster(options);
     const { node, get, put } = await connectClients(cluster);
 
@@ -116,7 +120,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
     expect(await get()).toBe('ok');
   });
 
-  it('delays on both directions of a link add up', async ({ sharedCluster }) => {
+  it('the delays in the two directions of a link add up', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(options);
     const { get, put } = await connectClients(cluster);
 
@@ -151,7 +155,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
   );
 
   it.runIf(runtime === 'process')(
-    '/v2/machines lists the same endpoints as cluster.endpoints()',
+    '`/v2/machines` lists the same endpoints as `cluster.endpoints()`',
     async ({ sharedCluster }) => {
       const cluster = await sharedCluster(options);
       const { url } = await connectClients(cluster);

@@ -36,14 +36,17 @@ describe('a three-node cluster', () => {
   it.for([
     ['is commented out', '    #discovery: https://discovery.etcd.io/<token>'],
     ['was never filled in', '    discovery: https://discovery.etcd.io/<token>'],
-  ] as const)('boots when the discovery URL %s', async ([, line], { bootCluster }) => {
-    const central = writeCloudConfig('  etcd2:', line, ...urlSettings);
+  ] as const)(
+    'boots when the discovery URL in its cloud-config %s',
+    async ([, line], { bootCluster }) => {
+      const central = writeCloudConfig('  etcd2:', line, ...urlSettings);
 
-    const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
+      const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
 
-    await expectWritable(cluster);
-    expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
-  });
+      await expectWritable(cluster);
+      expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
+    },
+  );
 
   it('boots when the cloud-config has no etcd2 section', async ({ bootCluster }) => {
     const central = writeCloudConfig(

@@ -114,7 +114,7 @@ export function defineContainerLinkTests(): void {
     expect(remainingRules.stdout).not.toMatch(/htb|netem|-j /);
   });
 
-  it('enforces a partition that was injected while the node was paused', async ({
+  it('enforces a partition that was injected while one of its nodes was paused', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions('docker'));

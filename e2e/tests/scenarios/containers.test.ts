@@ -197,7 +197,7 @@ coreos:
     await expectReplicated(cluster, '/mine', 'alone');
   });
 
-  it('fails to start while another process uses its port, without losing data', async ({
+  it("fails to start, but keeps the data, while another process uses a node's port", async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
@@ -249,7 +249,7 @@ coreos:
     expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mergedDir);
   });
 
-  it('garbage-collects Docker resources after corral up and its daemon are killed', async () => {
+  it('garbage-collects Docker resources after `corral up` and its daemon are killed', async () => {
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const args = ['up', 'cut-short', '--runtime', 'docker', '--central', '1', '--workers', '0'];

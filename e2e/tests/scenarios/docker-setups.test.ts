@@ -41,10 +41,10 @@ function reportIfUnsupported({ code, stderr }: RunResult): boolean {
 }
 
 describe.runIf(runtimes.includes('docker'))(
-  'other Docker daemon setups',
+  'Docker with cgroup v2, and rootless Docker',
   { timeout: 600_000 },
   () => {
-    it('runs a cluster through a fault and a restart with cgroup v2', async ({ skip }) => {
+    it("keeps a cluster's data through a fault and a restart on cgroup v2", async ({ skip }) => {
       const image = await findNodeImage(await connectEngine(process.env));
       const script = `set -e
       docker info --format 'cgroup v{{.CgroupVersion}}'

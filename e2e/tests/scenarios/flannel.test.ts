@@ -107,7 +107,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     expect(Number(/Sent (\d+) bytes/.exec(shapingStats)?.[1])).toBeGreaterThan(100_000);
   });
 
-  it('a node keeps its subnet after a reboot, even if Docker starts early', async () => {
+  it('a node keeps its subnet after a reboot, even if Docker starts before the cloud-config is applied', async () => {
     const addressBefore = await fetchEchoAddress('w1');
     const bootId = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
     // Once enabled, docker.service starts before the cloud-config is applied.
@@ -129,7 +129,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     expect(await sh('w1', 'journalctl -b -q -o cat -u docker.service')).not.toContain('Stopping');
   });
 
-  it('flanneld waits for a missing network config, then applies its subnet and backend', async () => {
+  it('flanneld waits until the network config exists, then applies its subnet and backend', async () => {
     const client = await createClient(cluster, ['n1']);
     const oldSubnet = (await fetchEchoAddress('w1')).split('.', 3).join('.');
     await client.keys.delete(networkConfigKey);

@@ -74,7 +74,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
   );
 
   it.each(expectedImages)(
-    'the $target image contains only its own program and entry point',
+    'the `$target` image contains only its own program and entry point',
     async (expected) => {
       const { Config: config } = await engine!.docker.getImage(imageRef(expected.target)).inspect();
       const files = await listImageFiles(engine!, imageRef(expected.target), (path) =>
@@ -94,7 +94,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
     },
   );
 
-  it('the cloudinit image rejects a file that is not a cloud-config', async () => {
+  it('the `cloudinit` image rejects a file that is not a cloud-config', async () => {
     const container = await createContainer(engine!, {
       Image: imageRef('cloudinit'),
       Cmd: ['-validate', '-from-file=/etc/passwd'],
@@ -108,7 +108,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
     expect(String(await container.logs({ stdout: true, stderr: true }))).toContain('#cloud-config');
   });
 
-  it('a cluster formed from the images through discovery survives losing its leader', async () => {
+  it('containers started from the images form a cluster through discovery and survive the loss of the leader', async () => {
     const startService = await createServiceNetwork();
     const discovery = await startService('discovery', imageRef('discovery-service'), 8087, {});
     await expect.poll(() => discovery.requestText('/health')).toContain('OK');

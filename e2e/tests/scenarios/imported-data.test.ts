@@ -54,7 +54,7 @@ async function readLocalValue(url: string, key: string): Promise<string | undefi
 }
 
 it.for(configurations)(
-  'starts from imported data and restores it on reset (%s runtime, %s store)',
+  'a cluster starts from imported data and returns to it after a reset (%s runtime, `%s` store)',
   async ([runtime, store], { bootCluster }) => {
     const sourceDir = createEtcdDataDir();
     const computeChecksums = (): string =>

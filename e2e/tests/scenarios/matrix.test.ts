@@ -93,7 +93,7 @@ describe('measurements and cleanup of a matrix scenario', () => {
     expect(longestGapMs(history, { from: now - 5_000, to: now - 4_000 })).toBe(1_000);
   });
 
-  it('scales duration limits on a busy host, but not limits on counts', () => {
+  it('scales limits on durations on a busy host, but not limits on counts', () => {
     const durationMetric = { name: 'no write for', value: 5_000, unit: 'ms', max: 3_000 };
     const countMetric = { name: 'requests failed', value: 2, unit: '', max: 1 };
 
@@ -133,7 +133,7 @@ describe('the fault matrix command', () => {
   const selectIds = (...args: string[]): string[] | undefined =>
     selectScenarios(args)?.map((scenario) => scenario.id);
 
-  it('selects scenarios by ID or range, and opt-in scenarios only by exact ID', () => {
+  it('selects scenarios by ID or range, but selects an opt-in scenario only by its exact ID', () => {
     expect(selectIds('E12')).toEqual(['E12', 'E12b']);
     expect(selectIds('12b', '7')).toEqual(['E7', 'E12b']);
     expect(selectIds('E29-E30')).toEqual(['E29']);

@@ -41,7 +41,7 @@ it.each([
   expect(row?.isSimilar).toBe(isSimilar);
 });
 
-it('formats a table with the common outcomes and their durations', () => {
+it('formats a table of the most frequent outcomes and their durations', () => {
   const rows = compareObservations(makeObservations(timedOut, ok), makeObservations(ok));
 
   expect(formatTable(rows, ['etcd', 'corral'])).toBe(`| outage: client | etcd | corral | alike |

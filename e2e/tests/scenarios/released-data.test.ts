@@ -48,7 +48,7 @@ async function fetchText(url: string, credentials?: string): Promise<string> {
 }
 
 describe.each(releases)('data stored by release %s', (release) => {
-  it('starts a member with its keys, expiration times and users', async () => {
+  it('a member starts from it with the same keys, expiration times and users', async () => {
     const url = await startMember(extractReleasedData(release, 'solo'));
 
     const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
@@ -65,14 +65,14 @@ describe.each(releases)('data stored by release %s', (release) => {
     expect(await fetchText(`${url}/v2/auth/users/ann`, 'root:wrong')).not.toContain('"user":"ann"');
   });
 
-  it('starts a new cluster from a backup with the same keys', async () => {
+  it('a new cluster starts from the backup with the same keys', async () => {
     const url = await startMember(extractReleasedData(release, 'backup'), '--force-new-cluster');
 
     const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'keys'));
   });
 
-  it('starts a discovery service that still knows its token', async () => {
+  it('a discovery service starts from it and still knows its token', async () => {
     const [port] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
     const args = [
@@ -133,7 +133,7 @@ describe.each([
   const readRecordedKvs = (name: string): unknown =>
     parseKvs(readFileSync(join(repoRoot, `e2e/corpus/released/${release}-${name}.json`), 'utf8'));
 
-  it('starts a member with its keys, their history, a lease and its users', async () => {
+  it('a member starts from it with the same keys, key history, lease and users', async () => {
     const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
 
     const asRoot = (...args: string[]): Promise<string> =>
@@ -155,14 +155,14 @@ describe.each([
   ['745b3ee7', /^201 .*\n201 .*\n201 .*$/],
   ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
 ] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
-  it('starts a member that still has its v2 keys', async () => {
+  it('a member starts from it with the same v2 keys', async () => {
     const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
 
     const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'v3-v2'));
   });
 
-  it('starts a stopped cluster with its keys and settings', async () => {
+  it('a stopped cluster starts from it with the same keys and settings', async () => {
     const corral = await createCorralRunner(extractReleasedData(release, 'home'), 'kept');
 
     await corral('start', 'kept');

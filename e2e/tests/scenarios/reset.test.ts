@@ -4,7 +4,7 @@ import { describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
 import { centralNodeNames, createClient } from '../../support/helpers.js';
 
-describe.each(runtimes)('reset on %s nodes', (runtime) => {
+describe.each(runtimes)('`Cluster.reset()` on the %s runtime', (runtime) => {
   it('heals all faults, deletes all data and keeps the addresses', async ({ bootCluster }) => {
     const cluster = await bootCluster({ runtime, workers: 1, enableV3: true });
     const statusBefore = await cluster.status({ units: false });
@@ -33,9 +33,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect(clientUrlsOf(statusAfter)).toEqual(clientUrlsOf(statusBefore));
   });
 
-  it('clears the quota alarm of a full store, even if it was already compacted', async ({
-    bootCluster,
-  }) => {
+  it('clears the quota alarm even if the store was already compacted', async ({ bootCluster }) => {
     const settings = { 'quota-backend-bytes': 2_000_000 };
     const cluster = await bootCluster({ runtime, workers: 0, set: settings });
     await using v3 = await cluster.etcd3();

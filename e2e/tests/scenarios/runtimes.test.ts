@@ -94,7 +94,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  it('restarts nodes without failing a request while discovery is down', async ({
+  it('fails no client request when nodes restart while the discovery service is down', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
@@ -119,7 +119,9 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
 
-  it('exports data under load that a new member can start from', async ({ sharedCluster }) => {
+  it('exports its data while under load, and a new member can start from the export', async ({
+    sharedCluster,
+  }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
     const sourceClient = await createClient(cluster);
     await sourceClient.keys.set('/kept/_hidden', 'too', { ttl: 3_000 });

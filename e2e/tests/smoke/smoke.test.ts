@@ -75,7 +75,7 @@ describe.concurrent('the default cluster', () => {
   });
 });
 
-describe.concurrent('corral try', () => {
+describe.concurrent('`corral try`', () => {
   async function tryService(home: string, isFixed: boolean): Promise<RunResult> {
     cpSync(join(repoRoot, 'examples/jobs/node'), home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module" }');
@@ -100,7 +100,9 @@ describe.concurrent('corral try', () => {
     );
   }
 
-  it('finds the bug in which a lost response drops a job', async ({ onTestFinished }) => {
+  it('finds that the example service drops a job when a response is lost', async ({
+    onTestFinished,
+  }) => {
     const { code, stdout, stderr } = await tryService(createHome(onTestFinished), false);
 
     expect(code, stderr).toBe(9);
@@ -110,7 +112,7 @@ describe.concurrent('corral try', () => {
     ]);
   });
 
-  it('reports no findings for the fixed service', async ({ onTestFinished }) => {
+  it('reports no findings once the example service is fixed', async ({ onTestFinished }) => {
     const { code, stdout, stderr } = await tryService(createHome(onTestFinished), true);
 
     expect(code, stderr).toBe(0);

@@ -67,7 +67,7 @@ describe('evaluateTrials, given the report for the fixed program', () => {
     expect(evaluateTrials(program, makeTrialWithFinding('answer-lost'), fixed)).toBe(result);
   });
 
-  it('lists the count of each outcome category in the summary', () => {
+  it('`formatTrial` lists the number of faults with each outcome', () => {
     const trial = makeTrial(6, {
       verdict: 'untested',
       survived,
@@ -88,6 +88,6 @@ it.each<[TrialResult[], number, boolean]>([
   [['found', 'alarm'], 1, false],
   [['found', 'aborted'], 1, false],
   [['not tried'], 0, false],
-])('isSuccess(%j) with %i misses allowed is %s', (results, missedMax, expected) => {
+])('`isSuccess(%j)`, when %i misses are allowed, returns %s', (results, missedMax, expected) => {
   expect(isSuccess(results, missedMax)).toBe(expected);
 });

@@ -100,7 +100,7 @@ function runExampleTests(
   });
 }
 
-describe.each(Object.keys(languages))('a corral try finding reproduced in a %s test', (name) => {
+describe.each(Object.keys(languages))('a `corral try` finding reproduced in a %s test', (name) => {
   const { isInstalled, aptPackages } = languages[name] as Language;
   if (!isInstalled)
     reportNotTested(`findings in ${name} are not tested here: apt-get install ${aptPackages}`);
@@ -119,7 +119,7 @@ describe.each(Object.keys(languages))('a corral try finding reproduced in a %s t
   });
 });
 
-describe('a corral try finding reproduced with the test library', () => {
+describe('a `corral try` finding reproduced with the test library', () => {
   sharedTest.for([
     ['makes the buggy service drop a job', false, ['to Bob', 'to Cid']],
     ['does not make the fixed service drop a job', true, ['to Ann', 'to Bob', 'to Cid']],

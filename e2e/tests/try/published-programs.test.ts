@@ -10,7 +10,7 @@ it.each([
   [[], { findingIds: ['a'], survived: 12 }, ['now a']],
   [[], { findingIds: [], survived: 0 }, ['it survived nothing']],
 ])(
-  'for the known faults %j and the result %j, reports the deviations %j',
+  '`findDeviations` compares the known faults %j with the result %j and returns %j',
   (breakingFaults, trial, expectedDeviations) => {
     expect(findDeviations({ breakingFaults }, trial)).toEqual(expectedDeviations);
   },

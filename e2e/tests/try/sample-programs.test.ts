@@ -12,7 +12,7 @@ const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 afterAll(() => rmSync(scratchDir, { recursive: true, force: true }));
 
 describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1=answer-lost']])(
-  'corral try on the program %s',
+  '`corral try` on the program `%s`',
   (name, faultId) => {
     const programDir = join(repoRoot, 'e2e/corpus/programs', name);
     const missingPackage = findMissingPackages(programDir);

@@ -6,7 +6,7 @@ import { test } from '../src/vitest.js';
 const put = (url: string): Promise<Response> =>
   fetch(`${url}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key: btoa('jobs/7') }) });
 
-test('kills the member that receives the matching request, after making it the leader', async ({
+test('makes the member that receives the matching request the leader, then kills it', async ({
   cluster,
 }) => {
   const urls = await cluster.witnessed();

@@ -34,7 +34,7 @@ async function writeAndRead(etcd: Etcd3): Promise<void> {
 
 const applications: Readonly<Record<string, Application>> = {
   'is configured with all members': (urls) => withEtcd3({ hosts: [...urls] }, writeAndRead),
-  'discovers the other members through one': async ([firstUrl = '']) => {
+  'discovers all members from one endpoint': async ([firstUrl = '']) => {
     const response = await retryUntilSuccess(() =>
       fetch(`${firstUrl}/v3/cluster/member/list`, { method: 'POST', body: '{}' }),
     );

@@ -15,7 +15,7 @@ describe('the per-test cluster fixture', () => {
     new ClusterState(testHome, 'left').createPlan(testPlan({ name: 'left' }), pid);
   });
 
-  test('boots a cluster from the spec and leaves nothing running after down()', async ({
+  test('boots a cluster from the spec and leaves nothing running after `down()`', async ({
     cluster,
   }) => {
     const workload = cluster.workload();
@@ -52,7 +52,7 @@ describe('the shared cluster fixture', () => {
   );
 
   sharedTest(
-    'drops the response to the next matching request after failNext()',
+    'drops the response to the next matching request on an `answer-lost` fault',
     async ({ cluster }) => {
       const [url = ''] = await cluster.witnessed();
       const put = (key: string): Promise<Response> =>

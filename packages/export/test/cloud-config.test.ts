@@ -115,7 +115,7 @@ test('reports that etcd 3.6 cannot run a worker as a proxy', () => {
   ).not.toContain(omittedItem);
 });
 
-test('marks initial-cluster for editing and reports units that it cannot provide', () => {
+test('marks `initial-cluster` for editing, and reports units that the export cannot provide', () => {
   const customConfig = centralConfig
     .replace(/discovery: .*/, 'initial-cluster: n1=http://10.0.0.1:2380')
     .replace(
@@ -164,10 +164,13 @@ test('provides the initial data to members but not to proxies', () => {
 const requestedSettings = { ETCD_FAILOVER: 'quick', ETCD_AUTH_TOKEN: 'a "b" 5%' };
 
 test.each([
-  ['without the unit', centralConfig],
-  ['with other drop-ins', withStoreUnit('drop-ins: [{name: 10.conf, content: "[Service]"}]')],
-  ['with custom unit content', withStoreUnit('content: "[Service]"')],
-])('adds requested settings as the last drop-in of a file %s', (_, cloudConfig) => {
+  ['does not list `etcd2.service`', centralConfig],
+  [
+    'has other drop-ins for `etcd2.service`',
+    withStoreUnit('drop-ins: [{name: 10.conf, content: "[Service]"}]'),
+  ],
+  ['replaces the content of `etcd2.service`', withStoreUnit('content: "[Service]"')],
+])('adds the requested settings as the last drop-in when the cloud-config %s', (_, cloudConfig) => {
   const text = exportFile(
     createCluster({ nodes: [createNode('n1', { cloudConfig, asked: requestedSettings })] }),
   );
@@ -192,7 +195,7 @@ function withStoreUnit(unitFields: string): string {
   );
 }
 
-test('reports requested settings that cannot be added to a script', () => {
+test('reports the requested settings as omitted when the user data is a script', () => {
   const exported = createCluster({
     nodes: [createNode('n1', { cloudConfig: '#!/bin/sh\n', asked: requestedSettings })],
   });

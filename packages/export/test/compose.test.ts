@@ -104,7 +104,7 @@ it("mounts initial data for Corral's store, and lists restore commands for a rea
   );
 });
 
-it('starts Swarm members with the data copied to their machines', () => {
+it('mounts the initial data for Swarm members from a copy on their machines', () => {
   const { text, file } = exportCompose(createCluster({ data: { folder: './data' } }), 'swarm');
   const source = '/var/lib/try-1-initial-data';
 
@@ -174,7 +174,7 @@ it('pins Swarm members by label and gives them a health check that needs no quor
   expect(etcdService?.healthcheck).toEqual({ disable: true });
 });
 
-it('gives certificates from different directories unique names in one directory', () => {
+it('gives certificates unique names when it collects them from several directories into one', () => {
   const tlsFiles = (subdir: string): TlsFiles => ({
     certificate: `/etc/${subdir}/cert.pem`,
     key: `/etc/${subdir}/key.pem`,

@@ -48,7 +48,7 @@ function parsePodEnvironment(text: string): Readonly<Record<string, string>> {
 const hosts = ['try-0', 'try-1', 'try-2'].map((pod) => `${pod}.try-peers`);
 
 it.runIf(hasOpenssl)(
-  'lists names that pass the Node host name check for all members and the service',
+  "asks for certificate names that pass Node's host name check for all members and the service",
   () => {
     const { text, keyPair } = issueRequestedCertificate();
     const certificate = new X509Certificate(readFileSync(keyPair.cert)).toLegacyObject();
@@ -88,7 +88,7 @@ if (!canRunEtcd) {
 }
 
 it.runIf(canRunEtcd)(
-  'lists names with which real etcd members form a cluster',
+  'asks for certificate names that let real etcd members form a cluster',
   { timeout: 90_000 },
   () => {
     const { dir, text } = issueRequestedCertificate();

@@ -67,7 +67,7 @@ test('selects the member pods in every object, and lets only one pod be disrupte
   expect(getPath(budget, 'spec/maxUnavailable')).toBe(1);
 });
 
-test('names the volume claim after the token to avoid reusing old volumes', () => {
+test("names the volume claim after the cluster token, so that another cluster's volumes are not reused", () => {
   const getClaimName = (exported: ExportedCluster): unknown => {
     const claim = getPath(getStatefulSet(exported), 'spec/volumeClaimTemplates/0/metadata/name');
     expect(getPath(getContainer(exported), 'volumeMounts/0/name')).toBe(claim);
@@ -196,7 +196,7 @@ describe.skipIf(schemaDir === '')('validation against the Kubernetes schema', ()
   });
 });
 
-test('makes members wait for the initial data in an init container', () => {
+test('uses an init container to make members wait for the initial data', () => {
   const data = { folder: './old data' };
   const spec = getPath(getStatefulSet(createCluster({ data })), 'spec/template/spec');
   const mounts = getPath(spec, 'containers/0/volumeMounts') as readonly Fields[];
@@ -215,7 +215,7 @@ test('makes members wait for the initial data in an init container', () => {
   ).toBeUndefined();
 });
 
-test('starts a real etcd empty and lists commands to copy the keys', () => {
+test('starts a real etcd without data, and lists the commands that copy the keys into it', () => {
   const data = { folder: './old data', hasSnapshot: true, v2Keys: { hidden: ['/_a'] } };
   const { omissions, files } = kubernetesWriter(createCluster({ store: etcdStore, data }));
 

@@ -6,7 +6,7 @@ import { createCluster, etcdStore } from './clusters.js';
 const data = { folder: './data', hasSnapshot: true, v2Keys: { hidden: [] } };
 
 it.each(Object.entries(writers))(
-  'never suggests npx for %s, which would fetch an unrelated package',
+  'never suggests `npx` in a `%s` export, because it would fetch an unrelated package',
   (_, write) => {
     const clusters = [createCluster({ data }), createCluster({ data, store: etcdStore })];
 

@@ -32,7 +32,7 @@ test.each([
   expect(JSON.parse(formatScalar(text))).toBe(text);
 });
 
-test('comments out every line, whatever the line break', () => {
+test('comments out every line, regardless of the kind of line break', () => {
   expect(formatComment('one\ntwo\r\nthree\u2028four', '  ')).toBe(
     '  # one\n  # two\n  # three\n  # four',
   );

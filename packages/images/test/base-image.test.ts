@@ -60,7 +60,7 @@ describe('inspecting a base image', () => {
 });
 
 describe('pulling a base image', () => {
-  it('requests the latest tag instead of all tags when none is given', async () => {
+  it('pulls only the `latest` tag, instead of all tags, when no tag is given', async () => {
     await using fake = await FakeEngine.start({
       'POST /images/create': { lines: [{ status: 'Pulling' }] },
     });

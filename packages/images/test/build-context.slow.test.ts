@@ -47,7 +47,7 @@ async function readBuildContext(options: {
 }
 
 describe('the build context', () => {
-  it('contains the files, units, programs and host Node binary for the node image', async () => {
+  it('contains the files, units, programs and host Node binary for the `node` image', async () => {
     using installation = createTestInstallation();
 
     const entries = await readBuildContext({ target: 'node', installDir: installation.dir });
@@ -84,7 +84,7 @@ describe('the build context', () => {
     expect([...entries.keys()].filter((name) => name.startsWith('libs/'))).toEqual([]);
   });
 
-  it('contains the installation, minus development files, for the cli image', async () => {
+  it('contains the installation, minus development files, for the `cli` image', async () => {
     using installation = createTestInstallation();
 
     const entries = await readBuildContext({ target: 'cli', installDir: installation.dir });
@@ -103,7 +103,7 @@ describe('the build context', () => {
 });
 
 describe('bundling programs', () => {
-  it('includes the output of the bundler in the error', async () => {
+  it("includes the bundler's output in the error when bundling fails", async () => {
     using installation = createTestInstallation();
     installation.writeFile(
       'tools/bundle.js',

@@ -26,7 +26,7 @@ describe('pruning a Dockerfile to a target', () => {
     );
   });
 
-  it('keeps stages referenced by COPY --from', () => {
+  it('keeps stages referenced by `COPY --from`', () => {
     const text = pruneStages(dockerfile, 'second');
 
     expect(text).toContain('FROM debian AS tools');

@@ -83,7 +83,7 @@ describe('building an image', () => {
     expect(fake.routes).toContain('DELETE /images/0123456789ab');
   });
 
-  it('reports an error that is only in errorDetail', async () => {
+  it('reports an error that Docker sends only in `errorDetail`', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ errorDetail: { message: 'no such stage' } }] },
     });

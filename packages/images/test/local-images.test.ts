@@ -61,10 +61,10 @@ describe('listing images', () => {
 
 describe('removing images', () => {
   it.each([
-    ['a target', 'etcd2', ['corral/etcd2:latest']],
-    ['a tag', 'old', ['corral/node:old']],
-    ['a reference', 'corral/node:old', ['corral/node:old']],
-    ['one of two tags', currentHash, [`corral/node:${currentHash}`, 'corral/node:latest']],
+    ['its target name', 'etcd2', ['corral/etcd2:latest']],
+    ['its tag', 'old', ['corral/node:old']],
+    ['its full reference', 'corral/node:old', ['corral/node:old']],
+    ['one of its two tags', currentHash, [`corral/node:${currentHash}`, 'corral/node:latest']],
   ])('removes an image by %s', async (_label, name, references) => {
     const deleteRoutes = references.map(
       (reference) => [`DELETE /images/${reference}`, deleteResponse] as const,
@@ -82,7 +82,7 @@ describe('removing images', () => {
     );
   });
 
-  it('removes root images last and ignores images that are already gone', async () => {
+  it('removes `corral/root` images last, and ignores images that are already gone', async () => {
     await using fake = await FakeEngine.start(listRoutes);
 
     await removeImages(fake.engine, { all: true });
@@ -156,7 +156,7 @@ describe('loading an archive', () => {
     expect(fake.requests[0]!.body.toString()).toBe('tar');
   });
 
-  it('restores the content hash tag of a current image saved as latest', async () => {
+  it('restores the content hash tag of an up-to-date image that was saved as `latest`', async () => {
     await using fake = await FakeEngine.start({
       ...loadRoutes(currentHash),
       'POST /images/i1/tag': { status: 201, json: undefined },
@@ -187,7 +187,7 @@ describe('loading an archive', () => {
       [{ stream: 'Loaded image ID: sha256:1\n' }],
       'contains no tagged image',
     ],
-  ])('suggests docker save for input that %s', async (_label, lines, reason) => {
+  ])('suggests `docker save` for input that %s', async (_label, lines, reason) => {
     await using fake = await FakeEngine.start({ 'POST /images/load': { lines } });
 
     const error = await catchClusterError(() => loadImage(fake.engine, Readable.from(['x'])));

@@ -22,7 +22,7 @@ function createEmptyDir(): string {
   return path;
 }
 
-it('needs a registry for the node image only if there is no bootstrap tool and no mirror', async () => {
+it('needs a registry for the `node` image only if there is no bootstrap tool and no mirror', async () => {
   await using fake = await FakeEngine.start({});
   const PATH = createEmptyDir();
   const options = { environment: { PATH }, systemFolders: [] };
@@ -41,7 +41,7 @@ it('needs a registry for the node image only if there is no bootstrap tool and n
   expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
 });
 
-it('needs no registry for scratch images or when the root image exists', async () => {
+it('needs no registry for images built `FROM scratch`, or when the root image exists', async () => {
   const json = { Id: 'sha256:a', Size: 1, Config: { Labels: {} } };
   await using fake = await FakeEngine.start({ [`GET /images/${nodeRootImage}/json`]: { json } });
   const options = { environment: { PATH: createEmptyDir() }, systemFolders: [] };
@@ -52,7 +52,7 @@ it('needs no registry for scratch images or when the root image exists', async (
   expect(await needsRegistry(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
 });
 
-it('pulls the default base image if no bootstrap tool is installed, unless pull is false', async () => {
+it('pulls the default base image if no bootstrap tool is installed, unless `pull` is false', async () => {
   const registryError = 'Get "https://registry-1.docker.io/v2/": no such host';
   await using fake = await FakeEngine.start({
     'POST /images/create': { lines: [{ error: registryError }] },

@@ -44,7 +44,7 @@ describe('choosing the bootstrap tool', () => {
     expect(bootstrapper).toEqual({ name: 'mmdebstrap', path: join(tool.dir, 'mmdebstrap') });
   });
 
-  it('falls back to debootstrap only for root', async () => {
+  it('falls back to debootstrap only when running as root', async () => {
     using tool = createFakeTool('debootstrap', '');
     const toolEnvironment = { PATH: tool.dir };
 
@@ -102,7 +102,7 @@ describe('building a root image', () => {
       buildRootImage(fake.engine, system, tool.bootstrapper, { environment }),
     );
 
-  it("imports the tool's output as a tagged and labeled image", async () => {
+  it("imports the bootstrap tool's output as a tagged and labeled image", async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
     await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
@@ -121,7 +121,7 @@ describe('building a root image', () => {
     expect(lines[0]).toMatch(/--include=systemd,curl .*bookworm - http:\/\/m\/debian$/);
   });
 
-  it('does not connect to Docker until the tool produces output', async () => {
+  it('does not connect to Docker until the bootstrap tool produces output', async () => {
     using tool = createFakeTool(
       'mmdebstrap',
       'echo making >&2; until [ -e "${0%/*}/made" ]; do sleep 0.01; done; printf system',
@@ -146,7 +146,7 @@ describe('building a root image', () => {
     expect(fake.requests.at(-1)?.body.toString()).toBe('system');
   });
 
-  it('fails when Docker disconnects while the tool is still writing', async () => {
+  it('fails when Docker disconnects while the bootstrap tool is still writing', async () => {
     using tool = createFakeTool('mmdebstrap', 'head -c 8000000 /dev/zero');
     await using fake = await FakeEngine.start({ 'POST /images/create': 'disconnect' });
 
@@ -155,7 +155,7 @@ describe('building a root image', () => {
     expect(error.message).toContain('Docker failed to import the Debian system');
   });
 
-  it("runs the tool with the system PATH instead of the user's", async () => {
+  it("runs the bootstrap tool with the system PATH instead of the user's", async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$PATH" >&2; printf system');
     await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
@@ -177,7 +177,7 @@ describe('building a root image', () => {
     expect(fake.requests[0]!.body.toString('latin1')).toContain('./etc/name');
   });
 
-  it('reports the output of a failed tool and aborts the import', async () => {
+  it('reports the output of a failed bootstrap tool and aborts the import', async () => {
     using tool = createFakeTool(
       'mmdebstrap',
       'printf half; echo "E: no such package: curl" >&2; exit 25',
@@ -198,17 +198,20 @@ describe('building a root image', () => {
     'E: Failed to fetch http://deb.debian.org/x',
     "W: Temporary failure resolving 'deb.debian.org'",
     'E: Failed getting release file http://deb.debian.org/debian/dists/bookworm/Release',
-  ])('reports an unreachable mirror and suggests --mirror for "%s"', async (line) => {
-    using tool = createFakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
-    await using fake = await FakeEngine.start(importRoutes);
+  ])(
+    'reports an unreachable mirror and suggests `--mirror` when the bootstrap tool prints "%s"',
+    async (line) => {
+      using tool = createFakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
+      await using fake = await FakeEngine.start(importRoutes);
 
-    const error = await catchBuildError(fake, tool);
+      const error = await catchBuildError(fake, tool);
 
-    expect(error.message).toContain('mirror http://deb.debian.org/debian cannot be reached');
-    expect(error.remedies[0]).toContain('--mirror URL');
-  });
+      expect(error.message).toContain('mirror http://deb.debian.org/debian cannot be reached');
+      expect(error.remedies[0]).toContain('--mirror URL');
+    },
+  );
 
-  it('kills the tool and removes its temporary directory when aborted', async () => {
+  it('kills the bootstrap tool and removes its temporary directory when aborted', async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');
     await using fake = await FakeEngine.start(importRoutes);
     const abortController = new AbortController();

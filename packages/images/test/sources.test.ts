@@ -77,7 +77,7 @@ describe('the content hash of an image', () => {
       ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
     ['the cluster package', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
-    ['a node image file', 'docker/node/etc/motd', ['node']],
+    ['a file of the `node` image', 'docker/node/etc/motd', ['node']],
     ['the Debian package list', 'docker/packages.txt', ['node', 'cli']],
     ['the lockfile', 'package-lock.json', imageTargets],
     [
@@ -92,7 +92,7 @@ describe('the content hash of an image', () => {
   });
 
   it.each([...collectDependencies('cli')])(
-    'changes for the cli image when its dependency %s changes',
+    'changes for the `cli` image when its dependency `%s` changes',
     (name) => {
       const affected = findAffectedTargets((writeFile) =>
         writeFile(`packages/${name}/dist/index.js`, 'other\n'),
@@ -106,7 +106,7 @@ describe('the content hash of an image', () => {
     ['type declarations', 'packages/raft/dist/index.d.ts'],
     ['the bundle of the store', 'packages/kv-raft/dist/bundle/main.js'],
     ['documentation', 'docker/README.md'],
-  ])('does not change with %s', (_label, path) => {
+  ])('does not change after an edit to %s', (_label, path) => {
     const affected = findAffectedTargets((writeFile) => writeFile(path, 'other\n'));
 
     expect(affected.targets).toEqual([]);
@@ -135,7 +135,7 @@ describe('the content hash of an image', () => {
 });
 
 describe('the inputs of an image', () => {
-  it('finds the installation in a parent directory, or throws', async () => {
+  it('finds the installation in a parent directory, and throws if there is none', async () => {
     using installation = createTestInstallation();
 
     const installDir = findInstallDir(join(installation.dir, 'packages/cluster/dist'));
@@ -146,7 +146,7 @@ describe('the inputs of an image', () => {
     expect(error.remedies).toContain('corral image load FILE.tar');
   });
 
-  it('includes the unit files and os-release in the node image', () => {
+  it('includes the unit files and os-release in the `node` image', () => {
     const files = readContextFiles('node', findInstallDir());
 
     const readText = (path: string): string =>

@@ -21,7 +21,7 @@ async function createBaselineWithRecreatedPod(
 
 const noPause = (): Promise<void> => Promise.resolve();
 
-it('deletes an object each time it is recreated', async () => {
+it('`restore` deletes an object each time it is recreated', async () => {
   const [baseline, deleted] = await createBaselineWithRecreatedPod(7);
 
   await baseline.restore(noPause);
@@ -29,7 +29,7 @@ it('deletes an object each time it is recreated', async () => {
   expect(deleted).toHaveLength(7);
 });
 
-it('names the objects that keep being recreated in its error', async () => {
+it('`restore` fails with an error that names the objects that keep being recreated', async () => {
   const [baseline] = await createBaselineWithRecreatedPod(Infinity);
 
   await expect(baseline.restore(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);

@@ -26,9 +26,12 @@ it.each([
   [{ TEST_ASSET_KUBE_APISERVER: fromVariable, KUBEBUILDER_ASSETS, PATH }, fromVariable],
   [{ KUBEBUILDER_ASSETS, PATH }, fromAssets],
   [{ KUBEBUILDER_ASSETS: rootDir, PATH }, fromPath],
-])("searches envtest's locations first, then PATH", (environment, expected) => {
-  expect(findBinaries(environment, withoutControllers).apiServer).toBe(expected);
-});
+])(
+  "searches for the API server binary in envtest's locations first, then on PATH",
+  (environment, expected) => {
+    expect(findBinaries(environment, withoutControllers).apiServer).toBe(expected);
+  },
+);
 
 it('reports which binary is missing, and how to install it', () => {
   expect(() => findBinaries({ PATH }, { hasControllers: true })).toThrow(

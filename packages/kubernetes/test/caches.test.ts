@@ -12,7 +12,7 @@ it.each([
   ['list', 'limitranges', 'reused'],
   ['watch', 'validatingadmissionpolicies', 'reused'],
   ['create', 'pods', 'reused'],
-])('after a %s request for %s, the pooled server is %s', async (verb, resource, expected) => {
+])('after a `%s` request for `%s`, the pooled server is %s', async (verb, resource, expected) => {
   const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
   onTestFinished(() => sleep.mockRestore());
 

@@ -33,7 +33,7 @@ function isReadyWith(overrides: typeof readyObjects): Promise<boolean> {
   return areControllersReady((path) => Promise.resolve(objects[path.split('/').at(-1)!]!), 1);
 }
 
-it('is ready when the controllers have written everything', async () => {
+it('the control plane is ready once the controllers have written all initial objects', async () => {
   expect(await isReadyWith({})).toBe(true);
 });
 
@@ -54,6 +54,6 @@ it.each<[string, typeof readyObjects]>([
   ],
   ['a role is not aggregated', { clusterroles: createRoles(null) }],
   ['a role is partly aggregated', { clusterroles: createRoles([readRule]) }],
-])('is not ready while %s', async (_, overrides) => {
+])('the control plane is not ready while %s', async (_, overrides) => {
   expect(await isReadyWith(overrides)).toBe(false);
 });

@@ -4,23 +4,35 @@ import { findInstalledCrds } from '../src/pool/installed-crds.js';
 
 it.each([
   [
-    'the CRDs that envtest creates or updates',
+    'keeps the CRDs that envtest creates or updates',
     'get, get namespaces, get crd a, create crd, get crd b, update crd b, poll',
     ['a', 'b'],
   ],
-  ['no CRD that a test creates as its first step', 'get namespaces, create crd', []],
+  ['drops a CRD that a test creates as its first step', 'get namespaces, create crd', []],
   [
-    'no CRD that a test installs after startup',
+    'drops a CRD that a test installs after startup',
     'get crd a, create crd, poll, get crd b, create crd, poll',
     ['a'],
   ],
-  ['no CRD that a test installs after other work', 'create pods, get crd a, create crd, poll', []],
-  ['no CRD that a test has changed', 'get crd a, create crd, poll, patch crd a', []],
-  ['no CRD whose write is the last request', 'get crd a, create crd', []],
-  ['no CRD whose write is followed by other work', 'get crd a, create crd, list pods, poll', []],
-  ['no CRD whose write is followed by unrelated discovery', 'get crd a, create crd, get, poll', []],
-  ['no CRD whose status is polled', 'get crd a, create crd, get crd a, poll', []],
-])('keeps %s', (_, script, names) => {
+  [
+    'drops a CRD that a test installs after other requests',
+    'create pods, get crd a, create crd, poll',
+    [],
+  ],
+  ['drops a CRD that a test has changed', 'get crd a, create crd, poll, patch crd a', []],
+  ['drops a CRD if no request follows its creation', 'get crd a, create crd', []],
+  [
+    'drops a CRD if its creation is followed by a request for another resource',
+    'get crd a, create crd, list pods, poll',
+    [],
+  ],
+  [
+    'drops a CRD if its creation is followed by an unrelated discovery request',
+    'get crd a, create crd, get, poll',
+    [],
+  ],
+  ['drops a CRD if the client polls its status', 'get crd a, create crd, get crd a, poll', []],
+])('a pooled server %s', (_, script, names) => {
   const requests = script.split(', ').map((request) => {
     const [verb = '', resource, name] = request
       .replace('crd', 'customresourcedefinitions')

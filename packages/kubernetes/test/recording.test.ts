@@ -14,7 +14,7 @@ function recordPuts(key: string, object: object, times = 1): Recording['changes'
   return recording.changes;
 }
 
-it('omits the body of a CRD', () => {
+it('records a CRD without its spec', () => {
   const crd = { ...configMap, kind: 'CustomResourceDefinition' };
 
   expect(recordPuts(`${crdKeyPrefix}a`, { ...crd, spec: {} })).toEqual([
@@ -26,7 +26,7 @@ it('skips values that are not API objects', () => {
   expect(recordPuts('other', { a: 1 })).toEqual([]);
 });
 
-it('discards a recording that exceeds the limit on changes or bytes', () => {
+it('discards a recording that has too many changes or too many bytes', () => {
   expect(recordPuts('configmaps/a', configMap, 20_000)).toHaveLength(20_000);
   expect(recordPuts('configmaps/a', configMap, 20_001)).toBeUndefined();
   expect(

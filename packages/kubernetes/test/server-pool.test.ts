@@ -26,10 +26,10 @@ async function acquireThreeTimes(failures: readonly boolean[]): Promise<boolean[
   return servers.map((server) => server !== undefined);
 }
 
-it('boots another server after a single failure', async () => {
+it('boots another server if a new server fails its first reset', async () => {
   expect(await acquireThreeTimes([true, false, true])).toEqual([true, true, true]);
 });
 
-it('gives up after two failures in a row', async () => {
+it('stops booting servers after two in a row fail their first reset', async () => {
   expect(await acquireThreeTimes([true, true])).toEqual([false, false, false]);
 });

@@ -29,14 +29,14 @@ function getSpecKey(
   return toServerSpec({ secret: '', program: 'kube-apiserver', words: args, cwd, variables })?.key;
 }
 
-it('ignores ports, directories, key files, and the order and syntax of flags', () => {
+it('the spec key ignores ports, directories, key files, and the order and syntax of flags', () => {
   const key = getSpecKey(['--v=2', '--allow-privileged', '--insecure-port=0']);
 
   expect(key).toBeDefined();
   expect(getSpecKey(['--insecure-port', '0', '--allow-privileged', '-v', '2'])).toBe(key);
 });
 
-it('distinguishes other flags, issuers and Kubernetes environment variables', () => {
+it('the spec key depends on feature gates, runtime config, issuers and Kubernetes environment variables', () => {
   const keys = [
     getSpecKey([]),
     getSpecKey(['--feature-gates=A=true']),
@@ -51,7 +51,7 @@ it('distinguishes other flags, issuers and Kubernetes environment variables', ()
   expect(keys).not.toContain(undefined);
 });
 
-it('compares input files by content', () => {
+it('the spec key depends on the contents of input files', () => {
   const [a, sameAsA, b] = ['a', 'a', 'b'].map((tokens) =>
     getSpecKey(['--token-auth-file=tokens'], { tokens }),
   );
@@ -70,7 +70,7 @@ it.each([
   '--insecure-port=8080',
   '--token-auth-file=missing',
   'stray',
-])('requires a new server for %s', (arg) => {
+])('requires a new server if the command line contains `%s`', (arg) => {
   expect(getSpecKey([arg])).toBeUndefined();
 });
 

@@ -28,13 +28,13 @@ describe('mutant catalog', () => {
     expect([...parseRows(readme).keys()]).toEqual(mutants.map(({ name }) => name));
   });
 
-  it('leaves the README unchanged when --update has no new results', async () => {
+  it('leaves the README unchanged when `--update` has no new results', async () => {
     const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
 
     expect(await updateTable(readme, [], mutants)).toBe(readme);
   });
 
-  it('lists all mutants, or those of one rule, with --list', () => {
+  it('lists all mutants, or those of one rule, with `--list`', () => {
     const parsed = parseCommand(['--list', 'S9'], mutants) as {
       readonly selected: readonly Mutant[];
     };
@@ -44,7 +44,7 @@ describe('mutant catalog', () => {
     expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', selected: mutants });
   });
 
-  it('rejects a mutant whose text is no longer in the source', () => {
+  it('rejects a mutant whose original text is no longer in the source', () => {
     const [first] = mutants;
 
     expect(() => assertPlantable({ ...(first as Mutant), from: 'no such text' })).toThrow(

@@ -53,7 +53,7 @@ describe('instrument', () => {
     });
   });
 
-  it('replaces a number with another property of the same object', () => {
+  it('replaces a numeric property with another property of the same object', () => {
     const source = '({ log, last }) => { const all = log.last; return { index: log.commit }; }';
 
     expect(runWithMutations(source, { log: { commit: 4, last: 9 } })).toMatchObject({
@@ -62,7 +62,7 @@ describe('instrument', () => {
     });
   });
 
-  it('reads sibling getters without triggering their own mutations', () => {
+  it("does not trigger a getter's own mutations when it reads the getter as a replacement value", () => {
     const source = `(given) => {
       const log = { commit: given, get last() { return log.commit + 5; } };
       const [a, b, c] = [Number(log.commit), Number(log.last), Number(log.commit)];
@@ -92,7 +92,7 @@ describe('instrument', () => {
   });
 });
 
-it('identifies an accepted survivor by the text of its source line', () => {
+it('identifies an accepted surviving mutant by the text of its source line', () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-accepted-'));
   try {
     const file = join(dir, 'accepted.txt');
@@ -110,7 +110,7 @@ it('identifies an accepted survivor by the text of its source line', () => {
   }
 });
 
-it('finds the quoted line of every accepted survivor in its source file', () => {
+it('finds the quoted line of every accepted surviving mutant in its source file', () => {
   const accepted = readAccepted(join(repoRoot, 'packages/mutants/accepted-survivors.txt'));
 
   const outdated = accepted.filter(({ file, key }) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 it.each(['--killed', '--noticed'])(
-  'lists a mutant that crashes the process as killed with %s',
+  'counts a mutant that crashes the process as killed, and lists it with `%s`',
   (flag) => {
     const dir = 'packages/mutants/test/fixtures';
     const command = join(import.meta.dirname, '../dist/survivors/main.js');

@@ -9,13 +9,16 @@ const options = { budgetSeconds: 60, signal: new AbortController().signal };
 // Each test needs a few seconds of CPU time, and the host may be busy.
 describe('runMutant', { timeout: 300_000 }, () => {
   // One mutant for each checker: `cluster`, `core` and `tests`.
-  it.each(['vote-before-save', 'lost-probe', 'no-lease'])('catches the mutant %s', async (name) => {
-    const mutant = mutants.find((candidate) => candidate.name === name) as Mutant;
+  it.each(['vote-before-save', 'lost-probe', 'no-lease'])(
+    'catches the mutant `%s`',
+    async (name) => {
+      const mutant = mutants.find((candidate) => candidate.name === name) as Mutant;
 
-    expect(await runMutant(mutant, options)).toMatchObject({ outcome: 'caught' });
-  });
+      expect(await runMutant(mutant, options)).toMatchObject({ outcome: 'caught' });
+    },
+  );
 
-  it('reports a mutant that changes nothing as survived', async () => {
+  it('reports that a mutant that changes nothing has survived', async () => {
     const text = 'return Math.floor(size / 2) + 1;';
     const file = 'raft/src/quorum.ts';
     const noOpMutant = {

@@ -36,7 +36,7 @@ async function startMembers(
 }
 
 describe('ClusterWaiter', () => {
-  it('leader() waits for a leader other than the excluded node', async () => {
+  it('`leader()` waits for a leader other than the excluded node', async () => {
     const statuses = ['n1', null, 'n2'].map((leader) =>
       createStatus(leader, [createNode('n1'), createNode('n2')]),
     );
@@ -51,7 +51,7 @@ describe('ClusterWaiter', () => {
     ['isolates all members', { faults: ['no-leader'] }],
     ['cuts it off from a majority', { faults: ['cut:n1>n2', 'cut:n1>n3'] }],
     ['has moved the others to a later term', { raft: { role: 'leader', term: 2, applied: 1 } }],
-  ])('leader() ignores a stale leader when a fault %s', async (_, overrides) => {
+  ])('`leader()` ignores a stale leader when a fault %s', async (_, overrides) => {
     const leaderRaft = { role: 'leader', term: 3, applied: 1 };
     const others = [createNode('n2'), createNode('n3')];
     const statuses = [
@@ -69,7 +69,7 @@ describe('ClusterWaiter', () => {
     expect((await waiter.leader()).name).toBe('n2');
   });
 
-  it('leader() accepts a leader that is cut off from only a minority', async () => {
+  it('`leader()` accepts a leader that is cut off from only a minority', async () => {
     const raft = { role: 'leader', term: 3, applied: 1 };
     const nodes = [
       createNode('n1', { raft, faults: ['cut:n1>n2'] }),
@@ -81,7 +81,7 @@ describe('ClusterWaiter', () => {
     expect((await waiter.leader()).name).toBe('n1');
   });
 
-  it('suggests quick failover if the timeout is shorter than an etcd election', async () => {
+  it("suggests `failover: 'quick'` if the timeout is shorter than an etcd election", async () => {
     const fetchStatus = (): Promise<ClusterView> =>
       Promise.resolve(createStatus(null, [createNode('n1')]));
     const advice =
@@ -123,7 +123,7 @@ describe('ClusterWaiter', () => {
     });
   });
 
-  it('converged() waits for a lagging member to catch up', async () => {
+  it('`converged()` waits for a lagging member to catch up', async () => {
     const { stores, waiter } = await startMembers({ '/a': '1' }, { '/a': '1' }, {});
     const converged = waiter.converged({ within: '5s' });
     stores[2]?.keys.set('/a', { value: '1', modifiedIndex: 4, createdIndex: 4 });
@@ -131,7 +131,7 @@ describe('ClusterWaiter', () => {
     expect((await converged).leader).toBe('n1');
   });
 
-  it('converged() names the members whose data differs at the same index', async () => {
+  it('`converged()` names the members whose data differs at the same index', async () => {
     const { waiter } = await startMembers({ '/a': '1' }, { '/a': '2' });
 
     await expect(waiter.converged({ within: '1s' })).rejects.toMatchObject({

@@ -44,8 +44,8 @@ async function waitForLockViolation(workload: Workload): Promise<void> {
   await poll(hasViolation, { clock: systemClock, what: 'a violation', timeoutMs: 30_000 });
 }
 
-describe('v3 workloads', () => {
-  it.each(workloadNames)('passes the %s workload on a correct store', async (name) => {
+describe('a v3 workload', () => {
+  it.each(workloadNames)('passes on a correct store (`%s` workload)', async (name) => {
     const { workload } = await startWorkload(name);
     await workload.progress(name === 'lock' ? 20 : 100, progressTimeoutMs);
 
@@ -98,7 +98,7 @@ describe('v3 workloads', () => {
     );
   });
 
-  it('reports why the final write for the watchers failed', async () => {
+  it('reports why its final write, which the watchers wait for, failed', async () => {
     const { store, workload } = await startWorkload('watch');
     store.mode = 'leaderless';
 
@@ -107,7 +107,7 @@ describe('v3 workloads', () => {
     );
   });
 
-  it.each(['lock', 'watch'] as const)('rejects the %s workload with the v2 API', (name) => {
+  it.each(['lock', 'watch'] as const)('is rejected with the v2 API (`%s` workload)', (name) => {
     const environment = { stores: () => Promise.resolve([]) };
 
     expect(() => new Workload({ ...workloads[name], api: 'v2' }, environment)).toThrow(
@@ -116,7 +116,7 @@ describe('v3 workloads', () => {
   });
 
   it.each(['drop-request', 'drop-response', 'leaderless'] as const)(
-    'records a write that may have been applied as unknown (%s)',
+    'records a write that may have been applied as `unknown` (store mode `%s`)',
     async (mode) => {
       const { store, workload } = await startWorkload('register');
       store.mode = mode;
@@ -149,7 +149,7 @@ it.each([
   [408, 'unknown'],
   [499, 'unknown'],
   [503, 'unknown'],
-])('records a write that gets status %i as %s', async (status, kind) => {
+])('records a write that gets HTTP status %i as `%s`', async (status, kind) => {
   const server = createServer((_request, response) => void response.writeHead(status).end('{}'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
@@ -195,7 +195,7 @@ async function startEtcd(): Promise<string> {
   return url;
 }
 
-describe.skipIf(!existsSync(etcdPath))('with a real etcd', () => {
+describe.skipIf(!existsSync(etcdPath))('the v3 API on a real etcd', () => {
   it('records the right outcome for each kind of action', async () => {
     const client = storeApis.v3.connect({ endpoints: [await startEtcd()] });
     const outcomes: string[] = [];
@@ -267,7 +267,7 @@ describe.skipIf(!existsSync(etcdPath))('with a real etcd', () => {
     expect(checkWatch(watchers.records)).toMatchObject({ kind: 'complete', changes: 1 });
   });
 
-  it.each(workloadNames)('passes the %s workload', async (name) => {
+  it.each(workloadNames)('passes the `%s` workload', async (name) => {
     const workload = createWorkload(await startEtcd(), name);
     await workload.start();
     await workload.progress(50, progressTimeoutMs);

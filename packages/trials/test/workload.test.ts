@@ -97,7 +97,7 @@ describe('Workload', () => {
     expect(await recordRequests(4)).not.toEqual(first);
   });
 
-  it('writes each fresh key once, and reads them all back at the end', async () => {
+  it("writes each key once with `keys: 'fresh'`, and reads them all back at the end", async () => {
     const { store, workload } = await startWorkload({ clients: 8, keys: 'fresh' });
 
     await workload.progress(1_100, progressTimeoutMs);
@@ -110,7 +110,7 @@ describe('Workload', () => {
   });
 
   it.each(['drop-request', 'drop-response'] as const)(
-    'records a write with no response as unknown, and retires its client number (%s)',
+    'records a write with no response as `unknown`, and never reuses its client number (`%s`)',
     async (mode) => {
       const { store, workload } = await startWorkload({ clients: 2, mix: { set: 1 } });
 
@@ -132,7 +132,7 @@ describe('Workload', () => {
     },
   );
 
-  it('records a write that the store rejected as not-taken', async () => {
+  it('records a write that the store rejected as `not-taken`', async () => {
     const { store, workload } = await startWorkload({ mix: { set: 1 } });
 
     store.mode = 'leaderless';
@@ -175,7 +175,7 @@ describe('Workload errors', () => {
     expect(() => new Workload(options, { stores: () => Promise.resolve([]) })).toThrow(message);
   });
 
-  it('reports how many writes were acknowledged when progress() times out', async () => {
+  it('reports how many writes were acknowledged when `progress()` times out', async () => {
     const { store, workload } = await startWorkload({ mix: { set: 1 } });
     store.mode = 'leaderless';
     await expect.poll(() => workload.counts.notTaken).toBeGreaterThan(3);
@@ -185,7 +185,7 @@ describe('Workload errors', () => {
     );
   });
 
-  it('fails stop() if the store is down, but keeps the history', async () => {
+  it('rejects `stop()` if the store is down, but keeps the history', async () => {
     const { store, workload } = await startWorkload({ mix: { set: 1 } });
     store.close();
 
@@ -198,7 +198,7 @@ describe('Workload errors', () => {
     expect(workload.history.operations.length).toBeGreaterThan(0);
   });
 
-  it('rejects a second start()', async () => {
+  it('rejects a second `start()`', async () => {
     const { workload } = await startWorkload();
 
     await expect(workload.start()).rejects.toThrow(/has already been started/);

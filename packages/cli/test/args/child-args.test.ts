@@ -33,7 +33,7 @@ it.each([
   expect(delimitChildArgs(createProgram(), line.split(' ')).join(' ')).toBe(expected);
 });
 
-describe('ssh', () => {
+describe('corral ssh', () => {
   it.each([
     ['ssh n1 -L 8080:localhost:80', 'ssh n1 +-L +8080:localhost:80'],
     ['ssh -N -D1080 -n a n1', 'ssh +-N +-D1080 -n a n1'],
@@ -63,7 +63,7 @@ describe('ssh', () => {
   });
 });
 
-describe('exec', () => {
+describe('corral exec', () => {
   const run = (...args: readonly string[]): ReturnType<typeof runInProcess> =>
     runInProcess(args, { home: createTempHome(onTestFinished) });
 
@@ -73,14 +73,14 @@ describe('exec', () => {
     expect(result.stderr).toContain('no cluster "some"');
   });
 
-  it('passes everything after -- to the command, even -o json', async () => {
+  it('passes everything after `--` to the command, even `-o json`', async () => {
     const result = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-o', 'json');
 
     expect(result.stderr).toContain('E_UNKNOWN_CLUSTER');
     expect(result.stdout).toBe('');
   });
 
-  it('rejects an unknown option before --', async () => {
+  it('rejects an unknown option before `--`', async () => {
     const result = await run('exec', 'n1', '--nmae', 'some', '--', 'ls');
 
     expect([result.code, result.stderr]).toEqual([2, expect.stringContaining("option '--nmae'")]);

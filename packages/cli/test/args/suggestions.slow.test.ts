@@ -35,7 +35,7 @@ describe('ways to name the cluster', () => {
     ['logs second --grep leader', /leader/],
     ['node ls second', /^n1 /m],
     ['fault ls second', /^none/],
-  ])('accepts "%s"', async (line, output) => {
+  ])('accepts `corral %s`', async (line, output) => {
     const { code, stdout, stderr } = await run(line);
 
     expect(code, stderr).toBe(0);
@@ -43,7 +43,7 @@ describe('ways to name the cluster', () => {
     expect(stderr).not.toContain('cluster "first"');
   });
 
-  it('treats an argument as a node name if such a node exists', async () => {
+  it('treats the argument of `corral logs` as a node name if such a node exists', async () => {
     const { stdout } = await run('logs n1 -n first --grep leader');
 
     expect(stdout).toMatch(/leader/);
@@ -57,7 +57,7 @@ describe('command synonyms', () => {
     ['faults ls -n first', /^none/],
     ['log -n first --grep leader', /leader/],
     ['-v', /^corral \d/],
-  ])('accepts "%s"', async (line, output) => {
+  ])('accepts `corral %s`', async (line, output) => {
     const { code, stdout, stderr } = await run(line);
 
     expect(code, stderr).toBe(0);
@@ -95,7 +95,7 @@ describe('an unknown cluster name', () => {
     ['stop leader', 'corral node stop leader -n first'],
     ['stop n1,n2', 'corral ls'],
     ['down secnod', 'corral ls'],
-  ])('in "%s" suggests "%s", not corral up', async (line, remedy) => {
+  ])('makes "%s" suggest "%s" instead of `corral up`', async (line, remedy) => {
     const { code, stderr } = await run(line);
 
     expect(code).toBe(3);
@@ -110,7 +110,7 @@ describe('an unknown cluster name', () => {
     expect(stderr).not.toContain('corral status first\n');
   });
 
-  it('suggests one command for each cluster that has a node of that name', async () => {
+  it('produces one suggestion for each cluster that has a node of that name', async () => {
     const { stderr } = await run('stop n1');
 
     expect(stderr).toContain('. n1 is a node of first, second\n');
@@ -156,11 +156,11 @@ it('accepts comma-separated node names', async () => {
   expect(stdout).toMatch(/^n2 /m);
 });
 
-describe('down without a cluster', () => {
+describe('`corral down` when the cluster does not exist', () => {
   const down = (...args: readonly string[]): Promise<RunResult> =>
     runInProcess(['down', ...args], { home: createTempHome(onTestFinished) });
 
-  it('fails without suggesting corral up', async () => {
+  it('fails without suggesting `corral up`', async () => {
     const { code, stderr } = await down();
 
     expect(code).toBe(3);
@@ -198,14 +198,14 @@ describe('commands in hints', () => {
     expect(JSON.parse(json.stdout)).toMatchObject({ remedies: [command, expect.anything()] });
   });
 
-  it('get an npx prefix, but cluster names and paths do not', async () => {
+  it('get an `npx` prefix, while cluster names and paths do not', async () => {
     const { stdout } = await run('ls -o wide', npxEnvironment);
 
     expect(stdout).not.toContain('npx');
   });
 });
 
-it('waits for a new leader before node rm leader prints the status', async () => {
+it('waits for a new leader before printing the status after `corral node rm leader`', async () => {
   await run('fault pause follower -n second');
 
   const { code, stdout, stderr } = await run('node rm leader -n second');

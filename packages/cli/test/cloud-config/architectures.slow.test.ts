@@ -45,7 +45,7 @@ it.each([
   ['dev', 'machine.yaml', 'machine.yaml'],
   ['easy', 'central.yaml', 'worker.yaml'],
 ])(
-  'boots the %s architecture with a worker that proxies writes and runs fleet',
+  'boots the `%s` architecture with a worker that proxies writes and runs fleet',
   async (name, ...files) => {
     const [central, worker] = files.map((file) => join(name, file));
 
@@ -64,7 +64,7 @@ it.each([
   },
 );
 
-it('boots the laptop architecture on a process node, skipping its Docker unit', async () => {
+it('boots the `laptop` architecture on a process node, skipping its Docker unit', async () => {
   const { state, nodes } = await boot({ central: 'laptop/machine.yaml' });
 
   const docker = nodes[0]?.units.find((unit) => unit.name === 'docker-tcp.socket');
@@ -76,7 +76,7 @@ it('boots the laptop architecture on a process node, skipping its Docker unit', 
 });
 
 it.runIf(hasContainers)(
-  'exposes the Docker daemon of the laptop architecture to the host',
+  'exposes the Docker daemon of the `laptop` architecture to the host',
   async () => {
     await boot({ central: 'laptop/machine.yaml' }, '--runtime', 'docker');
 

@@ -33,7 +33,7 @@ function createFixture(files: Readonly<Record<string, string>>) {
   return { home, run };
 }
 
-describe('check', () => {
+describe('corral cloud-config check', () => {
   const configWithWarning = '#cloud-config\ncoreos: {units: [{name: web, command: start}]}\n';
 
   it('shows each finding with its source line, followed by a summary', async () => {
@@ -77,7 +77,7 @@ describe('check', () => {
     });
   });
 
-  it('warns about a byte order mark, and applies the release given by --rules', async () => {
+  it('warns about a byte order mark, and validates against the release given by --rules', async () => {
     const legacyConfig = '\ufeff#cloud-config\ncoreos: {update: {reboot-strategy: best-effort}}\n';
     const { run } = createFixture({ 'a.yaml': legacyConfig });
     const defaultRules = await run('check', 'a.yaml');
@@ -151,7 +151,7 @@ describe('check', () => {
   });
 });
 
-describe('plan', () => {
+describe('corral cloud-config plan', () => {
   it("lists a node's steps and what a process node skips", async () => {
     const { run } = createFixture({ 'a.yaml': validConfig });
     const { code, stdout, stderr } = await run('plan', 'a.yaml');
@@ -234,8 +234,8 @@ describe('plan', () => {
   });
 });
 
-describe('render', () => {
-  it('fills in addresses, or writes the files under a directory', async () => {
+describe('corral cloud-config render', () => {
+  it('prints the cloud-config with addresses filled in, or writes its files to the directory given by --to', async () => {
     const { home, run } = createFixture({ 'a.yaml': validConfig });
     const text = await run('render', 'a.yaml');
     const files = await run('render', 'a.yaml', '--to', 'root', '--address', '10.0.0.1', '-q');
@@ -251,8 +251,8 @@ describe('render', () => {
   });
 });
 
-describe('diff', () => {
-  it('prints the differences between the resulting nodes, and exits with 1 if there are some', async () => {
+describe('corral cloud-config diff', () => {
+  it('prints how the resulting nodes would differ, and exits with 1 if they do', async () => {
     const changedConfig = validConfig
       .replace('content: hello', 'content: goodbye')
       .replace('hostname: n1', 'hostname: n2');
@@ -282,7 +282,7 @@ describe('diff', () => {
 describe('a cloud-config larger than 1 MiB', () => {
   const oversizedConfig = '#cloud-config\n#'.padEnd(1024 * 1024 + 1, 'x');
 
-  it('is reported as a finding by check, from a file or stdin', async () => {
+  it('is reported as a finding by `cloud-config check`, whether read from a file or stdin', async () => {
     const { home } = createFixture({ 'a.yaml': oversizedConfig });
 
     const { code, stdout } = await runInProcess(
@@ -298,7 +298,7 @@ describe('a cloud-config larger than 1 MiB', () => {
     expect(code).toBe(8);
   });
 
-  it.each(['plan', 'render'])('is rejected by %s', async (command) => {
+  it.each(['plan', 'render'])('is rejected by `cloud-config %s`', async (command) => {
     const { code, stderr } = await createFixture({ 'a.yaml': oversizedConfig }).run(
       command,
       'a.yaml',

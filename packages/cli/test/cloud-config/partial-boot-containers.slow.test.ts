@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 it.runIf(hasContainers)(
-  'reports a partly applied cloud-config, and --recreate still works afterwards',
+  'reports a partly applied cloud-config, and can then recreate the cluster with --recreate',
   async () => {
     const file = join(home, 'part.yaml');
     writeFileSync(file, config);

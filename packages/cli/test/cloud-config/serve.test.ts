@@ -52,7 +52,7 @@ it('opens the page in a browser and serves it until Ctrl-C', async () => {
   await expect(fetch(url)).rejects.toThrow();
 });
 
-it('warns about a missing browser and a non-loopback address', async () => {
+it('warns if no browser can be started, and if --host is not a loopback address', async () => {
   const { stderr, stdout } = await serve(['--open', '--host', '0.0.0.0', '-o', 'json']);
 
   const { url } = JSON.parse(stdout) as { readonly url: string };

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { runAsSubprocess, launcher, createTempHome } from '../run-cli.js';
 
-it('stops reading an endless stdin at the limit, and exits normally', async () => {
+it('stops reading an endless stdin at the 1 MiB limit, and reports the limit as an error', async () => {
   const command = ['sh', '-c', 'yes 2>/dev/null | "$@"', 'sh', launcher];
 
   const result = await runAsSubprocess(['cloud-config', 'check', '-'], {

@@ -119,7 +119,7 @@ function createHomeWithCleanup(): string {
   return home;
 }
 
-describe('killing corral up during the boot', () => {
+describe('killing `corral up` during the boot', () => {
   it.each(['preflight', 'discovery', 'central nodes'])(
     'leaves no partial cluster if SIGKILL arrives after the "%s" step',
     async (step) => {
@@ -192,7 +192,7 @@ describe('a running cluster', () => {
     for (const cleanup of cleanups) cleanup();
   });
 
-  it('can be created by two concurrent up commands', async () => {
+  it('can be created by two concurrent `corral up` commands', async () => {
     const ups = await Promise.all([
       runAsSubprocess(upArgs, { home }),
       runAsSubprocess(upArgs, { home }),
@@ -206,43 +206,49 @@ describe('a running cluster', () => {
     ['SIGINT', 130],
     ['SIGTERM', null],
     ['SIGHUP', null],
-  ] as const)('can be watched with status -w until %s', async (signal, exitCode) => {
-    await ensureUp();
+  ] as const)(
+    'can be watched with `corral status -w` until %s arrives',
+    async (signal, exitCode) => {
+      await ensureUp();
 
-    const { code } = await runAsSubprocess(['status', '-w'], {
-      home,
-      onOutput: (text, kill) => {
-        if (text.includes('HEALTHY')) kill(signal);
-      },
-    });
+      const { code } = await runAsSubprocess(['status', '-w'], {
+        home,
+        onOutput: (text, kill) => {
+          if (text.includes('HEALTHY')) kill(signal);
+        },
+      });
 
-    expect(code).toBe(exitCode);
-  });
+      expect(code).toBe(exitCode);
+    },
+  );
 
   it.each([
-    ['if the parent shell ignores it', ['sh', '-c', 'trap "" HUP; exec "$0" "$@"', launcher], {}],
+    ['that the parent shell ignores', ['sh', '-c', 'trap "" HUP; exec "$0" "$@"', launcher], {}],
     ['under nohup, even if npx reset the signal', [launcher], { _: '/usr/bin/nohup' }],
-  ])('keeps status -w running on SIGHUP %s', async (_label, command, environment) => {
-    await ensureUp();
+  ])(
+    'can still be watched with `corral status -w` after a SIGHUP %s',
+    async (_label, command, environment) => {
+      await ensureUp();
 
-    const { code, stderr } = await runAsSubprocess(['status', '-w'], {
-      home,
-      command,
-      environment,
-      onOutput: (text, kill) => {
-        if (!text.includes('HEALTHY')) return;
-        kill('SIGHUP');
-        kill('SIGINT');
-      },
-    });
+      const { code, stderr } = await runAsSubprocess(['status', '-w'], {
+        home,
+        command,
+        environment,
+        onOutput: (text, kill) => {
+          if (!text.includes('HEALTHY')) return;
+          kill('SIGHUP');
+          kill('SIGINT');
+        },
+      });
 
-    expect(code, stderr).toBe(130);
-    expect(stderr, 'SIGINT counts as the first interruption').not.toContain(
-      'exited without waiting',
-    );
-  });
+      expect(code, stderr).toBe(130);
+      expect(stderr, 'SIGINT counts as the first interruption').not.toContain(
+        'exited without waiting',
+      );
+    },
+  );
 
-  it('keeps running while gc kills the processes of a deleted cluster', async () => {
+  it('keeps running while `corral gc` kills the processes of a deleted cluster', async () => {
     await ensureUp();
     const orphan = spawn('/bin/sh', ['-c', 'exec sleep 600'], {
       env: { CORRAL_NODE: `${home}/clusters/vanished#n1` },
@@ -291,7 +297,7 @@ describe('a running cluster', () => {
     expect(recreated.stdout).toMatch(/^Ready/);
   });
 
-  it('leaves no process, port or directory when down follows a daemon crash', async () => {
+  it('leaves no process, port or directory behind when `corral down` follows a daemon crash', async () => {
     await ensureUp();
     const urls = await fetchClientUrls(home);
 
@@ -305,7 +311,7 @@ describe('a running cluster', () => {
   });
 });
 
-it('lists the clusters that gc skips because they are already shutting down', () => {
+it('lists the clusters that `corral gc` skips because they are already shutting down', () => {
   const garbage = {
     processes: 0,
     onEngine: 2,

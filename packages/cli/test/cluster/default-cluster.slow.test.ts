@@ -241,7 +241,7 @@ describe('the default cluster', () => {
     await corralOk('etcdctl --user root:pw auth disable', v3);
   });
 
-  it('requires root credentials for reset, which then disables authentication', async () => {
+  it('requires root credentials for `corral reset`, which then disables authentication', async () => {
     await send(`${workerUrl}/v2/auth/users/root`, 'DELETE');
     await corralOk('reset');
     for (const line of ['put left over', 'user add root:pw', 'auth enable']) {

@@ -19,7 +19,7 @@ const hideLinuxScript = [
 ].join(' && ');
 
 it.runIf(skipReason === '')(
-  'runs a container cluster through up, fault, heal and down on a host without /proc',
+  'boots, kills, heals and removes a container node on a host without /proc',
   async () => {
     const home = createTempHome(onTestFinished);
     const name = `bare-${process.pid}`;

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { describeNotReady } from '../../src/options/timeout.js';
 
-it("gives the etcd unit's reason, or the node's state if the node is not running", () => {
+it("reports why the etcd unit is not ready, or the node's state if the node is not running", () => {
   const name = 'etcd2.service';
   const unit = { name, state: 'skipped' as const, reason: 'waits for slow.service' };
 

@@ -23,7 +23,7 @@ coreos:
     listen-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://$private_ipv4:2379,http://127.0.0.1:2379
     advertise-client-urls: http://$private_ipv4:2379
-  # Its port is published for that; no engine needs to run.
+  # Declaring the socket publishes its port. Docker does not need to run.
   units:
     - name: docker-tcp.socket
       content: |
@@ -52,8 +52,8 @@ afterAll(async () => {
   if (hasContainers) await corral('down', name);
 });
 
-describe.runIf(hasContainers)('access to a container node', () => {
-  it('runs commands with exec and passes their exit codes through', async () => {
+describe.runIf(hasContainers)('CLI commands on a container node', () => {
+  it('runs commands with `corral exec` and passes their exit codes through', async () => {
     const health = await corral('exec', 'leader', '-n', name, '--', 'etcdctl', 'cluster-health');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'echo no >&2; exit 7');
     const missing = await corral('exec', 'n1', '--', 'no-such-program');
@@ -66,14 +66,14 @@ describe.runIf(hasContainers)('access to a container node', () => {
     );
   });
 
-  it('reads shell commands from stdin without a terminal', async () => {
+  it('runs commands piped to `corral shell` without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME in $PWD; exit 5\n');
     const result = await runInProcess(['shell', 'n1', '-n', name], { home, stdin });
 
     expect([result.code, result.stdout]).toEqual([5, 'n1 in /root\n']);
   });
 
-  it('logs in over ssh as core repeatedly, without prompting', async () => {
+  it('logs in over ssh as the user `core` repeatedly, without prompting', async () => {
     const first = await corral('ssh', 'n1', '-n', name, '--', 'id', '-un;', 'exit 9');
     const second = await corral('ssh', 'leader', 'sudo -n id -un');
     const knownHosts = readFileSync(join(home, 'clusters', name, 'ssh', 'known_hosts'), 'utf8');
@@ -84,7 +84,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
     expect(knownHosts).toMatch(new RegExp(`^${name}\\.n1\\.[0-9a-f]{12} ssh-ed25519 `));
   });
 
-  it('passes a port forwarding option through to ssh', async () => {
+  it('passes a port forwarding option of `corral ssh` through to ssh', async () => {
     const port = await freePort();
     const forward = ['-o', 'ExitOnForwardFailure=yes', '-L', `127.0.0.1:${port}:127.0.0.1:2379`];
     let versionBody: Promise<string> | undefined;
@@ -145,7 +145,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
     expect(statSync(join(home, 'back')).mode & 0o777).toBe(0o751);
   });
 
-  it('reads the log of any unit from the journal', async () => {
+  it("reads a unit's log from the journal", async () => {
     const storeLog = await corral('logs', '-n', name, '--grep', '^\\{');
     const bootLog = await corral('logs', '-n', name, 'n1', '--unit', 'corral-node');
     const missingLog = await corral('logs', '-n', name, 'n1', '--unit', 'nothing');

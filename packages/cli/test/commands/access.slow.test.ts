@@ -37,8 +37,8 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-describe('exec', () => {
-  it("finds a node by role and accepts Corral's options before --", async () => {
+describe('corral exec', () => {
+  it("finds a node by role and accepts Corral's options before `--`", async () => {
     const result = await corral('exec', 'leader', '-n', 'acc', '--', 'sh', '-c', 'pwd; exit 7');
 
     expect([result.code, result.stdout, result.stderr]).toEqual([7, `${root}\n`, '']);
@@ -71,7 +71,7 @@ describe('exec', () => {
   });
 });
 
-it('does not start the program if a signal arrives first', async () => {
+it('does not start the program if `corral exec` or `corral etcdctl` is already interrupted', async () => {
   const signal = AbortSignal.abort(new Error('interrupted'));
   const lines = [
     ['exec', 'n1', '--', 'echo', 'ran'],
@@ -84,7 +84,7 @@ it('does not start the program if a signal arrives first', async () => {
   }
 });
 
-describe('shell', () => {
+describe('corral shell', () => {
   it('reads commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME; exit 5\n');
     const result = await runInProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
@@ -93,8 +93,8 @@ describe('shell', () => {
   });
 });
 
-describe('ssh', () => {
-  it('suggests corral shell, because process nodes have no sshd', async () => {
+describe('corral ssh', () => {
+  it('suggests `corral shell`, because process nodes have no sshd', async () => {
     const { code, stderr } = await corral('ssh', 'n1', '-n', 'acc', '--', 'uptime', '-p');
 
     expect(code).toBe(5);
@@ -104,7 +104,7 @@ describe('ssh', () => {
   });
 });
 
-describe('env', () => {
+describe('corral env', () => {
   it("lists the named node's address first", async () => {
     const clientUrl = async (node: string): Promise<string> => {
       const { nodes } = JSON.parse((await corral('status', '-o', 'json')).stdout) as ClusterStatus;
@@ -131,7 +131,7 @@ describe('env', () => {
     );
   });
 
-  it('prints variables under which the etcdctl command suggested by up works', () => {
+  it('prints variables that work with the etcdctl command that `corral up` suggests', () => {
     const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(upOutput) ?? [];
     const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(upOutput) ?? [];
     const script = `corral() { '${launcher}' "$@"; }; ${variables} && corral ${write}`;
@@ -192,7 +192,7 @@ describe('env', () => {
   });
 });
 
-describe('etcdctl', () => {
+describe('corral etcdctl', () => {
   const corralV3 = (...args: readonly string[]): Promise<RunResult> =>
     runInProcess(args, { home, environment: { ...environment, ETCDCTL_API: '3' } });
 
@@ -210,7 +210,7 @@ describe('etcdctl', () => {
     expect(results).toEqual([...outputs, ...outputs].map((output) => [0, output]));
   });
 
-  it('suggests the v3 command when a v2 listing finds nothing', async () => {
+  it('suggests the v3 command when a v2 listing fails because the keys exist only in v3', async () => {
     await corral('etcdctl', 'put', 'colors/sky', 'blue');
 
     const { code, stdout, stderr } = await corral('etcdctl', 'ls', 'colors');
@@ -225,7 +225,7 @@ describe('etcdctl', () => {
     expect((await corralV3('etcdctl', ...v3Command.split(' '))).stdout).toMatch(/^colors\/sky\n/);
   });
 
-  it('suggests the v3 key without its leading slash', async () => {
+  it('suggests the matching v3 key, without the leading slash, when a v2 `get` finds nothing', async () => {
     await corral('etcdctl', 'put', 'plain', 'here');
 
     const { stderr } = await corral('etcdctl', 'get', '/plain');
@@ -272,7 +272,7 @@ describe('etcdctl', () => {
   });
 });
 
-describe('cp', () => {
+describe('corral cp', () => {
   it('copies a file to a node and back, using relative paths', async () => {
     writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
     mkdirSync(join(home, 'back'));
@@ -288,7 +288,7 @@ describe('cp', () => {
     expect(download.stderr).toBe('');
   });
 
-  it('treats - as a tar archive on stdout or stdin', async () => {
+  it('treats the operand `-` as a tar archive on stdout or stdin', async () => {
     mkdirSync(join(root, 'from'), { recursive: true });
     mkdirSync(join(root, 'to'), { recursive: true });
     writeFileSync(join(root, 'from', 'a'), 'a\n');
@@ -328,7 +328,7 @@ describe('cp', () => {
   });
 });
 
-it('rejects exec on a killed node, but still allows cp and logs', async () => {
+it('rejects `corral exec` on a killed node, but still allows `corral cp` and `corral logs`', async () => {
   await corral('fault', 'kill', 'n1');
 
   const result = await corral('exec', 'n1', '-n', 'acc', '--', 'true');
@@ -343,7 +343,7 @@ it('rejects exec on a killed node, but still allows cp and logs', async () => {
   expect(logs.stdout).toContain('starting member');
 });
 
-it('allows corral stop from inside a node, but rejects corral down', async () => {
+it('allows `corral stop` from inside a node, but rejects `corral down`', async () => {
   const runOnNode = (command: string): Promise<RunResult> =>
     runAsSubprocess(['exec', 'w1', '--', launcher, command], { home });
 

@@ -42,7 +42,7 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-describe('up', () => {
+describe('corral up', () => {
   it('prints one line per step on stderr and the result on stdout', () => {
     expect(up.code, up.stderr).toBe(0);
     const line = /^\d{4}-\d\d-\d\dT[\d:.]+Z (ok \w+(?: \w+)?) {2,}\S.* {2}\d+\.\d s$/;
@@ -88,7 +88,7 @@ describe('up', () => {
     );
   });
 
-  it('suggests node add or node rm for a different number of workers', async () => {
+  it('suggests `corral node add` or `corral node rm` if --workers differs from the running cluster', async () => {
     const moreWorkers = await corral('up', '--workers', '3');
     const fewerWorkers = await corral('up', '--workers', '0');
 
@@ -100,7 +100,7 @@ describe('up', () => {
   });
 });
 
-describe('status and ls', () => {
+describe('`corral status` and `corral ls`', () => {
   it('prints the status as a table or as JSON', async () => {
     const text = (await corral('status')).stdout;
     const status = await corralJson('status');
@@ -136,7 +136,7 @@ describe('commands on a running cluster', () => {
     expect(missing.stderr).toMatch(/^Error: +100: Key not found/);
   });
 
-  it("runs exec in the node's root directory, with the node's etcd endpoint", async () => {
+  it("runs a `corral exec` command in the node's root directory, with the node's etcd endpoint", async () => {
     const viaWorker = await corral('exec', 'w1', '--', 'etcdctl', 'get', '/hello');
     const pwd = await corral('exec', 'n1', '--', 'pwd');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'exit 7');
@@ -146,7 +146,7 @@ describe('commands on a running cluster', () => {
     expect(failed.code).toBe(7);
   });
 
-  it('applies link faults to a program that exec runs on a node', async () => {
+  it('applies link faults to a program that `corral exec` runs on a node', async () => {
     const { nodes } = await corralJson('status');
     const [url = ''] = nodes.find((node) => node.name === 'n2')?.clientUrls ?? [];
     const get = [
@@ -173,14 +173,14 @@ describe('commands on a running cluster', () => {
     expect(fromOutside.stdout).toBe('world\n');
   });
 
-  it('reports a missing program in exec', async () => {
+  it('reports that the program given to `corral exec` does not exist', async () => {
     const { code, stderr } = await corral('exec', 'n1', '--', 'no-such-program');
 
     expect(code).toBe(127);
     expect(stderr).toMatch(/E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1/);
   });
 
-  it('prints and unsets the variables for etcd clients', async () => {
+  it('prints and unsets the variables for etcd clients with `corral env`', async () => {
     const { stdout } = await corral('env');
     const unset = await corral('env', '--unset');
     const extractUrl = (text: string): string | undefined => /CORRAL_URL=(.*)/.exec(text)?.[1];
@@ -213,14 +213,14 @@ describe('commands on a running cluster', () => {
     ]);
   });
 
-  it('rejects an invalid regular expression in logs --grep', async () => {
+  it('rejects an invalid regular expression in `corral logs --grep`', async () => {
     const { code, stderr } = await corral('logs', '--grep', '(');
 
     expect(code).toBe(2);
     expect(stderr).toContain('--grep (: Invalid regular expression');
   });
 
-  it('waits for states and keys, and times out on a missing key', async () => {
+  it('waits for a cluster state or a key with `corral wait`, and times out on a missing key', async () => {
     expect((await corral('wait', '--for', 'ready')).code).toBe(0);
     expect((await corral('wait', 'converged')).code).toBe(0);
     expect((await corral('wait', '--for', 'key/hello')).code).toBe(0);
@@ -326,7 +326,7 @@ describe('injecting and healing faults', () => {
     expect(faultList.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s\n$/);
   });
 
-  it('injects client faults at the addresses that corral env prints', async () => {
+  it('injects client faults at the addresses that `corral env` prints', async () => {
     const { stdout } = await corral('env', 'n1');
     const url = /CORRAL_URL=(.*)/.exec(stdout)?.[1] ?? '';
     const fetchStatus = (): Promise<string> =>
@@ -374,7 +374,7 @@ describe('injecting and healing faults', () => {
     expect((await corral('fault', 'ls')).stdout).toBe('none\n');
   });
 
-  it('keeps the cluster leaderless until a central node is healed', async () => {
+  it('keeps the cluster leaderless under a `no-leader` fault until a central node is healed', async () => {
     const injected = await corral('fault', 'no-leader', '--for', '10m');
     const faultList = await corral('fault', 'ls');
     const healed = await corral('fault', 'heal', 'n2');
@@ -428,7 +428,7 @@ describe('injecting and healing faults', () => {
     ['drop', 'n1:n2', /fault drop is not available here: .* TCP hides packet loss/],
     ['clock', 'n1', /fault clock is not available here: process nodes share the clock/],
     ['disk', 'n1', /fault disk is not available here: process nodes share the disk/],
-  ])('explains why process nodes do not support the %s fault', async (kind, target, message) => {
+  ])('explains why process nodes do not support the `%s` fault', async (kind, target, message) => {
     const { code, stderr } = await corral('fault', kind, target);
 
     expect(code).toBe(5);
@@ -436,7 +436,7 @@ describe('injecting and healing faults', () => {
     expect(stderr).toMatch(message);
   });
 
-  it('omits faults that no runtime supports from the help', async () => {
+  it('lists only faults that some runtime supports in the help', async () => {
     const { stdout } = await corral('fault', '--help');
 
     expect(stdout).toContain('\n  drop ');
@@ -497,7 +497,7 @@ describe('injecting and healing faults', () => {
 });
 
 describe('cleanup', () => {
-  it('leaves nothing behind after down', async () => {
+  it('leaves nothing behind after `corral down`', async () => {
     const down = await corral('down');
 
     expect(down.stdout).toMatch(

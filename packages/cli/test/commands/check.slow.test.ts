@@ -20,7 +20,7 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-describe('check without an existing cluster', () => {
+describe('`corral check` without an existing cluster', () => {
   // The v3 API also enables the watch and lock workloads.
   it('passes on a temporary cluster and leaves only the results directory', async () => {
     const args = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
@@ -61,7 +61,7 @@ describe('check without an existing cluster', () => {
     expect(stderr).not.toContain('a fresh cluster');
   });
 
-  it('check report reaches the same verdict from the saved history', async () => {
+  it('reaches the same verdict when `corral check report` reads the saved history', async () => {
     const byFile = await corral('check', 'report', 'corral-check-5/history.ndjson');
     expect(byFile.stdout).toContain(' corral-check-5/timeline.html\n');
 
@@ -94,7 +94,7 @@ describe('check without an existing cluster', () => {
   });
 });
 
-describe('check of an existing cluster', () => {
+describe('`corral check` on an existing cluster', () => {
   beforeAll(async () => {
     const { code, stderr } = await corral('up', 'one', '--central', '1', '--workers', '0');
     expect(code, stderr).toBe(0);
@@ -128,7 +128,7 @@ describe('check of an existing cluster', () => {
     expect(readFileSync(join(outDir, 'logs/n1.log'), 'utf8')).toContain('leader');
   });
 
-  it('passes the queue workload', async () => {
+  it('passes with the `queue` workload', async () => {
     const { code, stdout, stderr } = await check(
       '--workload',
       'queue',
@@ -146,7 +146,7 @@ describe('check of an existing cluster', () => {
     expect(existsSync(join(home, 'corral-check-5-2'))).toBe(true);
   });
 
-  it('deletes its keys with --endpoints, and prints a working reproduce command', async () => {
+  it('deletes its keys after a run with --endpoints, and prints a command that reproduces the run', async () => {
     const { nodes } = await Cluster.attach(home, 'one').status();
     const url = nodes[0]?.clientUrls[0] ?? '';
     const client = await Cluster.attach(home, 'one').client();

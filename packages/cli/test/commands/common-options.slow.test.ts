@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 describe('output formats', () => {
-  it('supports -o name, -o yaml and -o wide in list commands', async () => {
+  it('supports `-o name`, `-o yaml` and `-o wide` in list commands', async () => {
     expect((await corral('ls', '-o', 'name')).stdout).toBe('ops\n');
     expect((await corral('node', 'ls', '-o', 'name')).stdout).toBe('n1\nw1\n');
     expect((await corral('status', '-o', 'name')).stdout).toBe('n1\nw1\n');
@@ -44,7 +44,7 @@ describe('output formats', () => {
     expect((await corral('ls', '-o', 'wide')).stdout).toContain(join(home, 'clusters', 'ops'));
   });
 
-  it('rejects -o wide for an action and lists the supported formats', async () => {
+  it('rejects `-o wide` for `corral stop` and lists the supported formats', async () => {
     const { code, stderr } = await corral('stop', '-o', 'wide');
 
     expect(code).toBe(2);
@@ -52,7 +52,7 @@ describe('output formats', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it("prints a node's details as text or JSON with node inspect", async () => {
+  it("prints a node's details as text or JSON with `corral node inspect`", async () => {
     const { stdout } = await corral('node', 'inspect', 'n1');
     const json = JSON.parse((await corral('node', 'inspect', 'n1', '-o', 'json')).stdout) as object;
 
@@ -74,7 +74,7 @@ describe('output formats', () => {
   });
 });
 
-it('leaves no data behind after a rejected export', async () => {
+it('creates no data directory if `corral export` is rejected', async () => {
   const [dataDir, outDir] = [join(home, 'data'), join(home, 'out')];
   mkdirSync(outDir);
   writeFileSync(join(outDir, 'compose.yaml'), 'mine');
@@ -119,7 +119,7 @@ it('tells the user how to build the image that an export needs', async () => {
 });
 
 it.each(['corral', 'etcd'])(
-  'exports only the data for a %s store, and boots a cluster from it',
+  'exports only the data with `--store %s`, and boots a cluster from it',
   async (store) => {
     const dataDir = join(home, `data-only-${store}`);
     await corral('etcdctl', '-n', 'ops', 'put', 'kept', 'here');
@@ -191,7 +191,7 @@ describe('cluster selection', () => {
 });
 
 describe('destructive commands', () => {
-  it('--dry-run describes the effect and changes nothing', async () => {
+  it('only describes the effect with --dry-run', async () => {
     const down = await corral('down', 'ops', '--dry-run');
     const rm = await corral('node', 'rm', 'w1', '--dry-run', '-n', 'ops');
     const recreate = await corral('up', 'ops', '--recreate', '--dry-run');
@@ -208,7 +208,7 @@ describe('destructive commands', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('up --dry-run reports the same errors and warnings as a real up', async () => {
+  it('reports the same errors and warnings for `corral up` with --dry-run as without it', async () => {
     const badName = await corral('up', 'BAD NAME', '--dry-run');
     const tooMany = await corral('up', 'new', '--central', '500', '--dry-run');
     const conflicting = await corral('up', 'ops', '--central', '3', '--dry-run');
@@ -229,7 +229,7 @@ describe('destructive commands', () => {
     expect(JSON.parse(fresh.stdout)).toMatchObject({ name: 'new', would: 'boot', central: 3 });
   });
 
-  it('up --recreate asks for confirmation, and an empty reply keeps the cluster', async () => {
+  it('asks for confirmation on `corral up --recreate`, and keeps the cluster on an empty reply', async () => {
     const questions: string[] = [];
     const prompt = (question: string): Promise<string> => {
       questions.push(question);
@@ -249,7 +249,7 @@ describe('destructive commands', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('up --recreate removes nothing if the cloud-config is invalid', async () => {
+  it('removes nothing on `corral up --recreate` if the cloud-config is invalid', async () => {
     const file = join(home, 'bad.yaml');
     writeFileSync(file, '#cloud-config\ncoreos:\n  etcd2: [1, 2\n');
 
@@ -262,7 +262,7 @@ describe('destructive commands', () => {
 });
 
 describe('timeouts and long-running commands', () => {
-  it('removes the new node when node add times out', async () => {
+  it('removes the new node when `corral node add` times out', async () => {
     const { code, stderr } = await corral('node', 'add', '-n', 'ops', '--timeout', '1ms');
 
     expect(code).toBe(6);
@@ -271,7 +271,7 @@ describe('timeouts and long-running commands', () => {
     expect((await corral('node', 'ls', '-o', 'name')).stdout).toBe('n1\nw1\n');
   });
 
-  it('removes the cluster before a timed-out up exits', async () => {
+  it('removes the new cluster before exiting when `corral up` times out', async () => {
     const { code, stderr } = await corral('up', 'late', ...smallCluster, '--timeout', '150ms');
 
     expect(code).toBe(6);
@@ -280,7 +280,7 @@ describe('timeouts and long-running commands', () => {
     expect(existsSync(join(home, 'clusters', 'late'))).toBe(false);
   });
 
-  it('exits status -w and logs -f with 130 on Ctrl-C', async () => {
+  it('exits with 130 on Ctrl-C during `corral status -w` and `corral logs -f`', async () => {
     const runUntilOutput = (args: readonly string[], expected: string): Promise<RunResult> => {
       const interrupt = new AbortController();
       const onStdout = (text: string): void => {
@@ -313,7 +313,7 @@ describe('timeouts and long-running commands', () => {
     expect(result.code).toBe(130);
   });
 
-  it('shows events in logs -f on a terminal or with --events', async () => {
+  it('shows cluster events in `corral logs -f` on a terminal or with --events', async () => {
     const interrupt = new AbortController();
     const output = { screen: '', pipe: '', withEvents: '' };
     const follow = (
@@ -386,7 +386,7 @@ describe('timeouts and long-running commands', () => {
     expect(links.map(([, url]) => `${url}\n`)).toEqual([stdout, stdout]);
   });
 
-  it('treats etcd, etcd2 and etcd2.service as the same unit in logs', async () => {
+  it('treats `etcd`, `etcd2` and `etcd2.service` as the same unit in `corral logs`', async () => {
     const results = ['etcd', 'etcd2', 'etcd2.service'].map((unit) =>
       corral('logs', 'n1', '-n', 'ops', '--unit', unit, '--grep', 'starting member'),
     );
@@ -397,7 +397,7 @@ describe('timeouts and long-running commands', () => {
   });
 });
 
-it('keeps the data and member IDs across stop and start', async () => {
+it('keeps the data and member IDs across `corral stop` and `corral start`', async () => {
   const members = async (): Promise<readonly unknown[]> => {
     const { nodes } = JSON.parse((await corral('status', 'ops', '-o', 'json')).stdout) as {
       readonly nodes: readonly { readonly memberId: string | null }[];
@@ -425,7 +425,7 @@ it('keeps the data and member IDs across stop and start', async () => {
   expect(readResult.stdout).toBe('world\n');
 });
 
-it('starts nodes that were shut down with poweroff', async () => {
+it('restarts powered-off nodes on `corral start`', async () => {
   for (const node of ['n1', 'w1']) await corral('exec', node, '-n', 'ops', '--', 'poweroff');
   await poll(
     async () => (/^STOPPED/.test((await corral('status', 'ops')).stdout) ? true : undefined),

@@ -10,7 +10,7 @@ import { runInProcess, createTempHome } from '../run-cli.js';
 const run = (...args: readonly string[]): ReturnType<typeof runInProcess> =>
   runInProcess(args, { home: createTempHome(onTestFinished) });
 
-describe('an invalid command line', () => {
+describe('command line parsing', () => {
   it.each([
     [['upp'], /unknown command 'upp'\. Did you mean up\?\n/],
     [['stat'], /unknown command 'stat'\. Did you mean status\?\n/],
@@ -53,7 +53,7 @@ describe('an invalid command line', () => {
     ['exec -it n1 sh', 'corral exec n1 -- sh'],
     ['exec -i -t n1 docker run -t a', 'corral exec n1 -- docker run -t a'],
     ['up -d', 'corral up'],
-  ])('translates "%s" from another tool to "%s"', async (line, equivalent) => {
+  ])('recognizes "%s" as another tool\'s syntax and suggests "%s"', async (line, equivalent) => {
     const { code, stderr } = await run(...line.split(' '));
 
     expect(stderr).toContain(`. Did you mean: ${equivalent}\n`);
@@ -73,7 +73,7 @@ describe('an invalid command line', () => {
     expect((await run(...line.split(' '))).stderr).toContain(`. Did you mean ${equivalent}?\n`);
   });
 
-  it('still gets a suggestion if the clusters cannot be listed', async () => {
+  it('suggests a command even if the clusters cannot be listed', async () => {
     const home = createTempHome(onTestFinished);
     writeFileSync(join(home, 'clusters'), '');
 
@@ -91,9 +91,9 @@ describe('an invalid command line', () => {
   });
 });
 
-describe('a missing resource', () => {
+describe('missing resources', () => {
   it.each(['status', 'stop', 'start', 'env', 'wait'])(
-    'makes corral %s fail if there is no cluster',
+    'fails `corral %s` if there is no cluster',
     async (verb) => {
       const { code, stderr } = await run(verb);
 
@@ -105,7 +105,7 @@ describe('a missing resource', () => {
     },
   );
 
-  it('makes eval "$(corral env)" fail if the cluster does not exist', () => {
+  it('fails `eval "$(corral env)"` if the cluster does not exist', () => {
     const script = 'set -e; eval "$("$0" "$1" env -n nowhere)"; echo continued';
     const corral = join(import.meta.dirname, '../../bin/corral.js');
     const args = ['-c', script, process.execPath, corral];
@@ -130,7 +130,7 @@ describe('a missing resource', () => {
     expect(stderr).toContain('corral up --runtime process');
   });
 
-  it('reports an unusable state directory in up and run', async () => {
+  it('reports an unusable state directory in `corral up` and `corral run`', async () => {
     const file = join(createTempHome(onTestFinished), 'file');
     writeFileSync(file, '');
     const home = join(file, 'home');
@@ -160,7 +160,7 @@ describe('a missing resource', () => {
 });
 
 describe('a cluster with a corrupt plan', () => {
-  it('is reported by ls and can be removed by down', async () => {
+  it('is reported by `corral ls` and can be removed by `corral down`', async () => {
     const home = createTempHome(onTestFinished);
     const clusterDir = join(home, 'clusters', 'torn');
     mkdirSync(clusterDir, { recursive: true });
@@ -176,7 +176,7 @@ describe('a cluster with a corrupt plan', () => {
     expect(existsSync(clusterDir)).toBe(false);
   });
 
-  it('is not removed by a bare down if there are several clusters', async () => {
+  it('is not removed by `corral down` without a name if there are several clusters', async () => {
     const home = createTempHome(onTestFinished);
     for (const name of ['a', 'b']) {
       mkdirSync(join(home, 'clusters', name), { recursive: true });
@@ -191,7 +191,7 @@ describe('a cluster with a corrupt plan', () => {
   });
 });
 
-describe('up with invalid input', () => {
+describe('`corral up` with invalid input', () => {
   it('rejects an invalid name or node count, and creates nothing', async () => {
     const home = createTempHome(onTestFinished);
     const badName = await runInProcess(['up', 'My Cluster'], { home });
@@ -251,7 +251,7 @@ describe('up with invalid input', () => {
     expect(code).toBe(8);
   });
 
-  it('rejects a central cloud-config without etcd settings', async () => {
+  it('rejects a cloud-config for central nodes that has no etcd settings', async () => {
     const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\nhostname: alone\n');

@@ -53,7 +53,7 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-describe('fleetctl against the cluster', () => {
+describe('corral fleetctl', () => {
   it('starts a unit from a local file, and shows its status and journal', async () => {
     const started = await fleetctl('start ./web@1');
     const status = await fleetctl('status web@1');
@@ -75,7 +75,7 @@ describe('fleetctl against the cluster', () => {
     );
   });
 
-  it('passes the arguments after ssh to the remote program', async () => {
+  it('passes the arguments of `fleetctl ssh` to the remote program, even --endpoint', async () => {
     expect(await fleetctl('ssh web@1 echo --endpoint there')).toMatchObject({
       code: 0,
       stdout: '--endpoint there\n',
@@ -84,7 +84,7 @@ describe('fleetctl against the cluster', () => {
 });
 
 describe('fleet units', () => {
-  it('appear in the status, as text and as JSON', async () => {
+  it('appear in `corral status`, as text and as JSON', async () => {
     const status = JSON.parse((await corral('status', '-o', 'json')).stdout) as { fleet: unknown };
 
     expect((await corral('status')).stdout).toContain('fleet\n  web@1.service  running on n1\n');
@@ -100,7 +100,7 @@ describe('fleet units', () => {
     });
   });
 
-  it('wait succeeds for a running unit, and explains a timeout for an unscheduled one', async () => {
+  it('can be awaited with `corral wait`, whose timeout error explains why a unit is unscheduled', async () => {
     await fleetctl('start --no-block ./web@2');
 
     const running = await corral('wait', '--for', 'unit/web@1=running');

@@ -27,19 +27,19 @@ describe('corral help', () => {
     },
   );
 
-  it('explains under E_FAILED what to do if no request reaches the cluster in corral try', async () => {
+  it('explains under E_FAILED what to do if no request reaches the cluster during `corral try`', async () => {
     const { stdout } = await run('help', 'E_FAILED');
 
     expect(stdout).toMatch(/corral try[^]+\nWhat to do\n[^]+ETCD_ENDPOINTS/);
   });
 
-  it('mentions the --port option of up, run and try under E_PORT_TAKEN', async () => {
+  it('mentions the --port option of `corral up`, `corral run` and `corral try` under E_PORT_TAKEN', async () => {
     const { stdout } = await run('help', 'E_PORT_TAKEN');
 
     expect(stdout.replace(/\s+/g, ' ')).toContain('--port to corral up, corral run or corral try');
   });
 
-  it('accepts lowercase error IDs and lists all of them', async () => {
+  it('accepts a lowercase error ID, and lists all IDs under the topic `errors`', async () => {
     const lowercase = await run('help', 'e_port_taken');
     const all = await run('help', 'errors');
 
@@ -61,14 +61,14 @@ describe('corral help', () => {
     expect(stderr).toContain(message);
   });
 
-  it('prints the same text for a command as --help', async () => {
+  it("prints the same text as the command's own --help option", async () => {
     expect((await run('help', 'node', 'rm')).stdout).toBe(
       (await run('node', 'rm', '--help')).stdout,
     );
     expect((await run('help')).stdout).toBe((await run('--help')).stdout);
   });
 
-  it('lists the parts of each component in the help for dev', async () => {
+  it('lists the parts of each component in the help for `corral dev`', async () => {
     const { stdout } = await run('help', 'dev');
 
     expect(stdout.replace(/\s+/g, ' ')).toContain(
@@ -103,7 +103,7 @@ it("describes Corral's purpose in --help, with a command for each use", async ()
   );
 });
 
-describe('help of etcdctl and fleetctl', () => {
+describe('help and version output of etcdctl and fleetctl', () => {
   it.each([
     ['etcdctl --help', /^NAME:\n\s+etcdctl/],
     ['etcdctl --version', /^etcdctl version 2/],
@@ -114,7 +114,7 @@ describe('help of etcdctl and fleetctl', () => {
     ['etcdctl version', /^etcdctl version: 3/],
     ['fleetctl --help', /^NAME:\n\s+fleetctl/],
     ['fleetctl --version', /^fleetctl version/],
-  ])('runs %s without a cluster', async (line, pattern) => {
+  ])('runs `corral %s` without a cluster', async (line, pattern) => {
     const { code, stdout, stderr } = await run(...line.split(' '));
 
     expect(stderr).toBe('');
@@ -122,7 +122,7 @@ describe('help of etcdctl and fleetctl', () => {
     expect(code).toBe(0);
   });
 
-  it('does not treat --help after -- as a request for help', async () => {
+  it('does not treat `--help` after `--` as a request for help', async () => {
     const { stderr } = await run('etcdctl', 'exec-watch', '/a', '--', 'echo', '--help');
 
     expect(stderr).toContain('E_UNKNOWN_CLUSTER');
@@ -145,7 +145,7 @@ it.each([
   expect(findSimilar(input, commands)).toEqual(expected);
 });
 
-it('returns at most three suggestions and ignores leading dashes', () => {
+it('findSimilar returns at most three suggestions and ignores leading dashes', () => {
   expect(findSimilar('a', ['ab', 'ac', 'ad', 'ae'])).toEqual(['ab', 'ac', 'ad']);
   expect(findSimilar('--cnetral', ['--central', '--workers', '--help'])).toEqual(['--central']);
 });

@@ -57,14 +57,14 @@ const images = [
   },
 ];
 
-it('lists all targets in image build --help', async () => {
+it('lists all targets in `corral image build --help`', async () => {
   const { stdout } = await run(['image', 'build', '--help']);
   const [, targets = ''] = /^ +targets +([^;]+);/m.exec(stdout) ?? [];
 
   expect(targets.split(/,\s+/)).toEqual(imageTargets);
 });
 
-describe('image command errors', () => {
+describe('`corral image` errors', () => {
   it.each([
     [
       ['image', 'build', 'nodes'],
@@ -82,7 +82,7 @@ describe('image command errors', () => {
     expect(stdout).toBe('');
   });
 
-  it('rejects a missing archive before contacting Docker', async () => {
+  it('rejects loading a missing archive before contacting Docker', async () => {
     const { code, stderr } = await run(['image', 'load', '/no/such.tar']);
 
     expect(code).toBe(1);
@@ -90,7 +90,7 @@ describe('image command errors', () => {
     expect(stderr).toContain('docker save');
   });
 
-  it('rejects a directory before contacting Docker', async () => {
+  it('rejects loading a directory before contacting Docker', async () => {
     const directory = createTempHome(onTestFinished);
 
     const { code, stderr } = await run(['image', 'load', directory]);
@@ -100,7 +100,7 @@ describe('image command errors', () => {
   });
 
   it.each([['build'], ['ls'], ['rm', '--all']])(
-    'fails image %s without a Docker daemon',
+    'fails `corral image %s` without a Docker daemon',
     async (...args) => {
       const { code, stderr } = await run(['image', ...args]);
 
@@ -132,7 +132,7 @@ describe('image command errors', () => {
   });
 });
 
-it('checks the cloud-configs and the disk space before up builds the node image', async () => {
+it('checks the cloud-configs and the disk space before `corral up` builds the node image', async () => {
   const { environment, requests } = await startFakeDocker({
     '/info': { CgroupVersion: '1', DockerRootDir: '/proc' },
     '/networks': [],
@@ -159,7 +159,7 @@ it('checks the cloud-configs and the disk space before up builds the node image'
   expect(requests.filter((request) => request.startsWith('POST'))).toEqual([]);
 });
 
-describe('image ls', () => {
+describe('corral image ls', () => {
   it('prints a table, which includes the ID with -o wide', async () => {
     const { environment } = await startFakeDocker({ '/images/json': images });
 
@@ -171,7 +171,7 @@ describe('image ls', () => {
     expect(wide.stdout).toContain('0123456789ab');
   });
 
-  it('prints all fields with -o json and the reference with -o name', async () => {
+  it('prints all fields with `-o json`, and only the image reference with `-o name`', async () => {
     const { environment } = await startFakeDocker({ '/images/json': images });
 
     const json = await run(['image', 'ls', '-o', 'json'], environment);
@@ -191,7 +191,7 @@ describe('image ls', () => {
     expect(name.stdout).toBe('corral/etcd2:aaa\n');
   });
 
-  it('suggests image build if there are no images', async () => {
+  it('suggests `corral image build` if there are no images', async () => {
     const { environment } = await startFakeDocker({ '/images/json': [] });
 
     const { code, stderr } = await run(['image', 'ls'], environment);
@@ -201,8 +201,8 @@ describe('image ls', () => {
   });
 });
 
-describe('image rm and image load', () => {
-  it('prints the removed references', async () => {
+describe('`corral image rm` and `corral image load`', () => {
+  it('prints the image references that it removed', async () => {
     const { environment, requests } = await startFakeDocker({
       '/images/json': images,
       '/images/corral/etcd2:aaa': [],

@@ -18,7 +18,7 @@ afterAll(async () => {
 it.each([
   ['etcdctl', 'put'],
   ['exec n1 --', 'etcdctl put'],
-])('preserves the raw bytes of a value through corral %s', async (subcommand, put) => {
+])('preserves the raw bytes of a value through `corral %s`', async (subcommand, put) => {
   const byte = '$(printf "\\377")';
   const script = `'${launcher}' ${subcommand} ${put} k "${byte}ü" && '${launcher}' etcdctl get k -w json`;
   const environment = { ETCDCTL_API: '3', ETCDCTL_COMMAND_TIMEOUT: '60s' };

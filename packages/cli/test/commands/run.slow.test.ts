@@ -35,7 +35,7 @@ describe('corral run', () => {
     expect(Cluster.list(home)).toEqual([]);
   });
 
-  describe('a command that fails after a fault', () => {
+  describe('when the command fails after a fault', () => {
     let result: RunResult;
     beforeAll(async () => {
       // The script exits when the store becomes unreachable, which only the fault causes.
@@ -45,7 +45,7 @@ describe('corral run', () => {
       result = await corral(...runSmall, ...fault, '--', 'sh', '-c', script);
     });
 
-    it('returns its exit code', () => expect(result.code).toBe(3));
+    it("returns the command's exit code", () => expect(result.code).toBe(3));
 
     it("prints the command's last lines interleaved with the cluster's events", () => {
       expect(result.stderr).toMatch(
@@ -135,7 +135,7 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it('lets the command inject faults itself with corral fault', async () => {
+  it('lets the command inject its own faults with `corral fault`', async () => {
     const script = `${corralCommand} fault slow client --delay 1ms; ${corralCommand} fault kill leader --no-wait -o json`;
     const { code, stdout } = await corral(
       'run',
@@ -209,7 +209,7 @@ describe('the timeline of a failed run', () => {
     );
   });
 
-  it('includes the output at both the start and the end of a slow fault', () => {
+  it('includes the output at both the start and the end of a fault that takes a while to inject', () => {
     const output = 'abcdefghi'.split('').map((text, i) => ({ at: i * 100, text }));
     const timeline = renderTimeline({
       startWallTime: 0,
@@ -231,7 +231,7 @@ it.each([
   [999, false],
   [1_000, true],
 ])(
-  'wasFaultInjected for a fault that takes effect at 1000 ms in a %i ms run returns %s',
+  'in a run of %i ms, wasFaultInjected returns %s for a fault that takes effect at 1000 ms',
   (durationMs, isInjected) => {
     const spec = { kind: 'stop', node: 'n1' } as const;
     const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];

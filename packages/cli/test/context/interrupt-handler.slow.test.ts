@@ -32,7 +32,7 @@ describe('interrupting commands on a running cluster', () => {
   });
 
   describe.skipIf(!hasPtySupport)('closing the terminal', () => {
-    it('stops check run cleanly and restarts the killed leader', async () => {
+    it('stops `corral check run` cleanly and restarts the killed leader', async () => {
       const args = [...checkArgs, 'kill', '--out', join(home, 'closed')];
       const terminal = runInPty(args, { home, onCleanup: onTestFinished });
       await terminal.waitForOutput(/ kill +[1-9]/);
@@ -45,7 +45,7 @@ describe('interrupting commands on a running cluster', () => {
       expect(stdout).toMatch(/^PASS .*\n acknowledged writes lost +0 of [1-9]/);
     });
 
-    it('stops logs -f at its next line of output', async () => {
+    it('stops `corral logs -f` at its next line of output', async () => {
       const terminal = runInPty(['logs', '-f'], { home, onCleanup: onTestFinished });
       await terminal.waitForOutput(/n\d /);
 
@@ -56,7 +56,7 @@ describe('interrupting commands on a running cluster', () => {
     });
   });
 
-  it('aborts check run with exit code 141 when its progress pipe is closed', async () => {
+  it('aborts `corral check run` with exit code 141 when its progress pipe is closed', async () => {
     const args = [...checkArgs, 'slow', '--out', join(home, 'unread')];
     const line = `'${launcher}' ${args.join(' ')} 2>&1 | head -2; echo \${PIPESTATUS[0]}`;
 
@@ -67,20 +67,23 @@ describe('interrupting commands on a running cluster', () => {
   });
 });
 
-it.skipIf(!hasPtySupport)('undoes up when its terminal is closed', async () => {
-  const terminal = runInPty(['up', 'half', '--central', '1', '--workers', '0'], {
-    home,
-    onCleanup: onTestFinished,
-  });
-  await terminal.waitForOutput(/discovery/);
+it.skipIf(!hasPtySupport)(
+  'removes the new cluster if the terminal is closed during `corral up`',
+  async () => {
+    const terminal = runInPty(['up', 'half', '--central', '1', '--workers', '0'], {
+      home,
+      onCleanup: onTestFinished,
+    });
+    await terminal.waitForOutput(/discovery/);
 
-  terminal.close();
+    terminal.close();
 
-  expect(await terminal.waitForExit()).toBe(sighupExitCode);
-  expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
-});
+    expect(await terminal.waitForExit()).toBe(sighupExitCode);
+    expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
+  },
+);
 
-it('keeps the new cluster if the stdout of up is a closed pipe', async () => {
+it('keeps the new cluster if the stdout of `corral up` is a closed pipe', async () => {
   const line = `'${launcher}' up unread --central 1 --workers 0 | true`;
 
   const { stderr } = await runAsSubprocess(['-c', line], { home, command: ['bash'] });
@@ -108,7 +111,7 @@ describe('a second signal', () => {
     return { fakeProcess, handler, hasExited: () => exit.mock.calls.length > 0 };
   }
 
-  it('exits immediately, unless it is a repeated SIGHUP', () => {
+  it('makes the process exit immediately, unless it is a repeated SIGHUP', () => {
     const { fakeProcess, handler, hasExited } = createHandler();
     fakeProcess.emit('SIGHUP');
     fakeProcess.emit('SIGHUP');
@@ -119,7 +122,7 @@ describe('a second signal', () => {
     expect(hasExited()).toBe(true);
   });
 
-  it('is ignored if it is the Ctrl-C that npm forwards', async () => {
+  it('is ignored if it is npm forwarding the same Ctrl-C', async () => {
     const npm = spawn('sleep', ['600'], { argv0: 'npm exec corral up', stdio: 'ignore' });
     onTestFinished(() => void npm.kill('SIGKILL'));
     // /proc shows a process's command line only shortly after the process has started.

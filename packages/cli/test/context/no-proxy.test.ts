@@ -22,7 +22,7 @@ it('extends no_grpc_proxy if it is set', () => {
   expect(withNoProxy({ ...environment, no_grpc_proxy: '' }, plan)['no_grpc_proxy']).toBe('');
 });
 
-it('does not append to *, which works only as the sole entry', () => {
+it('does not append to `no_proxy=*`, because the wildcard works only as the sole entry', () => {
   expect(noProxyChanges({ http_proxy: 'http://p', no_proxy: '*', NO_PROXY: '*' }, plan)).toEqual(
     [],
   );

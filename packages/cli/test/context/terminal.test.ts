@@ -4,7 +4,7 @@ import { describeTerminal, isCi, toAscii } from '../../src/context/terminal.js';
 const tty = { stdoutIsTty: true, stderrIsTty: true, columns: 120 };
 const pipe = { stdoutIsTty: false, stderrIsTty: false, columns: undefined };
 
-describe('color', () => {
+describe('color support', () => {
   it.each([
     [{}, tty, true],
     [{}, pipe, false],
@@ -21,7 +21,7 @@ describe('color', () => {
     expect(color).toEqual({ stdout: expected, stderr: expected });
   });
 
-  it('is decided per stream, so a piped stdout has none', () => {
+  it('is decided per stream, so a piped stdout gets no color while stderr does', () => {
     const { colour: color, live } = describeTerminal({}, { ...tty, stdoutIsTty: false });
 
     expect(color).toEqual({ stdout: false, stderr: true });

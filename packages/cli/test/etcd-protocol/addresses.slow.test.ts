@@ -19,7 +19,7 @@ const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
 if (!hasIpv6) reportNotTested('--port at ::1 is not tested here: the host has no such address');
 const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
 
-describe('before a cluster boots', () => {
+describe('validation of --port and --env', () => {
   it.each([
     [['run', '--port', '0'], '--port 0: expected a number from 1 to 65535'],
     [['try', '--port', '2379', '--jobs', '2'], 'only one cluster can listen on the port'],
@@ -39,7 +39,7 @@ describe('before a cluster boots', () => {
     ['try', hasIpv6 ? '::1' : '127.0.0.1'],
     ['up', '0.0.0.0'],
   ])(
-    '%s rejects a port that is in use on %s, and never connects to it',
+    'fails `corral %s` if the port is in use on %s, without connecting to it',
     async (subcommand, host) => {
       const listener = await occupyPort(host);
       const command = subcommand === 'up' ? [] : ['--', 'echo', 'ran'];
@@ -59,7 +59,7 @@ describe('before a cluster boots', () => {
   );
 });
 
-it('lets a client of --port reconnect after the leader is killed', async () => {
+it('lets a client reconnect to the --port address after the leader is killed', async () => {
   const port = await findFreePort();
   const command = writeSuite(
     home,
@@ -95,7 +95,7 @@ it('lets a client of --port reconnect after the leader is killed', async () => {
   ]);
 });
 
-it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async () => {
+it('serves TLS on --port with `corral run --tls`, and keeps the GOFLAGS from the Go env file', async () => {
   const port = await findFreePort();
   mkdirSync(join(home, 'go'));
   writeFileSync(join(home, 'go', 'env'), 'GOFLAGS=-tags=integration\n');
@@ -111,7 +111,7 @@ it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async ()
   expect(stdout).toContain(` https://127.0.0.1:${port} -tags=integration -count=1\n`);
 });
 
-it('try injects faults into requests to the {url} address of --env', async () => {
+it('injects faults during `corral try` into requests to the `{url}` address of --env', async () => {
   const log = join(home, 'errors');
   const command = writeSuite(
     home,
@@ -141,7 +141,7 @@ it('try injects faults into requests to the {url} address of --env', async () =>
   expect(readFileSync(log, 'utf8')).toContain('ECONNRESET ECONNREFUSED\n');
 });
 
-it('up --port forwards to a live member after a pause or a cluster restart', async () => {
+it('forwards the port of `corral up --port` to a live member after a pause or a cluster restart', async () => {
   const port = await findFreePort();
   const url = `http://127.0.0.1:${port}`;
   const memberName = async (): Promise<string> => {
@@ -167,7 +167,7 @@ it('up --port forwards to a live member after a pause or a cluster restart', asy
   expect((await cluster.status()).ports).toEqual([port]);
 });
 
-describe('run --fault', () => {
+describe('corral run --fault', () => {
   const runArgs = ['run', '--central', '1', '--fault', 'slow client:n1 --delay 1ms @0s', '--'];
 
   it('warns early and again at the end if the tests never connect', async () => {

@@ -27,11 +27,11 @@ it('rebinds a suspended port only on LocalPorts.reopen, not when an outage ends'
   await expect(Listener.open(localhostAddresses(port))).rejects.toThrow('EADDRINUSE');
 });
 
-it('rejects {host} without a port, because the tests might reach another etcd', async () => {
+it('rejects the `{host}` placeholder without a port, because the tests might reach another etcd', async () => {
   await expect(chooseAddresses({ env: ['ETCD_HOST={host}'] })).rejects.toThrow('--port 2379');
 });
 
-it('does not recommend corral up for a port that is in use', async () => {
+it('does not recommend `corral up` for a port that is in use', async () => {
   const port = await findFreePort();
   const otherListener = await Listener.open(localhostAddresses(port));
   onTestFinished(() => otherListener.close());

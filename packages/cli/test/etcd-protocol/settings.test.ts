@@ -18,7 +18,7 @@ it.each([
   ['no content', '', {}],
   ['only a comment', '# defaults\n', {}],
   ['only a document marker', '---\n', {}],
-])('changes a setting in a file with %s', (_, content, expected) => {
+])('overrides a setting in an etcd config file with %s', (_, content, expected) => {
   writeFileSync(join(home, 'etcd.yml'), content);
   const [copy, overrides] = [
     join(home, 'copy.yml'),

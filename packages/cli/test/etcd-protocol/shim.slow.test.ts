@@ -75,7 +75,7 @@ it('proxies servers that are configured by flags, variables and a config file', 
 });
 
 it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
-  'injects lease-expired but not leader-killed into a %s server that the suite starts',
+  "injects a `lease-expired` fault, but no `leader-killed` fault, into the suite's own server with `--store %s`",
   async (store) => {
     const [url, peer] = await freeUrls(2);
     const command = writeSuite(
@@ -102,7 +102,7 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
   },
 );
 
-it('warns that run --fault does not affect an etcd that the suite starts', async () => {
+it('warns that `corral run --fault` does not affect an etcd that the suite starts', async () => {
   const [url, peer] = await freeUrls(2);
   const command = writeSuite(
     home,

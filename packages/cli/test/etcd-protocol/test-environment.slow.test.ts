@@ -56,7 +56,7 @@ it('counts requests separately for each run', async () => {
   expect(await runAndCount('true')).toEqual([0, false]);
 });
 
-it('starts a late-start outage at the first connection, and ends it with the run', async () => {
+it('starts the outage of a `late-start` fault at the first connection, and ends it with the run', async () => {
   const fault = { name: '', count: 1, kind: 'late-start' } as const;
   expect(await testEnvironment.run({ ...shell('true'), failure: fault })).not.toHaveProperty(
     'outage',

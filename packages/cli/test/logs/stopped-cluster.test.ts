@@ -54,7 +54,7 @@ it.each([
   ['-f --tail all', true, 30, waitingMessage],
   ['-f --since 5m', true, 30, waitingMessage],
 ])(
-  'logs %s (terminal: %s) shows the last %i lines',
+  '`corral logs %s` (terminal: %s) shows the last %i lines',
   async (args, screen, count, expectedStderr) => {
     const { code, lineNumbers, stderr } = await logs(args, screen);
 

@@ -39,7 +39,7 @@ const started = { kind: 'step', name: 'proof', state: 'started' } as const;
 const done = { kind: 'step', name: 'proof', state: 'done', ms: 1234, text: 'read back' } as const;
 const warning = { kind: 'warning', text: 'taken as "off"' } as const;
 
-describe('without a terminal', () => {
+describe('progress output without a terminal', () => {
   it('prints a timestamped line per step, and a heartbeat every five seconds', async () => {
     const { clock, progress, text } = createFixture({});
 
@@ -104,7 +104,7 @@ describe('without a terminal', () => {
   });
 });
 
-describe('on a terminal', () => {
+describe('progress output on a terminal', () => {
   const erase = '\r\u001b[K';
 
   it('redraws the current step and replaces it with a check mark', async () => {

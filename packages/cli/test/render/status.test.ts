@@ -100,7 +100,7 @@ it('labels a learner and does not count it toward fault tolerance', () => {
   expect(text).toMatch(/^ *n4 +learner +up/m);
 });
 
-describe('members that are not nodes', () => {
+describe('members that are not Corral nodes', () => {
   const raft = { ...leaderRaft, role: 'follower' } as const;
   const unreachableMember = {
     id: 'd4',
@@ -230,7 +230,7 @@ it('shows the hash of installed code only if it differs between nodes', () => {
   expect(renderWithCodes('a1', 'a1')).not.toContain('installed');
 });
 
-describe('on an 80-column terminal', () => {
+describe('the status on an 80-column terminal', () => {
   const narrow = { ...context, terminal: { ...nonInteractiveTerminal, screen: true } };
   const cutLinks = ['n2', 'n3', 'w1', 'w2', 'w3'].flatMap((other) => [
     { from: 'n1', to: other },
@@ -257,7 +257,7 @@ describe('on an 80-column terminal', () => {
   };
   const text = renderStatus({ status: faultyStatus, faults, wallTime: 12_000 }, narrow);
 
-  it('fits every table row and keeps the faults column', () => {
+  it('fits every table row within the width and keeps the FAULTS column', () => {
     const rows = text.split('\n').filter((line) => !/fix:|next:/.test(line));
 
     expect(rows.filter((line) => line.length > 80)).toEqual([]);

@@ -27,7 +27,7 @@ it('lists a shared problem once, and omits active units and stopped nodes', () =
   ]);
 });
 
-it('does not report a starting unit as skipped', () => {
+it('shows a unit that is still starting as "starting", not "skipped"', () => {
   const units = [{ name: 'fleet.service', state: 'skipped', reason: 'starting' }] as const;
   const nodes = [{ name: 'n1', state: 'running', units }] as readonly Partial<Node>[];
 

@@ -21,7 +21,7 @@ it.each([
   ['E_FAILED', 1, 'UNDECIDED', 'unknown'],
   ['E_TIMEOUT', 6, 'FAIL', 'no'],
 ])(
-  'reports the recovery error %s with exit code %i and the verdict %s',
+  'reports a check whose recovery failed with %s as exit code %i and the verdict %s',
   (troubleId, exitCode, label, converged) => {
     const metadata = { trouble: 'b is unreachable', troubleId };
     const text = renderVerdict(passedResult, metadata, 'page', context);

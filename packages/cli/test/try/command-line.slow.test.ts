@@ -47,7 +47,7 @@ it('exits with 6 if the application never sends the targeted request', async () 
   expect(code).toBe(6);
 });
 
-it('passes with --accept when killing the application causes a finding', async () => {
+it('passes with --accept even though a `killed-before` fault causes a finding', async () => {
   const put = (key: string): string => `curl -sf -XPUT "$CORRAL_URL/v2/keys/${key}" -dvalue=1`;
   writeFileSync(join(home, 'worker.sh'), `${put('taken')}; ${put('done')}`);
   const script = 'sh worker.sh; curl -sf "$CORRAL_URL/v2/keys/done"';

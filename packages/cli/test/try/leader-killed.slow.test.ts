@@ -33,7 +33,7 @@ it.each([
   [3, 'survived', 'corral'],
   ...(hasEtcd ? [[1, 'findings', 'etcd'] as const] : []),
 ] as const)(
-  'a client that knows %i of 3 members is reported under "%s" (store: %s)',
+  'reports a client that knows %i of 3 members under `%s` (store: %s)',
   async (count, section, store) => {
     const options = ['-o', 'json', '--store', store, '--only', 'Put a#1=leader-killed'];
     const command = [process.execPath, application, String(count)];
@@ -45,7 +45,7 @@ it.each([
   },
 );
 
-it('rejects leader-killed for a single-member cluster', async () => {
+it('rejects the `leader-killed` fault for a single-member cluster', async () => {
   const args = ['try', '--central', '1', '--only', 'Put a#1=leader-killed', '--', 'true'];
   const { code, stderr } = await runInProcess(args, { home });
 

@@ -17,7 +17,7 @@ it('rejects an etcd config file larger than 1 MiB', () => {
   ).toThrow('cannot read etcd.yml: larger than the limit of 1 MiB');
 });
 
-it('kills a test listing whose output exceeds 256 MiB', async () => {
+it('kills a test-listing command whose output exceeds 256 MiB', async () => {
   const stdoutFile = join(home, 'stdout');
   // A sparse file simulates the large output.
   const script = 'dd if=/dev/null of=stdout bs=1 seek=268435457 2>/dev/null; exec sleep 60';

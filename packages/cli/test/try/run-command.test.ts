@@ -18,7 +18,7 @@ it('returns when the command exits, without waiting for its background processes
   expect([code, isHung]).toEqual([3, false]);
 });
 
-it('passes the PID to an inspector and lets it filter stdout', async () => {
+it("passes the command's PID to an inspector and lets the inspector filter stdout", async () => {
   const events: unknown[] = [];
   const script = 'echo $$; echo probe; echo probe >&2';
 

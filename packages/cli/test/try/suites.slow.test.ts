@@ -28,7 +28,7 @@ function copyShopProject(): string {
   return dir;
 }
 
-it("reports a library's bug, but not errors that are only propagated to the test", async () => {
+it('reports a bug in the library under test, but not errors that it only propagates to the tests', async () => {
   const [projectDir, port] = [copyShopProject(), String(await findFreePort())];
   const environment = { PATH, SHOP_PORT: port };
   const args = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
@@ -101,7 +101,7 @@ it.runIf(canIsolate)(
   300_000,
 );
 
-it('runs the tests that --list names, one at a time', async () => {
+it('runs the tests that the --list command prints, one at a time', async () => {
   const script = 'curl -sSf -XPUT "$CORRAL_URL/v2/keys/"{test} -dvalue=1';
   const options = ['--central', '1', '--list', 'echo a; echo b', '--test', 'b', '-o', 'json'];
   const args = ['try', ...options, '--only', 'PUT /v2/keys/b#1=refused', '--', 'sh', '-c', script];

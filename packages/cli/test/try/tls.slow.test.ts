@@ -20,7 +20,7 @@ writeFileSync(
 );
 const command = ['--', process.execPath, application];
 
-it('provides certificates to the command with corral run --tls', async () => {
+it('provides certificates to the command with `corral run --tls`', async () => {
   const { code, stdout } = await runInProcess(['run', '--central', '1', '--tls', ...command], {
     home,
   });
@@ -28,7 +28,7 @@ it('provides certificates to the command with corral run --tls', async () => {
   expect([code, stdout]).toEqual([0, '200\n']);
 });
 
-it('injects faults with corral try --tls, and keeps --tls in the reproduce command', async () => {
+it('injects faults with `corral try --tls`, and keeps --tls in the suggested reproduction command', async () => {
   const options = ['--central', '1', '--tls', '--only', 'Put a#1=answer-lost'];
   const { code, stdout } = await runInProcess(['try', ...options, ...command], { home });
 

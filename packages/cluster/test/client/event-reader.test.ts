@@ -27,7 +27,7 @@ it('adds each event once when two reads run concurrently', async () => {
   expect(timeline.marks.map(({ text }) => text)).toEqual(['kill n1']);
 });
 
-it('matches each heal to its fault when fault IDs repeat after a restart', async () => {
+it('matches each `healed` event to its fault when fault IDs repeat after a restart', async () => {
   const timeline = new Timeline();
   const startTime = systemClock.wallTime() + 1_000;
   const healed = { kind: 'healed', fault: 1, spec } as const;

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { LazyFaultProxy } from '../../src/client/fault-proxy.js';
 
-it('finishes reset() only after a pending leader kill has completed', async () => {
+it('resolves `reset()` only after a pending leader kill has completed', async () => {
   const member = createServer((_, response) => response.end('{}'));
   await once(member.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void member.close());

@@ -83,7 +83,7 @@ describe('garbage collection', () => {
 });
 
 describe('garbage collection of unfinished work', () => {
-  it('removes half-created clusters only if their creator is dead', async () => {
+  it('removes a half-created cluster only if the process that was creating it is dead', async () => {
     const home = createTempDir();
     const plan = testPlan({ name: 'new' });
     const deadPid = spawnSync('true').pid;
@@ -102,7 +102,7 @@ describe('garbage collection of unfinished work', () => {
     ]);
   });
 
-  it('removes only the temporary directories of killed commands', async () => {
+  it("removes a command's temporary directory only if the command has died", async () => {
     const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
     const names = [`corral-work.${deadPid}.a`, `corral-work.${livePid}.b`, `other.${deadPid}.c`];
@@ -117,7 +117,7 @@ describe('garbage collection of unfinished work', () => {
     expect(readdirSync(home).sort()).toEqual(names.slice(1).sort());
   });
 
-  it('kills the processes of a killed test, but spares one that only names its directory', async () => {
+  it("kills a dead test's processes, but spares a process that only has the test's directory in its arguments", async () => {
     const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
     const [abandonedDir, activeDir] = [deadPid, livePid].map((pid) =>

@@ -25,7 +25,7 @@ it.each([
   ['hallo', true, false],
   ['hello', false, false],
 ])(
-  'with stored v3 key %s and enableV3=%s, looking up /hello returns %s',
+  'with the stored v3 key `%s` and enableV3=%s, looking up `/hello` returns %s',
   async (name, enableV3, expected) => {
     const plan = testPlan({ name: 'k', enableV3 });
     const stopped = stoppedStatus(plan);

@@ -40,10 +40,12 @@ coreos:
             ${line}
 `;
 
-describe('the set option', () => {
+describe('the `set` option of a spec', () => {
   test.override('spec', { central: 1, set: { 'max-txn-ops': 3 } });
 
-  test('configures initial and added members, also after a restart', async ({ cluster }) => {
+  test('applies the setting to initial and added members, and keeps it after a restart', async ({
+    cluster,
+  }) => {
     await cluster.addNode('central');
     expect(await measureTxnLimits(cluster)).toEqual([3, 3]);
 

@@ -37,7 +37,7 @@ it('prefers client proxy URLs when the daemon reports them', () => {
   ]);
 });
 
-it('bypasses the client proxy for https, because the certificate covers only the node', () => {
+it("bypasses the client proxy for https, because the certificate covers only the node's address", () => {
   const tlsNode = nodeStatus('n1', {
     clientUrls: ['https://127.7.0.1:2379', 'http://127.7.0.1:4001'],
     doorUrls: ['https://127.7.250.1:2379', 'http://127.7.250.1:4001'],

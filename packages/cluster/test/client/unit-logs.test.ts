@@ -54,13 +54,13 @@ it('holds back a line while another node could still return an earlier one', asy
   expect(batches).toEqual([['1', '2', '3', '4'], ['5'], ['6', '7', '8'], ['9']]);
 });
 
-it('returns all lines at once from more()', async () => {
+it('returns all lines at once from `more()`', async () => {
   const lines = await createUnitLogs(chunks).more();
 
   expect(lines.map(({ text }) => text).join('')).toBe('123456789');
 });
 
-it("returns from more() even if a node's log keeps growing", async () => {
+it("resolves `more()` even if a node's log keeps growing", async () => {
   const logs = createUnitLogs({ n1: [[1], [], [5]], n2: [[2], [3], [4], []] });
 
   const batches = [await logs.more(), await logs.more()];

@@ -23,7 +23,7 @@ describe('a daemon that receives no boot request', () => {
   it.each([
     ['up', false],
     ['start', true],
-  ])('exits in mode "%s" (keeps the cluster directory: %s)', async (mode, keepsDir) => {
+  ])('exits in `%s` mode (keeps the cluster directory: %s)', async (mode, keepsDir) => {
     const state = createState();
     expect(state.createPlan(plan, process.pid)).toBe(true);
 
@@ -57,7 +57,7 @@ describe('a daemon that exits during a request', () => {
     return { state, cluster: Cluster.attach(join(state.dir, '../..'), 'k') };
   }
 
-  it('makes status() report a stopped cluster instead of throwing', async () => {
+  it('makes `status()` report a stopped cluster instead of throwing', async () => {
     const { cluster } = await attachToExitingDaemon();
 
     expect(await cluster.status()).toMatchObject({ name: 'k', state: 'stopped' });

@@ -72,7 +72,7 @@ it('closes waiting connections when the server exits', async () => {
   expect(await Promise.all(responses)).toEqual(['', '', '']);
 });
 
-it('keeps its port across restarts unless it is taken, and always generates a new token', async () => {
+it('keeps its port across restarts unless the port is taken, and generates a new token each time', async () => {
   const { dir, options } = createFixture();
   const addresses: DashboardAddress[] = [];
   const restart = async (): Promise<void> => {

@@ -47,7 +47,7 @@ export function describeRuntime(
       return fixture.nodes;
     }
 
-    it('reports the node state after start, kill, reboot and stop', async () => {
+    it('reports the node state after `start`, `kill`, `reboot` and `stop`', async () => {
       const [node] = fixture.nodes;
       const snapshots = [await node.inspect()];
 
@@ -110,7 +110,7 @@ export function describeRuntime(
       expect((await other.inspect()).state).toBe(before.state);
     });
 
-    it('can restart a unit more times than its systemd start limit', async () => {
+    it('restarts a unit more often than its systemd start limit allows', async () => {
       const [node] = await startFirstNodeOnly();
       const pids = new Set([(await node.inspect()).pid]);
 
@@ -127,7 +127,7 @@ export function describeRuntime(
       expect(info.units).toContainEqual(activeStore);
     });
 
-    it('runs development code until it is removed, even if it crashes', async () => {
+    it('runs the code in `devDir` instead of the built-in program until it is removed, even if it crashes', async () => {
       const [node] = await startFirstNodeOnly();
       const devFile = join(node.devDir, 'etcd2.mjs');
       mkdirSync(node.devDir, { recursive: true });
@@ -147,7 +147,7 @@ export function describeRuntime(
       expect(fixed.pid).toBeGreaterThan(0);
     });
 
-    it('freezes a paused node and resumes the same process on start', async () => {
+    it('freezes a paused node and resumes the same process on `start`', async () => {
       const [first, second] = await startBothNodes();
       const link = { from: first.plan.name, to: second.plan.name };
       const before = await second.inspect();
@@ -164,7 +164,7 @@ export function describeRuntime(
       expect(await fixture.runtime.probeLink(link)).toBe('passes');
     });
 
-    it('cuts, refuses and heals a link between two nodes', async () => {
+    it('applies and clears `cut` and `refuse` rules on a link between two nodes', async () => {
       const { runtime } = fixture;
       const [first, second] = (await startBothNodes()).map((node) => node.plan.name) as [
         string,
@@ -176,7 +176,7 @@ export function describeRuntime(
       expect(await probeAfterEachRule(runtime, forward, backward)).toEqual(expectedProbeResults);
     });
 
-    it('cuts, refuses and heals the link between clients and a node', async () => {
+    it('applies and clears `cut` and `refuse` rules on the link between clients and a node', async () => {
       const { runtime } = fixture;
       const [first] = (await startBothNodes()).map((node) => node.plan.name) as [string, string];
       const forward = { from: 'client', to: first };
@@ -194,7 +194,7 @@ export function describeRuntime(
       expect(await fixture.runtime.probeLink(link)).toBe(fixture.probeResultWhenDown);
     });
 
-    it('exposes the discovery URL only while the service is running', async () => {
+    it('exposes the discovery URL only while the discovery service is running', async () => {
       const { discovery } = fixture.runtime;
       const initialUrl = discovery.url;
 

@@ -59,7 +59,7 @@ describe('findFaultyLinks', () => {
     ]);
   });
 
-  it('shows a no-leader fault as cuts between all central nodes', () => {
+  it('shows a `no-leader` fault as cuts between all central nodes', () => {
     const links = findFaultyLinks(toRecords({ kind: 'no-leader' }), ['n1', 'n2', 'n3']);
 
     expect(links.map(({ from, to, kind }) => `${from}-${to} ${kind}`)).toEqual([

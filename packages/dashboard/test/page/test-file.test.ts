@@ -56,7 +56,7 @@ it('generates a test that kills the current leader and waits for the failover', 
   `);
 });
 
-it('refers to central nodes by role and to workers by name', () => {
+it('generates a test that refers to central nodes by role and to workers by name', () => {
   const steps = [
     createStep(
       { kind: 'fault', spec: { kind: 'cut', links: linksBetween(['n2'], ['n3']) } },
@@ -114,7 +114,7 @@ it('refers to central nodes by role and to workers by name', () => {
   `);
 });
 
-it('preserves fault durations and skips heals of faults that were not recorded', () => {
+it('generates a test that preserves fault durations and skips healing unrecorded faults', () => {
   const steps = [
     createStep({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: 5_000 }, n1Leads, 1),
     createStep({ kind: 'heal', target: { id: 9 } }, n1Leads),

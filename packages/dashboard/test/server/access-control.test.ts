@@ -20,7 +20,7 @@ const port = () => new URL(server.url).port;
 
 describe('access token', () => {
   it.each(['/', '/secre/', '/secret2/api/v1/status', '/api/v1/status', '//secret/', '/%73ecret/'])(
-    'responds 404 to the wrong or missing token in %s',
+    'responds with 404 to the path %s, whose token is wrong or missing',
     async (path) => {
       const { status, body } = await rawFetch(`${origin()}${path}`);
 
@@ -72,7 +72,7 @@ describe('request validation', () => {
     expect(body).not.toContain('nodes');
   });
 
-  it('accepts any Host header when hasAnyName is set', async () => {
+  it('accepts any Host header when `hasAnyName` is set', async () => {
     const container = await startDashboard({ source, token: 'secret', hasAnyName: true });
     const headers = { host: 'etcd.test:8080' };
 

@@ -53,11 +53,11 @@ it.each([
   ['/first', 404],
   ['/1?waitMs=soon', 400],
   ['/1?waitMs=600001', 400],
-])('responds to GET fail-next%s with status %i', async (suffix, status) => {
+])('responds to `GET fail-next%s` with status %i', async (suffix, status) => {
   expect((await call('GET', suffix))[0]).toBe(status);
 });
 
-it('rejects a body over 2 MiB on both the dashboard and the fail-next server', async () => {
+it('rejects a body over 2 MiB on both the dashboard and the `fail-next` server', async () => {
   const { requests } = source;
   const failNextServer = await startFailNextServer({
     page: server.url,

@@ -95,7 +95,7 @@ describe('Grafana dashboard', () => {
   const exportedNames = [...names, 'corral_node_up', 'corral_failover_seconds'];
 
   it.each(panels.map((panel) => [panel.title, panel] as const))(
-    'queries only existing metrics in the panel %s',
+    'queries only existing metrics in the panel "%s"',
     (_title, { datasource, targets = [] }) => {
       const queriedNames = targets.flatMap(
         ({ expr }) => expr.match(/\b(corral|etcd|process|os)_\w+/g) ?? [],

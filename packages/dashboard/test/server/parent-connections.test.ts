@@ -17,7 +17,7 @@ class FakeParent extends EventEmitter<{ message: [unknown, unknown] }> {
 const createIdleSocket = () =>
   new Duplex({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
 
-it('reports the connection count to the parent after each idle minute', async () => {
+it('reports the total connection count to the parent process after each idle minute', async () => {
   const parent = new FakeParent();
   const clock = new ManualClock();
   serveParentConnections(createServer(), parent, { clock, idleMs: 60_000 });

@@ -59,7 +59,7 @@ async function eventsUntil(
   return events;
 }
 
-it('delivers every event of a leader kill and heal across reconnections', async () => {
+it('delivers every event across reconnections while the leader is killed and healed', async () => {
   const formHeaders = { 'content-type': 'application/x-www-form-urlencoded' };
   const put = await rawFetch(`${url}api/v1/keys/kept`, {
     method: 'PUT',

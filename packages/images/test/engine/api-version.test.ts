@@ -57,7 +57,7 @@ it.each([
   ['1.52', docker29],
   ['1.41', { ...docker29, MinAPIVersion: '1.40' }],
   ['1.44', podman],
-])('accepts API version %s for %j', async (requested, version) => {
+])('accepts API version %s for the daemon %j', async (requested, version) => {
   const environment = {
     DOCKER_HOST: await startFakeEngine(version),
     DOCKER_API_VERSION: requested,

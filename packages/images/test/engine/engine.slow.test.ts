@@ -96,7 +96,7 @@ describe('choosing Docker endpoints', () => {
     ]);
   });
 
-  it('uses the default and rootless sockets if nothing is selected', () => {
+  it('uses the default and rootless sockets if no host or context is selected', () => {
     const home = createHomeWithContext();
     const environment = { XDG_RUNTIME_DIR: '/run/me', DOCKER_CONTEXT: '' };
 
@@ -133,7 +133,7 @@ describe('choosing Docker endpoints', () => {
       'ssh://h',
       'the Docker context "far" (DOCKER_CONTEXT) points to ssh://h: only unix:// and tcp:// are supported',
     ],
-  ])('rejects the unusable context %s with host %s', (name, host, message) => {
+  ])('rejects the unusable context `%s` with host %s', (name, host, message) => {
     expect(() => candidateEndpoints({ DOCKER_CONTEXT: name }, createHomeWithContext(host))).toThrow(
       expect.objectContaining({ code: 'E_NO_DOCKER', message }),
     );
@@ -145,7 +145,7 @@ describe('choosing Docker endpoints', () => {
     expect(endpoints).toEqual([{ source: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
-  it('ignores DOCKER_HOST while corral env has pointed it at a daemon inside a node', () => {
+  it('ignores DOCKER_HOST if `corral env` has pointed it at a daemon inside a node', () => {
     const nodeEngine = 'tcp://127.0.0.1:23308';
 
     const withoutOuter = candidateEndpoints(

@@ -16,7 +16,7 @@ export type ParseResult =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
   | { readonly kind: 'list'; readonly selected: readonly Mutant[] }
-  | { readonly kind: 'mistake'; readonly message: string };
+  | { readonly kind: 'usage-error'; readonly message: string };
 
 export const usage = `corral-mutants: introduce known bugs (mutants) into Corral's etcd, and check that the tests catch them
 
@@ -49,7 +49,7 @@ export function parseCommand(args: readonly string[], mutants: readonly Mutant[]
   try {
     return parse(args, mutants);
   } catch (error) {
-    return { kind: 'mistake', message: parseArgsErrorMessage(error) };
+    return { kind: 'usage-error', message: parseArgsErrorMessage(error) };
   }
 }
 

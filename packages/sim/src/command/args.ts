@@ -30,7 +30,7 @@ export type Command = {
 export type ParseResult =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
-  | { readonly kind: 'mistake'; readonly message: string };
+  | { readonly kind: 'usage-error'; readonly message: string };
 
 export const usage = `corral-sim: deterministic simulation of a cluster of Corral's etcd, with fault injection
 
@@ -70,7 +70,7 @@ export function parseCommand(args: readonly string[], defaultSeed: number): Pars
   try {
     return parse(args, defaultSeed);
   } catch (error) {
-    return { kind: 'mistake', message: parseArgsErrorMessage(error) };
+    return { kind: 'usage-error', message: parseArgsErrorMessage(error) };
   }
 }
 

@@ -208,9 +208,9 @@ export class Machine {
    * The result of connecting to this machine: the member's transport, `refused`, or `silent` (the
    * attempt times out).
    */
-  get listener(): SimTransport | 'nobody' | 'silent' {
+  get listener(): SimTransport | 'refused' | 'silent' {
     const { process } = this;
-    if (process === undefined) return this.isOff ? 'silent' : 'nobody';
+    if (process === undefined) return this.isOff ? 'silent' : 'refused';
     return process.paused || this.#transport === undefined ? 'silent' : this.#transport;
   }
 

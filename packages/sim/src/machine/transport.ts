@@ -33,7 +33,7 @@ export type TransportOptions = {
    * Returns the result of connecting to `host`: a member's transport, `refused`, or `silent` (the
    * attempt times out).
    */
-  readonly listener: (host: string) => SimTransport | 'nobody' | 'silent';
+  readonly listener: (host: string) => SimTransport | 'refused' | 'silent';
   /** The timeout for a connection attempt. */
   readonly timeoutMs: number;
   /** Called for each Raft message before it is sent. */
@@ -157,7 +157,7 @@ export class SimTransport implements Transport {
       const remote = isReachable ? listener(target) : 'silent';
       if (remote === 'silent') {
         process.after(this.#options.timeoutMs, () => this.#onDialFailed(peer, false));
-      } else if (remote === 'nobody') {
+      } else if (remote === 'refused') {
         this.#onDialFailed(peer, true);
       } else {
         this.#handshake(peer, remote);

@@ -10,14 +10,14 @@ describe('parseCommand', () => {
     expect(parse('--seed 7 --minutes 1')).toMatchObject({ from: 7, to: Infinity, minutes: 1 });
   });
 
-  it('accepts the disk check commands and JSON settings', () => {
+  it('accepts the `crash-points` and `corruption` commands, and JSON settings', () => {
     expect(parse('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
     expect(parse('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
     expect(parse('--seed 7 --settings {"members":3}')).toMatchObject({ settings: { members: 3 } });
     expect(parse('--seed 7 --world {"members":3}')).toMatchObject({ settings: { members: 3 } });
   });
 
-  it('accepts a cluster size for the scale command', () => {
+  it('accepts a cluster size for the `scale` command', () => {
     const scale = { kind: 'scale', workers: 1_000, members: 5, from: 42 };
     expect(parse('scale --members 5')).toMatchObject(scale);
   });
@@ -46,8 +46,8 @@ describe('parseCommand', () => {
   ])('rejects "%s" with an explanation', (commandLine, message) => {
     const result = parseCommand(splitArgs(commandLine), 42);
 
-    expect(result.kind).toBe('mistake');
-    if (result.kind === 'mistake') expect(result.message).toMatch(message);
+    expect(result.kind).toBe('usage-error');
+    if (result.kind === 'usage-error') expect(result.message).toMatch(message);
   });
 });
 

@@ -23,7 +23,7 @@ it('produces the same run twice from one seed', async () => {
   expect([second.trace, second.events]).toEqual([first.trace, first.events]);
 });
 
-it('fences units in time when fleetd restarts during a partition', async () => {
+it("stops a partitioned machine's units in time, even if its fleetd restarts during the partition", async () => {
   const faults = ['fleetd killed while cut off'] as const;
   // With this seed, a unit would run on two machines if the restarted fleetd waited another full
   // TTL before stopping it.
@@ -57,7 +57,7 @@ it('keeps units running while the store has no quorum', async () => {
   expect(counts.get(faults[0])).toBeGreaterThan(0);
 });
 
-it('detects a unit that runs twice when fencing is disabled', async () => {
+it('detects a unit that runs on two machines when fencing is disabled', async () => {
   const faults = ['machine cut off'] as const;
   // With this seed, a machine is cut off for long enough to lose its units.
   const { failure } = await runSeed(6, {

@@ -8,7 +8,7 @@ import { SimProcess } from '../../src/time/process.js';
 const clockState = { rate: 1, offsetMs: 0 };
 const times = { delayMs: 5, tailMs: 5, loss: 0.1, resendMs: 20 };
 
-it("delivers a connection's frames in order after cuts are healed", async () => {
+it("delivers a connection's frames in order although the link is repeatedly cut and restored", async () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const loop = new EventLoop();
     const prng = seededPrng(seed);
@@ -37,7 +37,7 @@ it("delivers a connection's frames in order after cuts are healed", async () => 
   }
 });
 
-it('notices a closed connection soon after a cut heals, without waiting for the timeout', async () => {
+it('notices that the peer closed a connection soon after a cut link is restored, without waiting for the timeout', async () => {
   const loop = new EventLoop();
   const network = new Network(loop, {
     prng: seededPrng(1),

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { drawOptions } from '../../src/options/options.js';
 import { profile } from '../../src/options/profiles.js';
 
-it('uses the default append size for large requests unless it is overridden', () => {
+it('profiles with large requests use the default `maxAppendBytes`, unless it is overridden', () => {
   const prng = seededPrng(1);
   const base = drawOptions(prng);
   const raft = { ...base.raft, maxAppendBytes: 500 };

@@ -29,7 +29,7 @@ describe('runSeed', () => {
 
   // The fleet profile has its own test file.
   it.each(profileNames.filter((name) => name !== 'fleet'))(
-    'violates no invariant with the profile "%s"',
+    'violates no invariant with the `%s` profile',
     async (name) => {
       for (const seed of seedsByProfile[name] ?? [2, 3]) {
         const { failure } = await runSeed(seed, { change: profile(name) });

@@ -52,7 +52,7 @@ describe('generateRandomFaults', () => {
   });
 
   it.each(checkLinkFaultKinds)(
-    'applies a %s fault to every link if all central nodes are targets',
+    'applies a `%s` fault to every link if all central nodes are targets',
     (kind) => {
       const names = ['n2', 'n1', 'n3'];
 

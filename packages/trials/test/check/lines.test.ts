@@ -14,7 +14,7 @@ function createResultsDir(history: string): { readonly directory: string; readon
 }
 
 describe('readResults', () => {
-  it('rejects a file above the limit before it parses a line', async () => {
+  it('rejects a history file over the size limit before parsing a line', async () => {
     const { directory, file } = createResultsDir('not JSON\n');
     truncateSync(file, 2 * 1024 ** 3 + 1);
 
@@ -24,7 +24,7 @@ describe('readResults', () => {
     });
   });
 
-  it('rejects a line above the limit', async () => {
+  it('rejects a line over the length limit', async () => {
     const { directory, file } = createResultsDir('\n');
     truncateSync(file, 16 * 1024 ** 2 + 2);
 
@@ -56,7 +56,7 @@ describe('readLines', () => {
   it.each([
     [{ bytesMax: 2 ** 20, lineBytesMax: 2 ** 21 }, 'larger than the limit of 1 MiB'],
     [{ bytesMax: 2 ** 21, lineBytesMax: 2 ** 20 }, 'line 1: longer than the limit of 1 MiB'],
-  ])('stops reading an endless file at %j', async (limits, message) => {
+  ])('stops reading an endless file at the limits %j', async (limits, message) => {
     await expect(readLines('/dev/zero', limits, () => undefined)).rejects.toThrow(message);
   });
 });

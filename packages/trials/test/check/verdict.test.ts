@@ -31,7 +31,7 @@ describe('evaluateHistory', () => {
     expect(explainFailure(result)).toMatch(/^\/corral-check\/\w+\/0\/k\d+: .*(absent|not found)/);
   });
 
-  it('returns undecided if a write was not read back or the linearizability search gave up', () => {
+  it('returns `undecided` if a write was not read back or the linearizability search gave up', () => {
     const node = { value: 'v', modifiedIndex: 3, createdIndex: 3 };
     const outcome = { kind: 'ok', node, previous: undefined, index: 3 } as const;
     const write = { client: 1, key: '/a', action: { kind: 'set', value: 'v' } } as const;

@@ -54,7 +54,7 @@ describe('expect matchers', () => {
     );
   });
 
-  test('suggests quick failover if the limit is shorter than an etcd election', async () => {
+  test("suggests `failover: 'quick'` if the write gap limit is shorter than an etcd election", async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = { ...(await recordHistory('healthy')), couldBeQuicker: true };
 

@@ -59,7 +59,7 @@ async function injectWith(command: string, lostMember?: string) {
 }
 
 describe('CommandNemesis', () => {
-  it('passes the same NEMESIS_* variables to the start and stop actions', async () => {
+  it('passes the same NEMESIS_* variables to the `start` and `stop` actions', async () => {
     const { error, events, output } = await injectWith(
       'f() { echo "$1 $NEMESIS_STRIKE $NEMESIS_SEED $NEMESIS_LEADER $NEMESIS_TARGET $NEMESIS_ENDPOINTS"; }; f',
     );
@@ -77,7 +77,7 @@ describe('CommandNemesis', () => {
     ]);
   });
 
-  it('fails the check if the start action fails, but still runs the stop action', async () => {
+  it('fails the check if the `start` action fails, but still runs the `stop` action', async () => {
     const { error, output } = await injectWith(
       'f() { echo "no $1"; [ "$1" = stop ] || exit 3; }; f',
     );
@@ -98,7 +98,7 @@ describe('CommandNemesis', () => {
     });
   });
 
-  it('terminates a start action that hangs, including its child processes', async () => {
+  it('terminates a `start` action that hangs, including its child processes', async () => {
     const hangingCommand = 'f() { [ "$1" = stop ] || { sleep 77 & echo "$!"; wait; }; }; f';
     const { error, events } = await injectWith(hangingCommand);
 

@@ -20,7 +20,7 @@ const createEndpoint = (id: string, overrides: Partial<EndpointInfo> = {}): Endp
 const createEndpointWithV3Error = (id: string, v3: string): EndpointInfo =>
   createEndpoint(id, { apis: { v2: createIdentity(id), v3 } });
 
-describe('endpoints', () => {
+describe('endpoint parsing and error messages', () => {
   it('parses endpoints like etcdctl', () => {
     expect(parseEndpoints('10.0.0.1:2379, https://b:2379/,[::1]:2379', false)).toEqual([
       'http://10.0.0.1:2379',

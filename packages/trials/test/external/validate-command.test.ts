@@ -35,7 +35,7 @@ it.each([
   '"./my break.sh"',
   'echo',
   'WHERE=here ./plain.sh',
-])('accepts %s', (command) => {
+])('accepts the nemesis command `%s`', (command) => {
   expect(getRejection(command)).toBeUndefined();
 });
 
@@ -48,6 +48,6 @@ it.each([
   ['my break.sh hard', `needs quotes inside the value | --nemesis "'./my break.sh' hard"`],
   ['./plain.sh', './plain.sh is not executable | chmod +x ./plain.sh'],
   ['./windows.sh', "so its interpreter cannot be found | sed -i 's/\\r$//'"],
-])('rejects %j', (command, reason) => {
+])('rejects the nemesis command %j', (command, reason) => {
   expect(getRejection(command)).toContain(reason);
 });

@@ -17,7 +17,7 @@ import type { TestStore } from '../support/store.js';
 
 const serverStopped = 'etcdserver: server stopped';
 
-describe.each(stores)('faults in front of %s', (_, start) => {
+describe.each(stores)('the fault proxy in front of %s', (_, start) => {
   let store: TestStore;
   let proxy: FaultProxy;
   let url: string;
@@ -42,7 +42,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
   const readValue = async (key: string): Promise<string | undefined> =>
     (await directClient.call('range', { key })).kvs[0]?.value;
 
-  it('answer-lost applies the request but fails the call', async () => {
+  it('applies the request but fails the call on an `answer-lost` fault', async () => {
     using client = startRun('answer-lost', 'Put a', 2);
 
     await client.call('put', { key: 'a', value: '1' });
@@ -60,7 +60,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     ]);
   });
 
-  it('answer-lost with times: 2 also fails the retry', async () => {
+  it('also fails the retry on an `answer-lost` fault with `times: 2`', async () => {
     proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost', times: 2 } });
     using client = new GrpcClient(url);
 
@@ -72,7 +72,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
   });
 
   it.each(['answer-lost', 'refused'] as const)(
-    'delivers the %s error to a client that has shrunk its HPACK table',
+    'delivers the error of the `%s` fault to a client that has shrunk its HPACK table',
     async (kind) => {
       proxy.begin({ failure: { name: 'Put a', count: 1, kind } });
       const session = connect(url, { settings: { headerTableSize: 0 } });
@@ -105,7 +105,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     },
   );
 
-  it('the refused fault fails the call without applying the request', async () => {
+  it('fails the call without applying the request on a `refused` fault', async () => {
     using client = startRun('refused', 'Put a');
 
     const refused = client.call('put', { key: 'a', value: '1' });
@@ -116,7 +116,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.map(({ answer }) => answer)).toEqual([undefined, 'taken']);
   });
 
-  it('the overtaken fault delays a write until another client writes the same key', async () => {
+  it('delays a write until another client writes the same key on an `overtaken` fault', async () => {
     using client = startRun('overtaken', 'Put a');
     using other = new GrpcClient(url);
 
@@ -134,7 +134,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen[0]).toMatchObject({ answer: 'taken', failure: 'overtaken' });
   });
 
-  it('the overtaken fault can delay a write until another client reads its key', async () => {
+  it("delays a write until another client reads its key on an `overtaken` fault with `until: 'read'`", async () => {
     const fault = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 60_000 } as const;
     proxy.begin({ failure: { ...fault, until: 'read' } });
     using client = new GrpcClient(url);
@@ -152,7 +152,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.map(({ connection }: EtcdRequestRecord) => connection)).toEqual([1, 1, 2, 2]);
   });
 
-  it('the overtaken fault releases a delayed v2 write when a read returns 404', async () => {
+  it('releases a v2 write delayed by an `overtaken` fault when a read of its key returns 404', async () => {
     const fault = {
       name: 'PUT /v2/keys/r',
       count: 1,
@@ -183,7 +183,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.map(({ failure: fault }) => fault)).toEqual([undefined, undefined]);
   });
 
-  it('failNext injects faults even when recording is disabled', async () => {
+  it('injects the faults of `failNext` even when recording is disabled', async () => {
     proxy.begin({ isNoted: false });
     using client = new GrpcClient(url);
     const [first, second] = [
@@ -203,7 +203,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen).toEqual([]);
   });
 
-  it('the overtaken fault reports a problem if no competing request arrives', async () => {
+  it('reports a problem if no competing request arrives during an `overtaken` fault', async () => {
     const fault = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 20 } as const;
     proxy.begin({ failure: fault });
     using client = new GrpcClient(url);
@@ -218,7 +218,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(recorded?.failure).toBeUndefined();
   });
 
-  it('lease-expired revokes leases just before the request is applied', async () => {
+  it('revokes leases just before the request is applied on a `lease-expired` fault', async () => {
     using client = startRun('lease-expired', 'Get lock');
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     await client.call('put', { key: 'lock', lease: id });
@@ -229,7 +229,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.at(-1)).toMatchObject({ answer: 'no such key', failure: 'lease-expired' });
   });
 
-  it('lease-expired is not injected if the leases have already expired', async () => {
+  it('skips a `lease-expired` fault if the leases have already expired', async () => {
     using client = startRun('lease-expired', 'Get lock');
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     await directClient.call('leaseRevoke', { id });
@@ -275,7 +275,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     ['lock', ['Put a']],
     ['unlock', []],
   ])(
-    'if the last Lock service call was %s, flags %j as written after lease loss',
+    'after the Lock service call `%s`, flags %j as written after lease loss',
     async (lastCall, expected) => {
       using client = startRun('lease-expired', 'Put a');
       const { id: lease } = await client.call('leaseGrant', { ttl: 60 });
@@ -288,7 +288,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     },
   );
 
-  it('flags a put after lease loss even on another HTTP/1.1 connection of the process', async () => {
+  it('flags a put after lease loss even if the same process sends it on another HTTP/1.1 connection', async () => {
     startRun('lease-expired', 'Put b').close();
     const post = (path: string, body: string): Promise<unknown> =>
       rawFetch(`${url}/v3/${path}`, { method: 'POST', body });
@@ -303,7 +303,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(getWritesAfterLeaseLoss()).toEqual(['Put b']);
   });
 
-  it('watch-ended closes the watch stream without affecting other calls', async () => {
+  it('closes the watch stream without affecting other calls on a `watch-ended` fault', async () => {
     using client = startRun('watch-ended', 'Watch all below w/: put w/a', 2);
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'w/', rangeEnd: 'w0' } });
@@ -318,7 +318,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect((await client.call('range', { key: 'w/a' })).kvs[0]?.value).toBe('2');
   });
 
-  it('watch-compacted closes the watch and compacts past the undelivered event', async () => {
+  it('closes the watch and compacts past the undelivered event on a `watch-compacted` fault', async () => {
     using client = startRun('watch-compacted', 'Watch c: put c');
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'c' } });
@@ -336,7 +336,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.every(({ problem }) => problem === undefined)).toBe(true);
   });
 
-  it('renewal-lost closes the keep-alive stream', async () => {
+  it('closes the keep-alive stream on a `renewal-lost` fault', async () => {
     using client = startRun('renewal-lost', 'LeaseKeepAlive {lease}', 2);
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     const renewals = client.open('leaseKeepAlive');
@@ -349,7 +349,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(renewals.responses.length).toBe(1);
   });
 
-  it('late-start refuses connections for two seconds from the first attempt', async () => {
+  it('refuses connections for two seconds after the first attempt on a `late-start` fault', async () => {
     proxy.begin({ failure: { name: '', count: 1, kind: 'late-start' } });
     await directClient.call('put', { key: 'elsewhere' });
     expect(proxy.outage).toBeUndefined();
@@ -388,7 +388,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(kvs.length).toBe(20);
   });
 
-  it('the answer-lost and refused faults close an HTTP/1.1 connection', async () => {
+  it('closes an HTTP/1.1 connection on an `answer-lost` or `refused` fault', async () => {
     const put = (value: string): Promise<unknown> => {
       const body = JSON.stringify({ key: 'YQ==', value });
       return rawFetch(`${url}/v3/kv/put`, { method: 'POST', body }).catch(
@@ -404,7 +404,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(await readValue('a')).toBe('1');
   });
 
-  it('watch-ended closes an HTTP/1.1 connection instead of delivering the event', async () => {
+  it('closes an HTTP/1.1 connection instead of delivering the event on a `watch-ended` fault', async () => {
     startRun('watch-ended', 'Watch a: put a').close();
     const create = JSON.stringify({ create_request: { key: 'YQ==' } });
     const gateway = openHttpWatch(`${url}/v3/watch`, 'POST', create);

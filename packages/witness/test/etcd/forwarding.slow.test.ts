@@ -10,7 +10,7 @@ import { GrpcClient, waitUntil } from '../support/grpc-client.js';
 import { startCorralStore, stores } from '../support/store.js';
 import type { TestStore } from '../support/store.js';
 
-describe.each(stores)('forwarding to %s', (_, start) => {
+describe.each(stores)('the fault proxy forwarding to %s', (_, start) => {
   let store: TestStore;
   let proxy: FaultProxy;
   let url: string;
@@ -57,7 +57,7 @@ describe.each(stores)('forwarding to %s', (_, start) => {
     await client.call('unlock', { key });
   });
 
-  it("uses the client's auth token for the requests that inject a fault", async () => {
+  it("uses the client's auth token for the proxy's own requests when it injects a fault", async () => {
     await client.call('userAdd', { name: 'root', password: 'secret' });
     await client.call('roleAdd', { name: 'root' });
     await client.call('userGrantRole', { user: 'root', role: 'root' });

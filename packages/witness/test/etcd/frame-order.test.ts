@@ -71,17 +71,20 @@ it.each([
   ['refused', frameType.headers],
   ['no-leader', frameType.headers],
   ['unavailable', 'end'],
-] as const)("sends the member's SETTINGS to the client before the %s error", (kind, lastFrame) => {
-  const { member, toClient } = sendEarlyRequest(kind, [['hasleader', 'true']]);
-  const framesBeforeSettings = [...toClient];
+] as const)(
+  "sends the member's SETTINGS to the client before the error of the `%s` fault",
+  (kind, lastFrame) => {
+    const { member, toClient } = sendEarlyRequest(kind, [['hasleader', 'true']]);
+    const framesBeforeSettings = [...toClient];
 
-  member.emit('data', settingsFrame);
+    member.emit('data', settingsFrame);
 
-  expect(framesBeforeSettings).toEqual([]);
-  expect(toClient[0]).toBe(frameType.settings);
-  expect(toClient).toContain(frameType.headers);
-  expect(toClient.at(-1)).toBe(lastFrame);
-});
+    expect(framesBeforeSettings).toEqual([]);
+    expect(toClient[0]).toBe(frameType.settings);
+    expect(toClient).toContain(frameType.headers);
+    expect(toClient.at(-1)).toBe(lastFrame);
+  },
+);
 
 it("drops the member's frames for a call that a fault has already ended", () => {
   const { client, member, toClient } = sendEarlyRequest('refused');

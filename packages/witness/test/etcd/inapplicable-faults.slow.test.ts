@@ -43,7 +43,7 @@ it.each([
   ['watch-ended', 'watch-ended needs a watch or a watch event'],
   ['watch-compacted', 'watch-compacted needs a v3 watch event'],
 ] as const)(
-  'forwards a put and reports a problem if %s cannot be injected',
+  'forwards a put and reports a problem if the `%s` fault cannot be injected',
   async (kind, problem) => {
     const [proxy, client] = await startProxyWithoutStoreAccess();
     const { came: triggered } = proxy.failNext('Put a', kind, 1);
@@ -55,7 +55,7 @@ it.each([
   },
 );
 
-it('does not inject lease-expired if the lease cannot be revoked', async () => {
+it('does not inject a `lease-expired` fault if the lease cannot be revoked', async () => {
   const [proxy, client] = await startProxyWithoutStoreAccess();
   await client.call('leaseGrant', { ttl: 60 });
 
@@ -72,7 +72,7 @@ it.each([
   ['watch-compacted', 'no member responded'],
   ['leader-killed', 'there is no leader'],
 ] as const)(
-  'falls back to watch-ended if %s cannot be injected at a watch event',
+  'falls back to a `watch-ended` fault if the `%s` fault cannot be injected at a watch event',
   async (kind, problem) => {
     const [proxy, client] = await startProxyWithoutStoreAccess();
     const { came: triggered } = proxy.failNext('Watch a: put a', kind, 1);
@@ -88,7 +88,7 @@ it.each([
   },
 );
 
-it('injects the unavailable fault without access to the store', async () => {
+it('injects the `unavailable` fault without access to the store', async () => {
   const [proxy, client] = await startProxyWithoutStoreAccess();
   const { came: triggered } = proxy.failNext('Put a', 'unavailable', 1);
 

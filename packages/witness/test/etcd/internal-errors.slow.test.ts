@@ -44,7 +44,7 @@ const sendOverHttp1 = (): Promise<unknown> => rawFetch(`${url}/v2/keys/a`);
 it.each([
   ['gRPC', sendOverGrpc],
   ['HTTP/1.1', sendOverHttp1],
-])('throws from `seen` after an internal error on a %s connection', async (_, send) => {
+])('throws on reading `proxy.seen` after an internal error on a %s connection', async (_, send) => {
   proxy.begin();
   plantBug();
 

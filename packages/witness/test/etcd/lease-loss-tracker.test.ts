@@ -14,7 +14,7 @@ it.each([
   ['during', 2n, undefined],
   ['after', 2n, undefined],
 ])(
-  'put acknowledged %s the expiry of lease 1, using lease %s: isAfterLeaseLoss is %s',
+  'flags a write after lease 1 expires (lock acknowledged %s the expiry, on lease %s): %s',
   async (when, lease, isFlagged) => {
     const tracker = new LeaseLossTracker();
     const [lock, write] = [createEntry(), createEntry()];

@@ -57,7 +57,7 @@ const catchError = (call: Promise<unknown>): Promise<unknown> =>
 const post = (path: string, body: string, headers = {}): ReturnType<typeof rawFetch> =>
   rawFetch(`${url}/v3/${path}`, { method: 'POST', body, headers });
 
-describe('no-leader', () => {
+describe('the `no-leader` fault', () => {
   it('does not count as injected if the request needs no leader', async () => {
     using client = startRun('no-leader', 'Get a');
 
@@ -101,7 +101,7 @@ describe('no-leader', () => {
     expect(getFaultedRequests()).toEqual(['Get a', 'Get b']);
   });
 
-  it('rejects new calls with hasleader metadata, but keeps existing streams open', async () => {
+  it('rejects new calls with `hasleader` metadata, but keeps existing streams open', async () => {
     using client = startRun('no-leader', 'Put a');
     const [openWatch, newWatch] = [
       client.open('watch', hasLeader),
@@ -123,7 +123,7 @@ describe('no-leader', () => {
     expect([put, get, newWatchStatus]).toMatchObject([noLeader, noLeader, noLeader]);
   });
 
-  it('delays and records each renewal on an open stream', async () => {
+  it('delays and records each lease renewal on an open stream', async () => {
     using client = startRun('no-leader', 'LeaseKeepAlive {lease}', 2);
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     const renewals = client.open('leaseKeepAlive', hasLeader);
@@ -180,7 +180,7 @@ describe('no-leader', () => {
     expect(getFaultedRequests()).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/']);
   });
 
-  it('resolves the failNext promise for a read that fails with "leader changed"', async () => {
+  it('resolves the promise from `failNext` for a read that fails with "leader changed"', async () => {
     proxy.begin({ isNoted: false });
     using client = new GrpcClient(url);
     const { came: triggered } = proxy.failNext('Get a', 'no-leader');
@@ -194,7 +194,7 @@ describe('no-leader', () => {
   });
 });
 
-describe('unavailable', () => {
+describe('the `unavailable` fault', () => {
   it('closes all connections and refuses new ones for two seconds', async () => {
     using client = startRun('unavailable', 'Put a');
     using other = new GrpcClient(proxy.urls[1]!);

@@ -4,7 +4,7 @@ import { PassThroughProxy } from '../../src/index.js';
 import { GrpcClient } from '../support/grpc-client.js';
 import { startCorralStore } from '../support/store.js';
 
-it('holds requests until release() is called', async () => {
+it('buffers requests from `hold()` until `release()` is called', async () => {
   const store = await startCorralStore();
   onTestFinished(() => store.stop());
   const proxy = await PassThroughProxy.open({ member: store.url, clock: systemClock });

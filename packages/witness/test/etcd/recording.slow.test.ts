@@ -10,7 +10,7 @@ import type { TestStore } from '../support/store.js';
 const summarize = (requests: readonly RecordedRequest[]): readonly unknown[] =>
   requests.map(({ text, answer }) => `${text} -> ${answer ?? '...'}`);
 
-describe.each(stores)('recording in front of %s', (_, start) => {
+describe.each(stores)('the fault proxy recording requests to %s', (_, start) => {
   let store: TestStore;
   let proxy: FaultProxy;
   let url: string;

@@ -29,7 +29,7 @@ const selectedNames = (
   return faults.filter(({ kind }) => kind === 'answer-lost').map(({ name }) => name);
 };
 
-it('keeps the key segments that occur in every run', () => {
+it('learns the key segments that occur in every run, and replaces the others with `*`', () => {
   const runs = ['f3a9', '77', 'b2'].map((suffix) => recordRun(`Put \`hosts/${suffix}/state\``));
 
   expect(learnVocabulary(runs)).toEqual({
@@ -39,7 +39,7 @@ it('keeps the key segments that occur in every run', () => {
   expect(selectedNames(runs[1]!, runs)).toEqual(['Put hosts/*/state']);
 });
 
-it('keeps numeric key segments only if they are the same in all runs', () => {
+it('learns numeric key segments only if they are the same in all runs', () => {
   const sequentialRuns = [
     recordRun('Put `job/1`', 'Put `job/2`'),
     recordRun('Put `job/2`', 'Put `job/1`'),
@@ -53,7 +53,7 @@ it('keeps numeric key segments only if they are the same in all runs', () => {
   expect(learnVocabulary(randomRuns).paths).toEqual(['job']);
 });
 
-it('keeps the stable words in a key segment that varies', () => {
+it('keeps the stable words of a varying key segment in the request name', () => {
   const times = ['2026-12-21T10:05:03.123Z', '2026-12-21T10:05:04.001Z'];
   const runs = times.map((time, index) =>
     recordRun(`Put \`log/${time}\``, `Put \`web-${index}x/up\``),
@@ -105,7 +105,7 @@ it('selects one fault per kind and request class, most promising first', () => {
   ]);
 });
 
-it('targets the first killable request with a kill fault', () => {
+it('aims `killed-before` and `killed-after` faults at the first request from a killable process', () => {
   const [testPut, workerPut] = recordRun('Put `stock`', 'Put `stock`') as [
     EtcdRequestRecord,
     EtcdRequestRecord,
@@ -118,7 +118,7 @@ it('targets the first killable request with a kill fault', () => {
   ]);
 });
 
-it('targets the second lease renewal if there is one', () => {
+it('aims faults at the second lease renewal if there is one', () => {
   const renewal = ['renewal', 'LeaseKeepAlive `{lease}`', 1] as const;
   const selectedCounts = (baseline: readonly EtcdRequestRecord[]): readonly number[] =>
     selectFaults(baseline, learnVocabulary([baseline])).flatMap(({ name, count }) =>
@@ -152,7 +152,7 @@ it('classifies requests by the key segment below their common root directory', (
   ]);
 });
 
-it('selectSimilarFaults lists the remaining requests, smallest class first', () => {
+it('`selectSimilarFaults` covers the requests that `selectFaults` skips, smallest class first', () => {
   const baseline = recordRun(
     'Put `jobs/1`',
     'Put `jobs/2`',
@@ -173,7 +173,7 @@ it('selectSimilarFaults lists the remaining requests, smallest class first', () 
   ]);
 });
 
-it('selects a race for each write or watch whose key is written later', () => {
+it('selects an `overtaken` fault for each write or watch whose key is written later', () => {
   const jobs = { from: 'jobs/', to: 'jobs0' };
   const rows = [
     { text: 'Get `count`', sort: 'read', keys: [singleKeyRange('count')] },

@@ -42,35 +42,38 @@ async function runApplication(url: string): Promise<void> {
   await Promise.all([work(), work(), work(), work(), work()]);
 }
 
-it.each(stores)('injects every selected fault in a later run against %s', async (_, start) => {
-  const store = await start();
-  onTestFinished(() => store.stop());
-  await using proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
-  const url = proxy.urls[0]!;
-  const runs: (readonly RecordedRequest[])[] = [];
-  for (let run = 0; run < 3; run += 1) {
-    proxy.begin();
-    await runApplication(url);
-    runs.push([...proxy.seen]);
-  }
+it.each(stores)(
+  'injects every selected `answer-lost` fault in a later run against %s',
+  async (_, start) => {
+    const store = await start();
+    onTestFinished(() => store.stop());
+    await using proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
+    const url = proxy.urls[0]!;
+    const runs: (readonly RecordedRequest[])[] = [];
+    for (let run = 0; run < 3; run += 1) {
+      proxy.begin();
+      await runApplication(url);
+      runs.push([...proxy.seen]);
+    }
 
-  const vocabulary = learnVocabulary(runs);
-  const faults = selectFaults(runs[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
-  const injected: unknown[] = [];
-  for (const fault of faults) {
-    proxy.begin({ failure: fault, vocabulary });
-    await runApplication(url);
-    const faulted = proxy.seen.filter((request) => request.failure !== undefined);
-    injected.push(faulted.map(({ name, count }) => ({ name, count, kind: 'answer-lost' })));
-  }
+    const vocabulary = learnVocabulary(runs);
+    const faults = selectFaults(runs[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
+    const injected: unknown[] = [];
+    for (const fault of faults) {
+      proxy.begin({ failure: fault, vocabulary });
+      await runApplication(url);
+      const faulted = proxy.seen.filter((request) => request.failure !== undefined);
+      injected.push(faulted.map(({ name, count }) => ({ name, count, kind: 'answer-lost' })));
+    }
 
-  expect(faults.map(({ name }) => name.replace(/\d+/g, 'N'))).toEqual([
-    'Put queue/N',
-    'LeaseGrant',
-    'Put workers/{lease}',
-    'Get all below queue/',
-    'Txn: if queue/N is unchanged: delete queue/N',
-    'Put results/*',
-  ]);
-  expect(injected).toEqual(faults.map((fault) => [fault]));
-});
+    expect(faults.map(({ name }) => name.replace(/\d+/g, 'N'))).toEqual([
+      'Put queue/N',
+      'LeaseGrant',
+      'Put workers/{lease}',
+      'Get all below queue/',
+      'Txn: if queue/N is unchanged: delete queue/N',
+      'Put results/*',
+    ]);
+    expect(injected).toEqual(faults.map((fault) => [fault]));
+  },
+);

@@ -19,7 +19,7 @@ const { authority, server, issueClient } = issueCertificates({
 const clientTls = { ca: authority, ...issueClient('client') };
 const tls = { ...server, ca: authority };
 
-describe.each(stores)('TLS in front of %s', (name, start) => {
+describe.each(stores)('the fault proxy with TLS in front of %s', (name, start) => {
   let store: TestStore;
   let proxy: FaultProxy;
   let url: string;
@@ -60,14 +60,17 @@ describe.each(stores)('TLS in front of %s', (name, start) => {
     [['h2'], 'h2'],
     [['h2', 'http/1.1'], 'http/1.1'],
     [[], false],
-  ])('for a client that offers %j, negotiates %s', async (ALPNProtocols, expected) => {
-    const { hostname: host, port } = new URL(url);
-    const socket = connect({ host, port: Number(port), ca: authority, ALPNProtocols });
-    await once(socket, 'secureConnect');
-    socket.destroy();
+  ])(
+    'negotiates the ALPN protocol (client offers %j, result: %s)',
+    async (ALPNProtocols, expected) => {
+      const { hostname: host, port } = new URL(url);
+      const socket = connect({ host, port: Number(port), ca: authority, ALPNProtocols });
+      await once(socket, 'secureConnect');
+      socket.destroy();
 
-    expect(socket.alpnProtocol).toBe(expected);
-  });
+      expect(socket.alpnProtocol).toBe(expected);
+    },
+  );
 
   it('keeps serving after a failed handshake or a plaintext request', async () => {
     await expect(put({})).rejects.toMatchObject({ code: 'SELF_SIGNED_CERT_IN_CHAIN' });
@@ -76,7 +79,7 @@ describe.each(stores)('TLS in front of %s', (name, start) => {
     expect(await put()).toContain('revision');
   });
 
-  it('answer-lost fails only the gRPC call, but closes an HTTP/1.1 connection', async () => {
+  it('fails only the gRPC call, but closes an HTTP/1.1 connection, on an `answer-lost` fault', async () => {
     proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'answer-lost' } });
     using client = new GrpcClient(url, clientTls);
     await expect(client.call('put', { key: 'a' })).rejects.toMatchObject({ code: 14 });

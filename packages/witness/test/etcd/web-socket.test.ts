@@ -7,7 +7,7 @@ import type { ProxiedConnection } from '../../src/etcd/connections/proxied-conne
 import { EtcdRun } from '../../src/etcd/injection/etcd-run.js';
 import { StoreAdmin } from '../../src/etcd/injection/store-admin.js';
 
-it('forwards bytes unchanged after the 101 response, including those in the same chunk', () => {
+it('forwards WebSocket bytes unchanged after the 101 response, including those in the same chunk', () => {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
   const received = new Map([
     [client, ''],

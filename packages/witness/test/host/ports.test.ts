@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { nextPort } from '../../src/host/ports.js';
 
-it('allocates ports below 20000, where clusters do not pick theirs', async () => {
+it('allocates ports below 20000, outside the range that clusters use', async () => {
   expect(await nextPort()).toBeLessThan(20_000);
 });

@@ -14,7 +14,7 @@ it.each([
   'java|-classpath|/maven/boot.jar|org.codehaus.plexus.classworlds.launcher.Launcher|test',
   '/venv/bin/python3|-u|-c|import sys;exec(eval(sys.stdin.readline()))',
   '[pytest-xdist running] test_worker.py::test_takes_a_job',
-])('recognizes %s as a test runner', (line) => {
+])('recognizes the command line `%s` as a test runner', (line) => {
   expect(isTestRunner(parseProcess(line), undefined)).toBe(true);
 });
 
@@ -22,11 +22,11 @@ it.each([
   '/shop/target/debug/worker',
   'java|-jar|worker.jar|/shop/target/surefire',
   'python3|-c|import worker; worker.main()',
-])('does not treat %s as a test runner', (line) => {
+])('does not treat the command line `%s` as a test runner', (line) => {
   expect(isTestRunner(parseProcess(line), undefined)).toBe(false);
 });
 
-it("does not treat a cargo test binary's child copy of itself as a test runner", () => {
+it('does not treat a cargo test binary as a test runner if its parent is the same binary', () => {
   expect(isTestRunner(parseProcess(`${cargoTest}|worker`), parseProcess(cargoTest))).toBe(false);
 });
 
@@ -67,7 +67,7 @@ it.each([
   ['java|-p|mods|-m|shop/com.example.Operator', 'shop/com.example.Operator', false],
   ['java|@/t/operator-20261226.args|--port|8080', '/t/operator.args', false],
   ['java|-version', 'java', false],
-])('identifies the program of %s as %s', (line, program, isTest) => {
+])('identifies the program in the command line `%s` as `%s`', (line, program, isTest) => {
   const info = parseProcess(line);
 
   expect([getProgramName(info.args), isTestRunner(info, undefined)]).toEqual([program, isTest]);

@@ -5,7 +5,7 @@ import { ProcessKiller } from '../../src/injection/process-killer.js';
 import { RequestEntry } from '../../src/injection/request-entry.js';
 
 it.each(['killed-before', 'killed-after'] as const)(
-  'does not inject %s if the process has already exited',
+  'does not inject a `%s` fault if the process has already exited',
   (kind) => {
     const { pid } = spawnSync('true');
     const killer = new ProcessKiller({

@@ -52,7 +52,7 @@ it.each([
   ['killed-after', 'Put a', ['a']],
   ['killed-before', 'Put b', ['a']],
 ] as const)(
-  '%s at %s kills the shell script that sent the request',
+  'kills the shell script that sent the request on a `%s` fault at `%s`',
   async (kind, name, expectedKeys) => {
     proxy.begin({ failure: { name, count: 1, kind }, clients: { kill: 'program.sh' } });
 
@@ -65,14 +65,18 @@ it.each([
 );
 
 it.each([
-  ['the command', ['sh', 'program.sh'], 'program.sh'],
+  ['the test command', ['sh', 'program.sh'], 'program.sh'],
   ['a test runner', ['sh', '-c', 'python3 test_program.py; true'], 'test_program'],
   [
     'a test runner that the application started',
     ['sh', '-c', 'sh check-worker.sh; true'],
     'worker',
   ],
-  ['a process that does not match', ['sh', '-c', 'sh program.sh; true'], 'worker'],
+  [
+    'a process that does not match the `kill` option',
+    ['sh', '-c', 'sh program.sh; true'],
+    'worker',
+  ],
 ] as const)('never kills %s', async (_, [file, ...args], kill) => {
   proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'killed-before' }, clients: { kill } });
 
@@ -99,7 +103,7 @@ it("kills an application whose arguments contain a test runner's directory", asy
 });
 
 it.each([
-  ['kills an application that the command started in the background', 'sh', 'killed-before'],
+  ['kills an application that the test command started in the background', 'sh', 'killed-before'],
   ['never kills a process in another session', 'setsid sh', undefined],
 ])('%s', async (_, shell, expectedFault) => {
   const fault = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
@@ -124,42 +128,45 @@ it.each([
 });
 
 it.for([
-  ['never kills the command', ['sh', 'program.sh'], null],
+  ['never kills the test command', ['sh', 'program.sh'], null],
   [
-    'kills a process that the command started',
+    'kills a process that the test command started',
     ['sh', '-c', 'sh program.sh; true'],
     'killed-before',
   ],
   [
-    'kills an application that the command started in the background',
+    'kills an application that the test command started in the background',
     ['sh', '-c', `mkfifo go; { (sh -c 'read go <go; exec sh program.sh' &); echo >go; } | cat`],
     'killed-before',
   ],
-] as const)('%s when running as PID 1 in a container', async ([, command, fault], { skip }) => {
-  const unshareFlags = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
-  if (spawnSync('unshare', [...unshareFlags, 'true']).status !== 0) {
-    reportNotTested(
-      'not tested: --kill as PID 1, because unshare cannot create a PID namespace here',
+] as const)(
+  '%s when the proxy runs as PID 1 in a container',
+  async ([, command, fault], { skip }) => {
+    const unshareFlags = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
+    if (spawnSync('unshare', [...unshareFlags, 'true']).status !== 0) {
+      reportNotTested(
+        'not tested: --kill as PID 1, because unshare cannot create a PID namespace here',
+      );
+      skip();
+    }
+    const runSources = join(import.meta.dirname, '../../../../tools/run-sources.js');
+    const main = join(import.meta.dirname, '../support/pid1-runner.ts');
+
+    const output = await runCommand(
+      'unshare',
+      ...unshareFlags,
+      process.execPath,
+      runSources,
+      main,
+      store.url,
+      ...command,
     );
-    skip();
-  }
-  const runSources = join(import.meta.dirname, '../../../../tools/run-sources.js');
-  const main = join(import.meta.dirname, '../support/pid1-runner.ts');
 
-  const output = await runCommand(
-    'unshare',
-    ...unshareFlags,
-    process.execPath,
-    runSources,
-    main,
-    store.url,
-    ...command,
-  );
+    expect(JSON.parse(output)).toEqual({ pid: 1, code: 0, failure: fault });
+  },
+);
 
-  expect(JSON.parse(output)).toEqual({ pid: 1, code: 0, failure: fault });
-});
-
-it('skips the slow process lookup if the kill option is not set', async () => {
+it('skips the slow process lookup if the `kill` option is not set', async () => {
   proxy.begin({ clients: {} });
 
   await runCommand('sh', 'program.sh');

@@ -77,7 +77,7 @@ beforeEach(async () => {
         ? headers['x-remote-user']
         : headers.authorization;
     serverRequests.push(
-      `${method} ${target.replace(pods, 'pods')} by ${String(user ?? headers['x-remote-user'] ?? 'nobody')}`,
+      `${method} ${target.replace(pods, 'pods')} by ${String(user ?? headers['x-remote-user'] ?? 'anonymous')}`,
     );
     response.writeHead(200, { 'content-type': 'application/json' });
     if (target.includes('watch')) watches.push(response);
@@ -133,16 +133,19 @@ function sendEvent(name: string, resourceVersion: string): void {
 describe.each([
   ['HTTP/1.1', sendHttp1],
   ['HTTP/2', sendHttp2],
-])('over %s', (_, send) => {
-  it.each(['refused', 'throttled'] as const)('marks the %s error as injected', async (kind) => {
-    proxy.failNext('*', kind);
+])('the Kubernetes fault proxy over %s', (_, send) => {
+  it.each(['refused', 'throttled'] as const)(
+    'marks the error of the `%s` fault as injected',
+    async (kind) => {
+      proxy.failNext('*', kind);
 
-    const { body } = await send('GET', url);
+      const { body } = await send('GET', url);
 
-    expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
-  });
+      expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
+    },
+  );
 
-  it('throws from `seen` after an internal error', async () => {
+  it('throws on reading `proxy.seen` after an internal error', async () => {
     const spares = (): boolean => {
       throw new Error('planted');
     };
@@ -176,12 +179,12 @@ describe.each([
     expect(serverRequests).toEqual([
       'GET pods by ann',
       'GET pods by Bearer t',
-      'GET pods by nobody',
+      'GET pods by anonymous',
     ]);
     expect(untrusted.status).toBe(401);
   });
 
-  it('answer-lost drops the response to a request that the server received', async () => {
+  it('forwards the request but drops its response on an `answer-lost` fault', async () => {
     await startRun('create pod in default', 'answer-lost');
 
     await expect(send('POST', url)).rejects.toThrow();
@@ -195,7 +198,7 @@ describe.each([
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
   ] as const)(
-    'the %s fault rejects a request without forwarding it',
+    'rejects a request without forwarding it on a `%s` fault',
     async (kind, code, retryAfter) => {
       await startRun('create pod in default', kind);
 
@@ -219,15 +222,15 @@ describe.each([
     expect((await send('POST', url)).status).toBe(503);
   });
 
-  it('the conflict fault modifies the object just before an update', async () => {
+  it('modifies the object just before an update on a `conflict` fault', async () => {
     await startRun('update status of pod a', 'conflict');
 
     await send('PUT', `${url}/a/status`);
 
-    expect(serverRequests).toEqual(['PATCH pods/a by corral', 'PUT pods/a/status by nobody']);
+    expect(serverRequests).toEqual(['PATCH pods/a by corral', 'PUT pods/a/status by anonymous']);
   });
 
-  it('the overtaken fault delays a write until the test has written the same object', async () => {
+  it('delays a write until the test has written the same object on an `overtaken` fault', async () => {
     await startRun('update pod a', 'overtaken');
 
     const held = send('PUT', `${url}/a`);
@@ -244,7 +247,7 @@ describe.each([
     expect(proxy.seen[0]?.failure).toBe('overtaken');
   });
 
-  it('stale-cache delays events until 500 ms after the response to a write', async () => {
+  it('delays events until 500 ms after the response to a write on a `stale-cache` fault', async () => {
     await startRun('create pod in default', 'stale-cache');
     const { body } = await send('GET', `${url}?watch=1`);
     const event = once(createInterface(body), 'line');
@@ -270,7 +273,7 @@ describe.each([
     ['watch-ended', ['4', '5', '6']],
     ['watch-expired', ['4', '6']],
   ] as const)(
-    'after %s, forwards only watches that start at resource versions %j',
+    'after a `%s` fault, forwards only watches that start at resource versions %j',
     async (kind, versions) => {
       await startRun('watch pods in default: added b', kind);
       const { body } = await send('GET', `${url}?watch=1&resourceVersion=4`);
@@ -308,7 +311,7 @@ describe.each([
     expect(order).toEqual(['responded', 'started']);
   });
 
-  it('the restarted fault refuses connections for two seconds, except on the direct port', async () => {
+  it('refuses connections for two seconds on a `restarted` fault, except on the direct port', async () => {
     await startRun('create pod in default', 'restarted');
 
     await expect(send('POST', url)).rejects.toThrow();
@@ -319,7 +322,7 @@ describe.each([
     await expect.poll(async () => (await send('POST', url)).status).toBe(200);
   });
 
-  it('the restarted fault keeps the port open if the test shares it', async () => {
+  it('keeps the port open on a `restarted` fault if the test also uses that port', async () => {
     const asTest = { headers: { 'user-agent': 'test' } };
     await startRun('create pod in default', 'restarted');
     await send('GET', url, asTest);
@@ -339,7 +342,7 @@ it('forwards a request and reports a problem if the fault does not apply', async
   expect((await triggered).failure).toBeUndefined();
 });
 
-it('does not inject stale-cache for a resource that no client caches', async () => {
+it('does not inject a `stale-cache` fault for a resource that no client caches', async () => {
   const { came: triggered } = proxy.failNext('create pod in *', 'stale-cache');
 
   expect((await sendHttp1('POST', url)).status).toBe(200);
@@ -347,7 +350,7 @@ it('does not inject stale-cache for a resource that no client caches', async () 
   expect((await triggered).failure).toBeUndefined();
 });
 
-it('tunnels a WebSocket and forwards its user', async () => {
+it("tunnels a WebSocket and forwards the user's identity", async () => {
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
   const outgoing = request(url, {
     headers,

@@ -40,7 +40,7 @@ describe('parseRequest', () => {
     '/apis/apps/v1/',
     '/healthz',
     '/openapi/v3/apis/apps/v1',
-  ])('ignores %s, which is not about objects', (target) =>
+  ])('ignores the path %s, which names no Kubernetes resource', (target) =>
     expect(parseRequest('GET', target)).toBeUndefined(),
   );
 

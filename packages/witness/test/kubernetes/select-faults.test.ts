@@ -70,7 +70,7 @@ describe('inferRoles', () => {
       [],
     ],
     [
-      'does not mistake kubectl wait for the operator',
+      'does not mistake `kubectl wait` for the operator',
       'sh/kubectl GET pods?watch=1\nop/go GET pods?watch=1',
       {},
       ['op/go'],
@@ -84,21 +84,21 @@ describe('inferRoles', () => {
       [],
     ],
     [
-      "treats a client with client-go's default user agent as shared",
+      "treats a client with client-go's default user agent as shared by the test and the operator",
       'a.test/kubernetes/$Format GET pods?watch=1\na.test/own POST pods',
       {},
       ['a.test/kubernetes/$Format'],
       ['a.test/kubernetes/$Format'],
     ],
     [
-      'treats the operator client as shared if the test has no client of its own',
+      'treats a test without a client of its own as sharing the operator client',
       `${operatorInTestProcess}\na.test/election PUT events/a`,
       {},
       ['a.test/manager'],
       ['a.test/manager'],
     ],
     [
-      'does not treat the client as shared if the test uses the direct port',
+      'does not treat a test that uses the direct port as sharing the operator client',
       operatorInTestProcess,
       { usesDirect: true },
       ['a.test/manager'],
@@ -164,7 +164,7 @@ it('selects only requests that occur in every run, ignoring generated names', ()
   ]);
 });
 
-it("skips setup requests, gets and restarts if the test shares the operator's client", () => {
+it("selects no setup request, `get` request or `restarted` fault if the test shares the operator's client", () => {
   const { cases, shared } = selectFaultIds(
     recordRun(`
       a.test/go POST secrets

@@ -50,12 +50,15 @@ it.each([
     stackWaitingIn('k8s.io/client-go/discovery.(*DiscoveryClient).downloadAPIs'),
     'operator',
   ],
-])('identifies the sender while the test %s (%s)', async (_, method, stack, sender) => {
-  expect(await createDetector(stack).detector.detectOrigin(podRequest(method))).toEqual({
-    sender,
-    phase: 'body',
-  });
-});
+])(
+  'identifies who sent a request while the test %s (method %s)',
+  async (_, method, stack, sender) => {
+    expect(await createDetector(stack).detector.detectOrigin(podRequest(method))).toEqual({
+      sender,
+      phase: 'body',
+    });
+  },
+);
 
 it("returns no sender if the test's process does not respond", async () => {
   expect(
@@ -65,7 +68,7 @@ it("returns no sender if the test's process does not respond", async () => {
   ).toEqual({});
 });
 
-it('inspects again if the test may still be waiting for its previous request', async () => {
+it('inspects the stack again if the test may still be waiting for its previous request', async () => {
   const { detector } = createDetector(typedClientStack('Update'), typedClientStack('Update'), [
     'time.Sleep',
   ]);
@@ -78,7 +81,7 @@ it('inspects again if the test may still be waiting for its previous request', a
   expect(origins.map(({ sender }) => sender)).toEqual(['test', 'operator']);
 });
 
-it("inspects again if the test's stack shows no verb", async () => {
+it("inspects the test's stack again if it shows no API verb", async () => {
   const { detector } = createDetector(['net/http.(*Client).do'], ['time.Sleep']);
 
   expect(await detector.detectOrigin(podRequest('PUT'))).toMatchObject({ sender: 'operator' });
@@ -93,7 +96,7 @@ it('attributes a request to the operator if the test is blocked on an earlier on
   expect(await detector.detectOrigin(podRequest('GET'))).toMatchObject({ sender: 'operator' });
 });
 
-it('inspects a polling test less often, unless the operator reads the same object', async () => {
+it("inspects a polling test's stack less often, unless the operator reads the same object", async () => {
   const countInspections = async (...stacks: readonly (readonly string[])[]): Promise<number> => {
     const { detector, inspections } = createDetector(...stacks);
     for (let i = 0; i < 50; i += 1) await detector.detectOrigin(podRequest('GET'));

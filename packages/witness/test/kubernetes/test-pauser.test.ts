@@ -87,7 +87,7 @@ it('does not wait for an operator that the test has stopped', async () => {
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
 });
 
-it('waits up to the longer limit for the operator to resume an ended watch', async () => {
+it("holds the test's cleanup for 6.3 s if the operator does not resume an ended watch", async () => {
   const fault = {
     name: 'watch pods in default: added a',
     count: 1,
@@ -102,7 +102,7 @@ it('waits up to the longer limit for the operator to resume an ended watch', asy
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(6_300);
 });
 
-it('pauses the test once, at its first read after its writes and the fault', async () => {
+it('pauses the test once, at its first read after `afterWrites` writes and the injected fault', async () => {
   const fault = { name: 'update pod b', count: 1, kind: 'refused' } as const;
   const { send } = await startRun({ failure: fault, pause: { afterWrites: 2, quietMs: 1_000 } });
   const read = async (): Promise<number> => (await send('test', 'GET', 'pods/a')).heldMs;

@@ -105,7 +105,7 @@ async function getRejection(suffix: string, options: ClientOptions = {}): Promis
   return ((await once(socket, 'unexpected-response')) as [unknown, IncomingMessage])[1];
 }
 
-describe('WebSocket watch', () => {
+describe('a WebSocket watch through the proxy', () => {
   it('records the watch and its events', async () => {
     const { messages } = await openWatch('?watch=true', { headers: { 'user-agent': 'fabric8' } });
     const large = encodeEvent('b', '6', 'é'.repeat(1_000_000));
@@ -212,7 +212,7 @@ describe('WebSocket watch', () => {
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
   ] as const)(
-    'the %s fault rejects the handshake, and a retry succeeds',
+    'rejects the handshake on a `%s` fault, and accepts a retry',
     async (kind, code, retryAfter) => {
       await startRun(watchName, kind);
 
@@ -225,7 +225,7 @@ describe('WebSocket watch', () => {
     },
   );
 
-  it('drops the upgrade response for answer-lost', async () => {
+  it('drops the upgrade response on an `answer-lost` fault', async () => {
     await startRun(watchName, 'answer-lost');
 
     await expect(openWatch()).rejects.toThrow('socket hang up');
@@ -239,7 +239,7 @@ describe('WebSocket watch', () => {
     ['watch-expired', '1000'],
     ['restarted', '1006'],
   ] as const)(
-    'the %s fault closes the socket with code %s instead of delivering the event',
+    'on a `%s` fault, closes the socket with code %s instead of delivering the event',
     async (kind, code) => {
       await startRun(`${watchName}: added b`, kind);
       const { messages, closed } = await openWatch();
@@ -269,7 +269,7 @@ describe('WebSocket watch', () => {
     ]);
   });
 
-  it('stale-cache delays events until 500 ms after the response to a write', async () => {
+  it('delays events until 500 ms after the response to a write on a `stale-cache` fault', async () => {
     await startRun('create pod in default', 'stale-cache');
     const { socket } = await openWatch();
     await once(request(url, { method: 'POST', ca, agent: false }).end(), 'response');
@@ -282,7 +282,7 @@ describe('WebSocket watch', () => {
     expect(proxy.seen.at(-1)).toMatchObject({ text: `${watchName}: added a`, at: 500 });
   });
 
-  it("injects no fault into the test's own watch", async () => {
+  it("injects no fault if the watch is the test's own", async () => {
     await proxy.begin({ spares: () => true });
     proxy.failNext('*', 'refused');
     const { messages } = await openWatch();
@@ -316,7 +316,7 @@ describe('WebSocket watch', () => {
 });
 
 it.each(['exec?command=ls', 'attach', 'portforward', 'log?follow=true', 'proxy/a?watch=true'])(
-  'tunnels the WebSocket of %s unchanged',
+  'tunnels the WebSocket of the pod subresource `%s` unchanged',
   async (subresource) => {
     proxy.failNext('*', 'refused');
     const { socket } = await openWatch(`/a/${subresource}`);

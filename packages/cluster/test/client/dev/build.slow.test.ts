@@ -41,7 +41,7 @@ describe('building a component', () => {
     expect(bundle.modules).toBeGreaterThanOrEqual(5);
   });
 
-  it('transpiles syntax that Node lacks, such as using declarations', async () => {
+  it('transpiles syntax that Node lacks, such as `using` declarations', async () => {
     const { dir, write } = createTestTree();
     write(
       'packages/kv-raft/src/main.ts',
@@ -136,7 +136,7 @@ describe('building a component', () => {
 
 describe('the components of this repository', () => {
   it.each(components.map((component) => [component.name, component] as const))(
-    'builds %s into a bundle that prints its usage and can be imported if it is a library',
+    'bundles `%s` so that it prints its usage and, if it is a library, can be imported',
     async (name, component) => {
       // Write the bundle under node_modules, because vitest transforms files loaded from anywhere
       // else, which is slow.
@@ -159,7 +159,7 @@ describe('the components of this repository', () => {
     ['coreos-cloudinit', 'cloudinit'],
     ['discovery', 'discovery-service'],
     ['fleet', 'fleetd'],
-  ])('resolves the alias %s to %s', (alias, name) => {
+  ])('resolves the alias `%s` to the component `%s`', (alias, name) => {
     expect(findComponent(alias).name).toBe(name);
   });
 
@@ -171,7 +171,7 @@ describe('the components of this repository', () => {
 });
 
 describe('finding the working tree', () => {
-  it('finds the root from a subdirectory and throws outside a tree', () => {
+  it('finds the root from a subdirectory, and throws when started outside a working tree', () => {
     const { dir } = createTestTree();
 
     expect(findWorkingTree(join(dir, 'packages/kit/src'))).toBe(dir);

@@ -136,7 +136,7 @@ describe('coalescing changes', () => {
     expect([runsDuringFirst, runsAfterFirst, runs()]).toEqual([1, 2, 2]);
   });
 
-  it('waits for the current run on close and starts no new ones', async () => {
+  it('waits for the current run on `close()` and starts no new runs', async () => {
     const clock = new ManualClock();
     const { coalescer, finishRun, runs } = createCoalescer(clock);
     let closed = false;

@@ -80,7 +80,7 @@ it('exports cloud-config settings and TLS paths, and lists what cannot be export
   expect(etcdCluster.omissions.map(({ what }) => what)).toEqual(['ETCD_DEBUG on n1']);
 });
 
-it('lists the settings from the set option separately from those of the cloud-config', () => {
+it("lists the settings from the `set` option separately from the cloud-config's settings", () => {
   const set = { 'max-txn-ops': 9, 'auth-token': 'simple', 'watch-history': 5000 };
   const plan = createPlan({
     cloudConfigs: { central: { file: 'c.yaml', text: cloudConfig } },
@@ -116,7 +116,7 @@ it.each([
   ['3.6.5', undefined],
   ['3.7.0', true],
   ['4.0.0', true],
-])('sets lacksDiscovery for etcd %s to %s', (version, expected) => {
+])('for etcd %s, sets `lacksDiscovery` to %s', (version, expected) => {
   const plan = { ...createPlan(), etcd: { version } } as ClusterPlan;
 
   expect(describeForExport(plan).store.lacksDiscovery).toBe(expected);

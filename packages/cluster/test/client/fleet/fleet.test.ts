@@ -23,7 +23,7 @@ async function createFailingFleet(): Promise<{
   return { fleet: new Fleet(host), requestCount: () => count };
 }
 
-it('keeps polling for a unit until the timeout', async () => {
+it("keeps polling for a unit's state until the timeout, despite store errors", async () => {
   const { fleet, requestCount } = await createFailingFleet();
 
   const wait = fleet.waitFor('web', 'running', { within: '1s' });

@@ -52,7 +52,7 @@ function getUnit(snapshot: Snapshot, fleetNodes = nodes): FleetUnit {
 }
 
 describe('fleet unit status', () => {
-  it('shows a unit on the node that has its machine ID', () => {
+  it('shows a unit on the node whose machine ID it is scheduled to', () => {
     const unit = getUnit(createSnapshot(toMachineId('w1')));
 
     expect(unit).toEqual({
@@ -90,7 +90,7 @@ describe('fleet unit status', () => {
     ['launched', undefined, 'inactive', false],
     ['inactive', undefined, 'inactive', true],
   ])(
-    'with target state %s on node %s, isInState(%s) returns %s',
+    'with target state `%s` on node %s, `isInState(%s)` returns %s',
     (targetState, node, state, expected) => {
       const target = node === undefined ? undefined : toMachineId(node);
 

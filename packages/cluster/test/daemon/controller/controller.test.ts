@@ -95,7 +95,7 @@ describe('Controller', () => {
     expect(runtime.nodes.get('w1')!.state).toBe(state);
   });
 
-  it("clears a node's kill fault when it is started manually, but keeps its link faults", async () => {
+  it("clears a node's `kill` fault when the node is started manually, but keeps its link faults", async () => {
     const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     await controller.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -107,7 +107,7 @@ describe('Controller', () => {
     expect(n1).toMatchObject({ state: 'running', faults: ['cut:n1>n2'] });
   });
 
-  it('reports a unit as active on a running node and as skipped on a stopped one', async () => {
+  it('reports a unit as `active` on a running node and as `skipped` on a stopped node', async () => {
     const { controller, runtime } = createFixture();
     await runtime.nodes.get('n1')!.start();
 
@@ -225,7 +225,7 @@ describe('Controller', () => {
     expect(new Set(states())).toEqual(new Set(['killed']));
   });
 
-  it('cuts a graceful shutdown short on killAll', async () => {
+  it('cuts a graceful shutdown short on `killAll()`', async () => {
     const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     runtime.nodes.get('w1')!.slowUnits = ['db.service'];

@@ -68,7 +68,7 @@ it('records a replaced fault as healed at the moment its replacement starts', as
   ]);
 });
 
-it('does not date a heal before its fault when an older, slower injection replaces it', async () => {
+it('never timestamps a heal before its fault, even if the replacing injection started earlier', async () => {
   const { controller, clock, events, node } = await createFixture();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
@@ -85,7 +85,7 @@ it('does not date a heal before its fault when an older, slower injection replac
   ]);
 });
 
-it('does not date a heal before the time at which a failed heal restored the fault', async () => {
+it('never timestamps a heal before the fault was restored by an earlier, failed heal', async () => {
   const { controller, clock, events, node } = await createFixture();
   await controller.inject({ kind: 'kill', node: 'w1' }, 0);
   node.startError = new Error('stopped while it started');
@@ -104,7 +104,7 @@ it('does not date a heal before the time at which a failed heal restored the fau
   ]);
 });
 
-it('timestamps an added node with the start of the operation', async () => {
+it('timestamps the addition of a node with the start of the operation', async () => {
   const { controller, runtime, clock, events } = await createFixture();
   const { url } = await serve((_request, response) => {
     void clock.advance(300).then(() => response.end('{"action":"set","node":{"key":"/a"}}'));
@@ -124,7 +124,7 @@ it('timestamps an added node with the start of the operation', async () => {
   ]);
 });
 
-it('timestamps a removed node with the start of the operation', async () => {
+it('timestamps the removal of a node with the start of the operation', async () => {
   const { controller, clock, events, node } = await createFixture();
 
   const removing = controller.removeNode('w1');

@@ -77,7 +77,7 @@ describe('FaultManager', () => {
     expect(faults.list()).toEqual([]);
   });
 
-  it('reports a node as being injected until all concurrent injections have finished', async () => {
+  it('keeps `isInjecting()` true for a node until all its concurrent injections have finished', async () => {
     const { faults, runtime } = await createFixture();
     const node = runtime.nodes.get('n1')!;
     node.slowUnits = ['db.service'];
@@ -92,7 +92,7 @@ describe('FaultManager', () => {
     expect(faults.isInjecting('n1')).toBe(false);
   });
 
-  it('accepts "client" as a link endpoint, for injecting and for healing', async () => {
+  it('accepts `client` as a link endpoint when injecting and healing', async () => {
     const { faults, rule } = await createFixture();
 
     await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2']) }, 0);
@@ -109,7 +109,7 @@ describe('FaultManager', () => {
     expect(rule('client>n2')?.cut).toBe(false);
   });
 
-  it('heals only the expired fault when its duration ends', async () => {
+  it('heals a fault when its duration ends, and keeps the other faults', async () => {
     const { faults, clock, rule, states } = await createFixture();
     await faults.inject({ kind: 'kill', node: 'n3' }, 0);
     const cutRecord = await faults.inject(
@@ -177,7 +177,7 @@ describe('FaultManager', () => {
     expect(faults.listLabels('n1')).toEqual([]);
   });
 
-  it('replaces an earlier fault on the same node', async () => {
+  it("replaces a node's earlier fault with a new one", async () => {
     const { faults, clock, states } = await createFixture();
     await faults.inject({ kind: 'pause', node: 'n1' }, 1_000);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -253,7 +253,7 @@ describe('link faults', () => {
     expect(faults.listLabels('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
   });
 
-  it('cuts all links between members while a no-leader fault is active', async () => {
+  it('cuts all links between members while a `no-leader` fault is active', async () => {
     const { faults, clock, runtime } = await createFixture();
     const countCuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
 
@@ -271,7 +271,7 @@ describe('link faults', () => {
     expect(faults.list()).toEqual([]);
   });
 
-  it('heals a whole no-leader fault when one node is healed, but keeps other cuts', async () => {
+  it('heals a whole `no-leader` fault when one node is healed, but keeps unrelated `cut` faults', async () => {
     const { faults, rule } = await createFixture();
     await faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
     await faults.inject({ kind: 'no-leader' }, 0);
@@ -286,7 +286,7 @@ describe('link faults', () => {
     expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['cut']);
   });
 
-  it('drops open connections for both refuse and reset faults, but only refuse persists', async () => {
+  it('drops open connections on both `refuse` and `reset` faults, but keeps only the `refuse` fault active', async () => {
     const { faults, runtime, rule } = await createFixture();
     const links = [{ from: 'n1', to: 'n2' }];
 

@@ -27,7 +27,7 @@ function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
 
 describe('adding a member', () => {
   // A new member refuses to start unless its initial cluster has the same size as the real one.
-  it('includes members that are down in the initial cluster', async () => {
+  it('lists even the members that are down in `ETCD_INITIAL_CLUSTER`', async () => {
     const members = [
       { id: 'a', name: 'one', peerURLs: ['http://10.0.0.1:2380'] },
       { id: 'b', name: 'dead', peerURLs: ['http://10.0.0.2:2380'] },
@@ -94,7 +94,7 @@ describe('adding a member', () => {
     });
   });
 
-  it('retries when the cluster rejects the add because its members connected too recently', async () => {
+  it('retries when the cluster rejects a new member because the existing ones connected too recently', async () => {
     const rejection = [
       500,
       '{"message":"unhealthy cluster: 1 connected for five seconds"}',
@@ -158,7 +158,7 @@ describe('adding a member', () => {
     });
   });
 
-  it('tries another member when one fails to list the members', async () => {
+  it('asks another member for the member list when the first request fails', async () => {
     const { requests, outcome: environment } = await addMember([busy, [200, '{"members":[]}']]);
 
     expect(environment).toMatchObject({
@@ -201,7 +201,7 @@ describe('removing a member', () => {
     );
   });
 
-  it('fails if it cannot list the members', async () => {
+  it('fails the removal if the member list cannot be read', async () => {
     const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
 
     const view = { status: healthyStatus(url), faults: [], wallTime: 0 };

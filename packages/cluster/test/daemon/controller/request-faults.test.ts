@@ -34,7 +34,7 @@ it('reports no hit when the timeout expires', async () => {
   expect(await status).toMatchObject({ hit: null, problem: null });
 });
 
-it('makes room at the limit by evicting a finished fault, never a pending one', async () => {
+it('makes room at the limit of 1,000 faults by evicting a finished one, never a pending one', async () => {
   const { faults } = createFixture();
   for (let i = 0; i < 1_000; i += 1) await faults.add(faultRequest);
   await expect(faults.add(faultRequest)).rejects.toThrow('1000 are already waiting');

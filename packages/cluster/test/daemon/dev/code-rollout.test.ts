@@ -96,7 +96,7 @@ describe('rolling out code', () => {
     expect(codeHashes(cluster, 'n2', 'n3')).toEqual([goodCode.hash, undefined]);
   });
 
-  it('refuses to start without a quorum', async () => {
+  it('refuses to begin a rollout without a quorum', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.node('n3').kill();
     await cluster.node('n2').kill();
@@ -105,7 +105,7 @@ describe('rolling out code', () => {
     expect(codeHashes(cluster, 'n1')).toEqual([undefined]);
   });
 
-  it('warns that writes block when the only member restarts', async () => {
+  it('warns that writes will block while the only member restarts', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
     await cluster.rollOut('good');
@@ -139,7 +139,7 @@ describe('rolling out code', () => {
     ]);
   });
 
-  it('reboots the node to update cloudinit, but restarts nothing to update etcdctl', async () => {
+  it('reboots the node to update `cloudinit`, but restarts nothing to update `etcdctl`', async () => {
     const cluster = await FakeCluster.start(3, 0);
 
     await cluster.rollOut('x', ['n2'], 'cloudinit');
@@ -195,7 +195,7 @@ describe('rolling out unhealthy code', () => {
     expect(String(error)).toContain('n2 was rolled back to the installed code');
   });
 
-  it('rolls back a worker that fails a read', async () => {
+  it('rolls back a worker that does not respond to a read', async () => {
     const cluster = await FakeCluster.start();
     cluster.unresponsiveWorkers.add('w1');
 
@@ -208,7 +208,7 @@ describe('rolling out unhealthy code', () => {
     expect(codeHashes(cluster, 'w1', 'w2')).toEqual([undefined, undefined]);
   });
 
-  it('also rolls back an already updated node that crashed meanwhile', async () => {
+  it('also rolls back a node that was updated earlier and has crashed since', async () => {
     const cluster = await FakeCluster.start(5, 0);
     const { onEvent } = cluster.node('n4');
     cluster.node('n4').onEvent = (event) => {
@@ -238,7 +238,7 @@ describe('rolling out unhealthy code', () => {
     ]);
   });
 
-  it('fails when a second node goes down in an already degraded cluster', async () => {
+  it('fails the rollout when a second node goes down in an already degraded cluster', async () => {
     const cluster = await FakeCluster.start(5, 0);
     await cluster.node('n5').kill();
     const { onEvent } = cluster.node('n3');
@@ -257,7 +257,7 @@ describe('rolling out unhealthy code', () => {
 });
 
 describe('rolling out on a busy host', () => {
-  it('does not fail the health check while other members are slow too', async () => {
+  it("does not fail a slow member's health check while other members are slow too", async () => {
     const cluster = await FakeCluster.start(3, 0);
     const { onEvent } = cluster.node('n2');
     cluster.node('n2').onEvent = (event) => {
@@ -315,7 +315,7 @@ describe('removing rolled-out code', () => {
     expect(inspectCount).toBe(3);
   });
 
-  it('works on killed nodes and without a quorum', async () => {
+  it('removes the code even from killed nodes and without a quorum', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.rollOut('good');
     await cluster.node('n2').kill();

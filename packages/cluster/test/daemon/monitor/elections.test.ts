@@ -58,7 +58,7 @@ describe('elections in member logs', () => {
     ]);
   });
 
-  it("infers the election of a leader that was later killed from its followers' logs", () => {
+  it("infers a leader's election from its followers' logs when its own log is missing", () => {
     const followerLogLine = (
       ms: number,
       term: number,
@@ -169,14 +169,18 @@ describe('the start of an outage', () => {
     faultEvent({ kind: 'cut', links: to.map((name) => ({ from: name, to: 'n1' })) });
 
   it.each([
-    ['the fault when it kills the leader', faultEvent({ kind: 'kill', node: 'n1' }), 1_000],
+    ['the fault, if the fault kills the leader', faultEvent({ kind: 'kill', node: 'n1' }), 1_000],
     [
-      'the leader loss when the fault kills a follower',
+      'the `lost-leader` step, if the fault kills a follower',
       faultEvent({ kind: 'kill', node: 'n3' }),
       1_020,
     ],
-    ['the fault when it isolates the leader', cutLeaderFrom('n2', 'n3'), 1_000],
-    ['the leader loss when the fault leaves the leader a majority', cutLeaderFrom('n2'), 1_020],
+    ['the fault, if the fault isolates the leader', cutLeaderFrom('n2', 'n3'), 1_000],
+    [
+      'the `lost-leader` step, if the leader keeps a majority despite the fault',
+      cutLeaderFrom('n2'),
+      1_020,
+    ],
   ])('is the time of %s', (_label, fault, startMs) => {
     expect(findOutageStart(election, [fault], members)).toBe(timestamp(startMs));
   });
@@ -195,7 +199,7 @@ describe('the start of an outage', () => {
     expect(findOutageStart(election, [paused, healed], members)).toBe(timestamp(1_020));
   });
 
-  it('is the time of the first fault while a second one is still replacing it', () => {
+  it('is the time of the first fault if a second fault is still in the process of replacing it', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const slowTiming = { at: timestamp(1_010), tookMs: 400 };
     const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slowTiming } as const;

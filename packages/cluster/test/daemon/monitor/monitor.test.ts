@@ -109,7 +109,7 @@ function formatUpdate(update: ClusterUpdate): string {
 }
 
 describe('cluster monitor', () => {
-  it('sends the status, then past events, then each change', async () => {
+  it('sends a new watcher the status, then past events, then each change', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
     fixture.monitor.record({ kind: 'order', node: 'n2', action: 'restart' });
@@ -130,7 +130,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('reports a kill fault without a separate event for the stopped node', async () => {
+  it('reports a `kill` fault without a separate event for the stopped node', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
     fixture.updates.length = 0;
@@ -155,7 +155,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('reports a stop fault without a separate node event, even if the stop is slow', async () => {
+  it('reports a `stop` fault without a separate node event, even if the node is slow to stop', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
     const startTime = fixture.clock.wallTime();
@@ -271,7 +271,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('includes an election that has just finished in the history while a watcher is active', async () => {
+  it('returns a just-finished election from `history()` while a watcher is active', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
     const unwatch = await fixture.watch();
@@ -283,7 +283,7 @@ describe('cluster monitor', () => {
     expect(events.map((event) => event.kind === 'election' && event.leader)).toEqual(['n1', 'n2']);
   });
 
-  it('does not add a state event for a node command that ran while nobody was watching', async () => {
+  it('does not add a separate state event for a node that was stopped or started while no watcher was active', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
     fixture.monitor.record({ kind: 'order', node: 'n3', action: 'stop' });

@@ -35,7 +35,7 @@ describe('daemon RPC dispatch', () => {
     ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
     ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of strings as "nodes"'],
     ['upgrade', {}, 'an object as "system"'],
-  ])('rejects %s with parameters %j', async (method, params, message) => {
+  ])('rejects the `%s` call with parameters %j', async (method, params, message) => {
     await expect(send(method, params)).rejects.toThrow(message);
   });
 

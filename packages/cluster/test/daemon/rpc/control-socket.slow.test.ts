@@ -178,7 +178,7 @@ describe('the control socket', () => {
     expect(handledMethods).toEqual(['status']);
   });
 
-  it('writes a new secret on each start, readable only by its owner', async () => {
+  it('writes a new secret on each start, to a file that only its owner can read', async () => {
     const state = createState();
     const firstServer = await serveControlSocket(state, () => Promise.resolve(1));
     const oldSecret = state.secret();
@@ -290,7 +290,7 @@ const server = createServer((socket) => {
 server.listen({ path: '\\0' + path }, () => console.log('here'));
 `;
 
-it('sends the secret to a legacy daemon only if its command line names the cluster directory', async () => {
+it("sends the secret to a legacy daemon only if the daemon's command line contains the exact cluster directory", async () => {
   const state = createState();
   writeFileSync(join(state.dir, 'secret'), `${'f00d'.repeat(8)}\n`);
   const script = join(createTempDir(), 'daemon.cjs');

@@ -98,7 +98,7 @@ describe('rolling upgrade', () => {
     expect(finalNodes.filter(({ ms }) => ms > 0).map(({ node }) => node)).toEqual(['n2']);
   });
 
-  it('writes update_engine status files, without ever requesting a reboot', async () => {
+  it('writes the `update_engine` status file, but never a status that requests a reboot', async () => {
     const fixture = await UpgradeFixture.start();
 
     await fixture.run(createSystem('good'));
@@ -234,7 +234,7 @@ describe('an upgrade whose daemon was killed', () => {
     return fixture;
   }
 
-  it('is rolled back and unlocked by the next upgrade', async () => {
+  it('is rolled back by the next upgrade, which also releases its reboot lock', async () => {
     const fixture = await startInterruptedUpgrade();
 
     await fixture.run(createSystem('better'));
@@ -245,7 +245,7 @@ describe('an upgrade whose daemon was killed', () => {
     expect(fixture.lock.holders).toEqual([]);
   });
 
-  it('is recovered even if the node is stopped', async () => {
+  it('is recovered by the next upgrade even if the affected node is stopped', async () => {
     const fixture = await startInterruptedUpgrade();
     await fixture.cluster.node('n2').stop();
 
@@ -254,7 +254,7 @@ describe('an upgrade whose daemon was killed', () => {
     expect(fixture.getCode('n2')).toBe(stampCode('better').text);
   });
 
-  it('restores the last good version before the node boots again', async () => {
+  it('is reverted to the last good version before the affected node boots again', async () => {
     const fixture = await startInterruptedUpgrade();
     const node = fixture.cluster.node('n2');
     await node.stop();

@@ -45,7 +45,7 @@ describe('code files', () => {
     expect(Object.keys(listCode(dir))).toEqual(['etcd2']);
   });
 
-  it('provides a command named after the program until its code is removed', () => {
+  it('provides an executable named after the program until its code is removed', () => {
     const dir = createDevDir();
     writeCode(dir, 'etcdctl', stampCode(`console.log('from the tree');\n`).text);
 
@@ -80,7 +80,7 @@ describe('code files', () => {
 });
 
 describe('loading code in the daemon', () => {
-  it('loads the latest written code, or else the installed module', async () => {
+  it('loads the most recently written code, and falls back to the installed module', async () => {
     const dir = createDevDir();
     const installed = { value: 0 };
     const load = async (): Promise<number> => (await loadCode(dir, 'tool', installed)).value;

@@ -6,7 +6,7 @@ import { lastLines } from '../../../src/model/logs/last-lines.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
 it.each([0, 2 ** 36])(
-  'reads only the last block of a file with a prefix of %i bytes',
+  'reads only the last block of a file that starts with %i bytes of padding',
   (prefixBytes) => {
     const path = join(createTempDir(), 'a.log');
     writeFileSync(path, '');

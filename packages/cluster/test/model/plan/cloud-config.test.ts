@@ -18,7 +18,7 @@ it('reads a file of exactly 1 MiB', () => {
   expect(readCloudConfig(fileOfSize(limit)).text).toHaveLength(limit);
 });
 
-it('rejects a larger file and names the limit', () => {
+it('rejects a file larger than 1 MiB and names the limit', () => {
   expect(catchClusterError(() => readCloudConfig('a.yaml', fileOfSize(limit + 1)))).toMatchObject({
     code: 'E_CLOUD_CONFIG',
     message: 'cannot read a.yaml: larger than the limit of 1 MiB',

@@ -26,7 +26,7 @@ it.each([
   expect(describeData(info)).toBe(text);
 });
 
-it('gives only central nodes the data path, translated for containers', () => {
+it('sets `ETCD_INITIAL_DATA` only on central nodes, using the in-container path for Docker nodes', () => {
   const plan = testPlan({ name: 'one', central: 2, workers: 1 });
   const data = { ...emptyData, path: '/old' };
   const dataPaths = ({ nodes }: typeof plan) =>

@@ -31,7 +31,7 @@ it('covers every preset and every example directory', () => {
   expect(readdirSync(examplesDir).sort()).toEqual(Object.keys(specs).sort());
 });
 
-describe.each(architectures)('the %s preset', (preset, spec) => {
+describe.each(architectures)('the `%s` preset', (preset, spec) => {
   it('matches its example files, which validate cleanly', () => {
     const { central, worker } = defaultCloudConfigs[preset];
     const expectedFiles: Readonly<Record<string, string>> =
@@ -54,7 +54,7 @@ describe.each(architectures)('the %s preset', (preset, spec) => {
     }
   });
 
-  it('plans without warnings, and can be turned back into its corral up command', () => {
+  it('plans without warnings, and can be turned back into its `corral up` command', () => {
     const { plan, warnings } = makePlan(spec, planInputs);
 
     expect(warnings).toEqual([]);
@@ -132,7 +132,7 @@ describe('presets', () => {
     expect(planAddedNode(plan, 'worker').cloudConfig.file).toBe('built-in dev worker.yaml');
   });
 
-  it('keeps the preset when a user cloud-config replaces one role', () => {
+  it('keeps the preset when the user replaces the cloud-config of one role', () => {
     const central = { file: 'c.yaml', path: '/c.yaml', text: '#cloud-config\n' };
     const { plan } = makePlan({ ...specs.production, cloudConfigs: { central } }, planInputs);
 

@@ -22,7 +22,7 @@ coreos:
         ExecStop=/usr/bin/curl http://127.0.0.1:24001/
 `;
 
-it('warns about unit lines that reach etcd through the loopback address', () => {
+it('warns about lines in unit files that address etcd through the loopback interface', () => {
   const cloudConfigs = { central: { file: 'a.yaml', text: cloudConfig } };
   const plan = testPlan({ cloudConfigs });
 

@@ -120,7 +120,7 @@ describe('planning a cluster', () => {
     expect(planAddedNode(plan, 'central').name).toBe('n4');
   });
 
-  it('hashes the name to a preferred cluster number between 2 and 250', () => {
+  it("hashes a cluster's name to a preferred cluster number between 2 and 250", () => {
     const numbers = Array.from(
       { length: 500 },
       (_, i) => candidateClusterNumbers(`cluster-${i}`)[0]!,
@@ -156,7 +156,7 @@ describe('planning an invalid cluster', () => {
     expect(error.remedies.join()).toContain('--ignore-unknown');
   });
 
-  it('downgrades unknown keys to warnings with ignoreUnknown', () => {
+  it('downgrades unknown keys to warnings when `ignoreUnknown` is set', () => {
     const central = cloudConfigFile('coreos:\n  etcd2:\n    advertise-client-url: http://x:1\n');
     const { warnings } = makePlan(
       createSpec({ cloudConfigs: { central }, ignoreUnknown: true }),
@@ -175,7 +175,7 @@ describe('planning an invalid cluster', () => {
     'discovery',
     '12',
     'x'.repeat(64),
-  ])('rejects the hostname %s, which is not a valid node name', (hostname) => {
+  ])('rejects the hostname `%s`, which is not a valid node name', (hostname) => {
     const central = cloudConfigFile(`hostname: "${hostname}"\n`);
     const error = planError({ central: 1, cloudConfigs: { central } });
 
@@ -212,7 +212,7 @@ describe('planning an invalid cluster', () => {
     );
   });
 
-  it('rejects a hostname shared by several nodes, and a script as cloud-config', () => {
+  it('rejects a hostname shared by several nodes, and a shell script given as a cloud-config', () => {
     const hostnameError = planError({
       cloudConfigs: { central: cloudConfigFile('hostname: one\n') },
     });

@@ -108,7 +108,7 @@ describe('reloading the cloud-config on a node restart', () => {
     expect(reloaded.warnings).toEqual([expect.stringMatching(warning)]);
   });
 
-  it('suggests the same correction for a misspelled key as corral up', () => {
+  it('suggests the same correction for a misspelled key as `corral up` does', () => {
     const { path, spec } = createFixture();
     const invalidText = etcd2Config('discoverry: x', 'heartbeat-interval: 50');
     writeFileSync(path, invalidText);
@@ -143,7 +143,7 @@ describe('reloading the cloud-config on a node restart', () => {
   });
 });
 
-describe('corral up on an existing cluster', () => {
+describe('`corral up` on an existing cluster', () => {
   it('reports a changed cloud-config and the nodes that must restart to apply it', () => {
     const { path, plan, spec } = createFixture();
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
@@ -161,7 +161,7 @@ describe('corral up on an existing cluster', () => {
     );
   });
 
-  it('warns when a cloud-config from an earlier corral up is edited, but not when it is deleted', () => {
+  it('warns when a cloud-config from an earlier `corral up` is edited, but not when it is deleted', () => {
     const { path, plan, spec } = createFixture();
     const beforeEdit = listChangedFileWarnings({ ...spec, kept: ['central'] }, plan);
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
@@ -197,7 +197,7 @@ describe('corral up on an existing cluster', () => {
     );
   });
 
-  it('suggests node add and node rm for different node counts', () => {
+  it("suggests `corral node add` or `corral node rm` when the requested node count differs from the cluster's", () => {
     const { plan, spec } = createFixture();
     const moreWorkersError = clusterExistsError({ ...spec, workers: 3 }, plan, true);
     const fewerNodesError = clusterExistsError({ ...spec, central: 1, workers: 0 }, plan, true);

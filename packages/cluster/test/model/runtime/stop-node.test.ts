@@ -37,7 +37,7 @@ it('reports the units that a stopping node is waiting for, each time that list c
   ]);
 });
 
-it('reports killed units and that the node itself was killed', async () => {
+it('warns when a unit or the node itself had to be killed during a stop', async () => {
   const messages = await stopSlowNode({ killedUnits: ['db.service'], isKilled: true }, () => []);
 
   expect(messages.slice(1)).toEqual([

@@ -9,7 +9,7 @@ const mountInfo = `21 1 8:1 / / rw,relatime - ext4 /dev/a rw
 23 21 0:6 / /home/a\\040b rw,nosuid,nodev - ext4 /dev/b rw
 `;
 
-it("keeps the source's nosuid and nodev options on read-only mounts, and escapes spaces", () => {
+it("keeps the source's `nosuid` and `nodev` options on read-only mounts, and escapes spaces", () => {
   const text = formatFstab(
     [
       { kind: 'bind', from: '/home/a b/c', to: '/r/x y', readOnly: true },
@@ -42,7 +42,7 @@ it('makes mounts nested in a read-only directory read-only too', () => {
   );
 });
 
-it('maps paths and listen addresses in flags to those of the node', () => {
+it("rewrites paths and listen addresses in flags to use the node's root and address", () => {
   const pathFlags = [
     '--data-dir=/var/lib/x',
     '-wal-dir',

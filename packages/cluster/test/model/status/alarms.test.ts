@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { alarmAdvice } from '../../../src/model/status/alarms.js';
 
 it.each(['NOSPACE', 'CORRUPT'])(
-  'explains how to clear %s when authentication is enabled',
+  'explains how to clear a %s alarm when authentication is enabled',
   (alarm) => {
     const alarms = [{ alarm, memberId: 'a1', node: 'n1' }];
 

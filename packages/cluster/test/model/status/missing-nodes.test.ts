@@ -44,7 +44,7 @@ describe('explaining missing nodes', () => {
     ]);
   });
 
-  it('suggests node start for a node stopped without a fault', () => {
+  it('suggests `corral node start` for a node that was stopped without a fault', () => {
     const nodes = [nodeStatus('n1'), nodeStatus('n2', { state: 'stopped', raft: null })];
 
     const { missing } = explainMissing(quorumView(nodes, [], 'other'));
@@ -54,7 +54,7 @@ describe('explaining missing nodes', () => {
     ]);
   });
 
-  it('suggests the logs for a running node whose store does not respond', () => {
+  it('suggests `corral logs` for a running node whose store does not respond', () => {
     const unresponsiveNode = nodeStatus('n3', { raft: null });
 
     const { missing } = explainMissing(
@@ -139,7 +139,7 @@ describe('explaining missing nodes', () => {
   });
 });
 
-describe('E_NO_QUORUM', () => {
+describe('the `E_NO_QUORUM` error', () => {
   it('lists reachable and missing nodes, with reasons and remedies', () => {
     const nodes = [
       nodeStatus('n1'),
@@ -161,7 +161,7 @@ describe('E_NO_QUORUM', () => {
     expect(error.remedies).toEqual(['corral fault heal 2 && corral node start n3']);
   });
 
-  it('suggests fault heal --all when many faults are active', () => {
+  it('suggests `corral fault heal --all` when many faults are active', () => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5'];
     const nodes = names.map((name) => nodeStatus(name, { state: 'killed', raft: null }));
     const faults = names.map((name, i) => faultRecord(i + 1, { kind: 'kill', node: name }));

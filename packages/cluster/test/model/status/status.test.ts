@@ -66,9 +66,12 @@ describe('cluster health', () => {
     [['slow', 'C3', 'killed'], 'no-quorum', 0],
     [['slow', 'C3', 'C3'], 'no-quorum', 0],
     [['slow', 'killed', 'paused'], 'no-quorum', 0],
-  ] as const)('rates %j as %s, tolerating %i more failures', (shorthands, state, tolerates) => {
-    expect(assessHealth(createNodes(...shorthands))).toEqual({ state, tolerates });
-  });
+  ] as const)(
+    'rates the nodes %j as `%s`, tolerating %i more failures',
+    (shorthands, state, tolerates) => {
+      expect(assessHealth(createNodes(...shorthands))).toEqual({ state, tolerates });
+    },
+  );
 
   it('does not count a fully partitioned member as merely slow', () => {
     const cutLabels = ['cut:n1>n2', 'cut:n3>n1'];
@@ -83,7 +86,7 @@ describe('cluster health', () => {
     );
   });
 
-  it('is degraded while a fault is active', () => {
+  it('is `degraded` while a fault is active', () => {
     const nodes = [
       createNode('n1', 'L2'),
       createNode('n2', 'F2', ['slow:n1>n2']),
@@ -114,7 +117,7 @@ describe('cluster health with a learner', () => {
     expect(hasQuorum([...createNodes('L2', 'killed', 'killed'), followingLearner])).toBe(false);
   });
 
-  it('is degraded if the learner does not follow the leader', () => {
+  it('is `degraded` if the learner does not follow the leader', () => {
     const campaigningLearner = asLearner(createNode('l', 'C2'));
 
     expect(assessHealth([...createNodes('L2', 'F2', 'F2'), campaigningLearner])).toEqual({
@@ -140,7 +143,7 @@ describe('cluster health with an external member', () => {
     [['killed', 'L3', 'F3'], externalMember('F3'), 'degraded', 0],
     [['stopped', 'stopped', 'stopped'], externalMember('F3'), 'stopped', 0],
   ] as const)(
-    'rates %j plus %j as %s, tolerating %i more failures',
+    'rates the nodes %j with the external member %j as `%s`, tolerating %i more failures',
     (shorthands, member, state, tolerates) => {
       expect(assessHealth(createNodes(...shorthands), [member])).toEqual({ state, tolerates });
     },
@@ -220,7 +223,7 @@ describe('whether a cluster has settled', () => {
     expect(checkSettled(createNodes('killed', 'L3', 'F2'), 'n0')).toBe(false);
   });
 
-  it('is false while the leader that was lost is still reported as the leader', () => {
+  it('is false while the lost leader is still reported as the leader', () => {
     expect(checkSettled(createNodes('L2', 'F2', 'F2'), 'n0')).toBe(false);
     expect(checkSettled(createNodes('L2', 'F2', 'F2'))).toBe(true);
   });
@@ -285,7 +288,7 @@ describe('whether an election is in progress', () => {
     [['C3', 'paused', 'killed', 'worker'], 'no-quorum', false],
     [['L2', 'F2', 'F2'], 'healthy', false],
   ] as const)(
-    'for the nodes %j and the cluster state %s, returns %s',
+    'for the nodes %j and the cluster state `%s`, returns %s',
     (shorthands, state, expected) => {
       expect(isElecting({ nodes: createNodes(...shorthands), state })).toBe(expected);
     },

@@ -36,7 +36,7 @@ describe('resolving a node target', () => {
     ['worker', 'w1'],
     ['any', 'n1'],
     ['w2', 'w2'],
-  ])('resolves %s to %s', (target, name) => {
+  ])('resolves the target `%s` to the node `%s`', (target, name) => {
     expect(resolveTarget(runningStatus('n1'), target).name).toBe(name);
   });
 
@@ -74,7 +74,7 @@ describe('resolving a node target', () => {
     expect(() => resolveTarget(status, 'n1,n2')).toThrow('Specify a single node here.');
   });
 
-  it('reports a role that no node currently has', () => {
+  it('rejects a role that no node currently has', () => {
     expect(() => resolveTarget(runningStatus(null), 'leader')).toThrow(
       'There is currently no leader in "demo". Nodes: n1 n2 n3 w1 w2; roles: leader(none)',
     );

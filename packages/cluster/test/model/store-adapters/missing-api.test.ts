@@ -30,11 +30,14 @@ it.each<['v2' | 'v3', string, FakeResponse]>([
   ['v3', '/v3/kv/range', missingUser],
   ['v3', '/v3/kv/range', [503, '{"error":"etcdserver: no leader","code":14}']],
   ['v2', '/v2/keys/', [401, '{"errorCode":110,"message":"The request requires user"}']],
-])('treats the %s API as present when %s returns an error', async (api, path, reply) => {
-  const { url } = await serve(fakeStore({ [path]: reply }));
+])(
+  'treats the %s API as present when %s returns an error other than 404',
+  async (api, path, reply) => {
+    const { url } = await serve(fakeStore({ [path]: reply }));
 
-  await expect(requireApi(plan, url, api)).resolves.toBeUndefined();
-});
+    await expect(requireApi(plan, url, api)).resolves.toBeUndefined();
+  },
+);
 
 it('reports the API as missing when the path is not found', async () => {
   const version: FakeResponse = [200, '{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}'];

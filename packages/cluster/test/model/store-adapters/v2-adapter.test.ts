@@ -55,7 +55,7 @@ describe('querying the Raft status of a member', () => {
     });
   });
 
-  it('reports a learner', async () => {
+  it('reports that a member is a learner', async () => {
     const { url } = await startMember({ ...deposedLeader, learners: ['a1'] });
 
     expect(await v2Adapter.getRaftStatus(url)).toMatchObject({ role: 'follower', learner: true });
@@ -164,7 +164,7 @@ const serverWorkerSource = `
 `;
 
 describe('querying several members', () => {
-  it('reports an unresponsive leader as the leader only while a follower confirms it', async () => {
+  it('still reports an unresponsive member as the leader, but only while a follower confirms it', async () => {
     const clock = new ManualClock();
     const leaderStatus = { id: 'a1', term: 4, commit: 12, leader: 'a1', role: 'leader' };
     const followerStatus = { ...leaderStatus, role: 'follower' };

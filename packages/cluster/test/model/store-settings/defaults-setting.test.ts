@@ -42,7 +42,7 @@ function createLegacyPlan(extraEnvironment: Record<string, string> = {}): Cluste
 }
 
 describe('etcd defaults of a new cluster', () => {
-  it.each(presets)('uses the 3.6 defaults with the preset %s', (preset) => {
+  it.each(presets)('uses the 3.6 defaults with the `%s` preset', (preset) => {
     const { central, workers } = presetLayouts[preset];
     const { nodes } = testPlan({ preset, central, workers, runtime: 'docker' });
 
@@ -79,7 +79,7 @@ describe('etcd defaults of a new cluster', () => {
     expect(formatUpCommand(derivedSpec).includes('--set')).toBe(spec.set !== undefined);
   });
 
-  it.each(['defaults', 'ETCD_DEFAULTS'])('rejects an empty value for %s', (name) => {
+  it.each(['defaults', 'ETCD_DEFAULTS'])('rejects an empty value for the `%s` setting', (name) => {
     const spec = { ...planToSpec(testPlan({ central: 1 })), set: { [name]: '' } };
 
     expect(() => checkSpec(spec)).toThrow('--set defaults=: must be 3.6 or 2.3');
@@ -97,7 +97,7 @@ describe('etcd defaults of a new cluster', () => {
 });
 
 describe('a cluster from an earlier release', () => {
-  it('keeps the 2.3 defaults until --set changes them', () => {
+  it('keeps the 2.3 defaults until `--set` changes them', () => {
     const plan = createLegacyPlan();
     const spec = planToSpec(plan);
 
@@ -107,7 +107,7 @@ describe('a cluster from an earlier release', () => {
     expect(memberDefaults(updatedPlan)).toEqual(['3.6']);
   });
 
-  it('accepts a stored enable-v2=false', () => {
+  it('is accepted even if its plan contains `enable-v2=false`', () => {
     expect(() =>
       checkSpec(planToSpec(createLegacyPlan({ ETCD_ENABLE_V2: 'false' }))),
     ).not.toThrow();
@@ -120,7 +120,7 @@ describe('settings that have no effect', () => {
   const planWarnings = (overrides: Partial<ClusterSpec>): readonly string[] =>
     makePlan({ ...baseSpec, ...overrides }, planInputs).warnings.map(({ text }) => text);
 
-  it.each(['enable-v2', 'ETCD_ENABLE_V2'])('rejects %s=false, except for a real etcd', (name) => {
+  it.each(['enable-v2', 'ETCD_ENABLE_V2'])('rejects `%s=false`, except for a real etcd', (name) => {
     const set = { [name]: false };
 
     expect(() => planWarnings({ set })).toThrow(
@@ -130,7 +130,7 @@ describe('settings that have no effect', () => {
     expect(planWarnings({ set: { [name]: true } })).toEqual([]);
   });
 
-  it('warns about a setting that applies only to proxies or to a disabled v3 API', () => {
+  it('warns about a setting that only proxies read, or that needs the v3 API when it is disabled', () => {
     expect(planWarnings({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
       expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: .*only proxies read/),
     ]);
@@ -146,7 +146,7 @@ describe('settings that have no effect', () => {
     ['peer-auto-tls', true, 'no member listens on an https URL'],
     ['bump-revision', 1000, 'it only applies to data imported with --from'],
   ])(
-    'warns that %s has no effect if the cluster does not use the related feature',
+    'warns that `%s` has no effect if the cluster does not use the related feature',
     (name, value, reason) => {
       expect(planWarnings({ set: { [name]: value } })).toEqual([
         expect.stringContaining(`--set ${name}=${value} has no effect: ${reason}`),

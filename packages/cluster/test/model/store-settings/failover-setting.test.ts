@@ -17,7 +17,7 @@ const quickSpec: ClusterSpec = { ...baseSpec, failover: 'quick' };
 const nodeFailovers = ({ nodes }: Pick<ClusterPlan, 'nodes'>): readonly (string | undefined)[] =>
   nodes.map((node) => /ETCD_FAILOVER=(\w+)/.exec(storeDropIn(node))?.[1]);
 
-describe('a cluster with quick failover', () => {
+describe('a cluster with `--failover quick`', () => {
   const { plan } = makePlan(quickSpec, planInputs);
 
   it('sets ETCD_FAILOVER on all nodes, including added and exported ones', () => {
@@ -36,7 +36,7 @@ describe('a cluster with quick failover', () => {
     });
   });
 
-  it('shows the setting in the status and in the corral up command', () => {
+  it('shows the setting in the status and in the equivalent `corral up` command', () => {
     expect(getStoreInfo(plan).failover).toBe('quick');
     expect(formatUpCommand(planToSpec(plan))).toContain(' --failover quick ');
   });
@@ -45,7 +45,7 @@ describe('a cluster with quick failover', () => {
 describe('a cluster booted without a failover setting', () => {
   const { plan } = makePlan(baseSpec, planInputs);
 
-  it('leaves ETCD_FAILOVER unset, which is equivalent to --failover etcd', () => {
+  it('leaves ETCD_FAILOVER unset, which is equivalent to `--failover etcd`', () => {
     expect(nodeFailovers(plan)).toEqual([undefined, undefined]);
     expect(getStoreInfo(plan).failover).toBeUndefined();
     expect(listDifferences({ ...baseSpec, failover: 'etcd' }, plan)).toEqual([]);
@@ -74,7 +74,7 @@ it('reads the failover mode from a cloud-config', () => {
   expect(effectiveFailover(makePlan({ ...baseSpec, cloudConfigs }, planInputs).plan)).toBe('quick');
 });
 
-it('rejects quick failover for a real etcd, and unknown modes', () => {
+it('rejects `--failover quick` for a real etcd, and rejects unknown failover modes', () => {
   const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
   const etcdSpec = { ...baseSpec, store: 'etcd', failover: 'etcd' } as const;
   const invalidSpec = { ...baseSpec, failover: 'slow' } as unknown as ClusterSpec;

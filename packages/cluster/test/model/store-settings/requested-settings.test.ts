@@ -60,19 +60,22 @@ ${lines.map((line) => `            ${line}\n`).join('')}`;
 }
 
 describe('a cluster-wide setting', () => {
-  it.each(['max-txn-ops', 'ETCD_MAX_TXN_OPS'])('applies %s to all members', (name) => {
-    const builtinPlan = planWithSettings({ [name]: 64 }).plan;
-    const etcdPlan = planWithSettings({ [name]: '64' }, { store: 'etcd' }).plan;
+  it.each(['max-txn-ops', 'ETCD_MAX_TXN_OPS'])(
+    'is applied to all members when given as `%s`',
+    (name) => {
+      const builtinPlan = planWithSettings({ [name]: 64 }).plan;
+      const etcdPlan = planWithSettings({ [name]: '64' }, { store: 'etcd' }).plan;
 
-    expect(nodesHaveVariable(builtinPlan, txnLimit)).toEqual([true, true, false]);
-    expect(nodesHaveVariable({ nodes: [planAddedNode(builtinPlan, 'central')] }, txnLimit)).toEqual(
-      [true],
-    );
-    expect(nodesHaveVariable(etcdPlan, txnLimit)).toEqual([true, true, false]);
-    expect(formatUpCommand(planToSpec(builtinPlan))).toContain(' --set max-txn-ops=64 ');
-  });
+      expect(nodesHaveVariable(builtinPlan, txnLimit)).toEqual([true, true, false]);
+      expect(
+        nodesHaveVariable({ nodes: [planAddedNode(builtinPlan, 'central')] }, txnLimit),
+      ).toEqual([true]);
+      expect(nodesHaveVariable(etcdPlan, txnLimit)).toEqual([true, true, false]);
+      expect(formatUpCommand(planToSpec(builtinPlan))).toContain(' --set max-txn-ops=64 ');
+    },
+  );
 
-  it('excludes the join settings of an added member, even if it is the only member left', () => {
+  it('is not confused with the join settings of an added member, even if that is the only member left', () => {
     const { plan: oldPlan } = planWithSettings({ 'max-txn-ops': 64 }, { central: 1 });
     const added = planAddedNode(oldPlan, 'central');
     const joinEnvironment = {
@@ -143,7 +146,7 @@ describe('a cluster-wide setting', () => {
 });
 
 describe('a setting in a cloud-config', () => {
-  it('omits line numbers from later warnings if a file has hundreds of settings', () => {
+  it('is reported without its line number if hundreds of settings precede it', () => {
     const warnings = dropInWarnings(
       Array.from({ length: 300 }, (_, i) => `Environment=ETCD_X${i}=1`),
     );
@@ -168,7 +171,7 @@ describe('a setting in a cloud-config', () => {
         'c.yaml:14 ETCD_LOGGER=capnslog has no effect: Corral has only one logger, which writes JSON lines',
       ],
     ],
-  ])('with drop-in lines %j gives the warnings %j', (lines, warnings) => {
+  ])('gives, for the drop-in lines %j, the warnings %j', (lines, warnings) => {
     expect(dropInWarnings(lines)).toEqual(warnings);
   });
 
@@ -178,7 +181,7 @@ describe('a setting in a cloud-config', () => {
     );
   });
 
-  it('warns that an environment file overrides --set', () => {
+  it('warns that an environment file overrides `--set`', () => {
     const envFileLines = ['EnvironmentFile=-/etc/etcd.env'];
 
     expect(dropInWarnings(envFileLines)).toEqual([]);

@@ -36,7 +36,7 @@ describe('a central cloud-config', () => {
       'https://discovery.etcd.io/new?size=3',
       'this URL creates tokens: use the URL that it returns',
     ],
-  ])('replaces the unusable discovery URL %s and warns with its line', (url, problem) => {
+  ])('replaces the unusable discovery URL `%s`, and warns with its line number', (url, problem) => {
     const central = etcd2Config('c', [
       `discovery: ${url}`,
       'listen-client-urls: http://0.0.0.0:2379',
@@ -88,7 +88,7 @@ coreos:
     }
   });
 
-  it('uses discovery and warns if initial-cluster lists hosts outside the cluster', () => {
+  it('falls back to discovery with a warning if `initial-cluster` lists hosts outside the cluster', () => {
     const initialCluster =
       'a=http://$private_ipv4:2380,b=http://192.0.2.5:2380,c=http://192.0.2.6:2380';
     const lines = ['name: a', `initial-cluster: ${initialCluster}`];
@@ -106,7 +106,7 @@ coreos:
     ]);
   });
 
-  it('keeps an initial-cluster that matches the nodes', () => {
+  it('keeps an `initial-cluster` that matches the nodes', () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://$private_ipv4:2380'];
     const { plan, warnings } = planCluster({
       central: 1,
@@ -118,7 +118,7 @@ coreos:
     expect(warnings).toEqual([]);
   });
 
-  it('resolves the node hostname in initial-cluster to its address', () => {
+  it("resolves the node's hostname in `initial-cluster` to its address", () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://core-1:2380'];
     const { text } = etcd2Config('c', lines);
     const central = { file: 'c.yaml', text: `${text}hostname: core-1\n` };
@@ -164,17 +164,22 @@ coreos:
     ['listen-client-urls', 'http://a:2379, http://0.0.0.0', 'has no port', /:2379, or :2380/],
     ['initial-advertise-peer-urls', 'http://a:2380/v2', 'has a path', 'use http://a:2380'],
     ['listen-client-urls', 'tcp://0.0.0.0:2379', 'begins with tcp://', /supports only http/],
-  ])('rejects the invalid %s value %s and reports its line', (option, url, message, remedy) => {
-    const central = etcd2Config('c', ['name: a', `${option}: ${url}`]);
-    const expectedError: unknown = expect.objectContaining({
-      code: 'E_CLOUD_CONFIG',
-      message: expect.stringMatching(/^c\.yaml:5 /) as unknown,
-      remedies: [typeof remedy === 'string' ? remedy : (expect.stringMatching(remedy) as unknown)],
-    });
+  ])(
+    'rejects `%s` with the invalid value `%s`, and reports its line',
+    (option, url, message, remedy) => {
+      const central = etcd2Config('c', ['name: a', `${option}: ${url}`]);
+      const expectedError: unknown = expect.objectContaining({
+        code: 'E_CLOUD_CONFIG',
+        message: expect.stringMatching(/^c\.yaml:5 /) as unknown,
+        remedies: [
+          typeof remedy === 'string' ? remedy : (expect.stringMatching(remedy) as unknown),
+        ],
+      });
 
-    expect(() => planCluster({ cloudConfigs: { central } })).toThrow(expectedError);
-    expect(() => planCluster({ cloudConfigs: { central } })).toThrow(message);
-  });
+      expect(() => planCluster({ cloudConfigs: { central } })).toThrow(expectedError);
+      expect(() => planCluster({ cloudConfigs: { central } })).toThrow(message);
+    },
+  );
 
   it('defaults to listening on all addresses and advertising the node address', () => {
     const central = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
@@ -191,7 +196,7 @@ coreos:
     ]);
   });
 
-  it('runs a store when only the etcd2.service unit is listed', () => {
+  it('runs a store even if it lists the `etcd2.service` unit without any etcd2 settings', () => {
     const text = '#cloud-config\ncoreos:\n  units: [{name: etcd2.service, command: start}]\n';
     const { plan } = planCluster({
       central: 1,
@@ -209,17 +214,20 @@ coreos:
       'c.yaml:4 lists only one member',
       '--central 1',
     ],
-  ])('rejects %j for three members and suggests a remedy', (lines, message, remedy) => {
-    const { plan } = planCluster({ cloudConfigs: { central: etcd2Config('c', lines) } });
+  ])(
+    'rejects the etcd2 settings %j for three members, and suggests a remedy',
+    (lines, message, remedy) => {
+      const { plan } = planCluster({ cloudConfigs: { central: etcd2Config('c', lines) } });
 
-    expect(() => checkCentralNodes(plan)).toThrow(
-      expect.objectContaining({
-        code: 'E_CLOUD_CONFIG',
-        message: expect.stringContaining(message) as string,
-        remedies: expect.arrayContaining([remedy]) as string[],
-      }),
-    );
-  });
+      expect(() => checkCentralNodes(plan)).toThrow(
+        expect.objectContaining({
+          code: 'E_CLOUD_CONFIG',
+          message: expect.stringContaining(message) as string,
+          remedies: expect.arrayContaining([remedy]) as string[],
+        }),
+      );
+    },
+  );
 });
 
 describe('warnings about cloud-config entries that a boot will skip', () => {
@@ -237,7 +245,7 @@ describe('warnings about cloud-config entries that a boot will skip', () => {
       'manage_etc_hosts: all',
       'c.yaml:5:19 "all" is not a valid value for manage_etc_hosts; use localhost, or remove the key',
     ],
-  ])('reports %s once, with its location', (line, warning) => {
+  ])('reports the entry `%s` once, with its location', (line, warning) => {
     const { text } = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}${line}\n` };
     const { warnings } = planCluster({ central: 1, cloudConfigs: { central } });
@@ -291,12 +299,15 @@ describe('a worker cloud-config', () => {
       ['initial-cluster: 6d8d9d92=http://192.0.2.7:2380'],
       /^w.yaml:5 initial-cluster lists hosts that are not nodes of this cluster \(192.0.2.7\)/,
     ],
-  ])('uses the discovery URL of the central nodes and warns, given %j', (lines, warning) => {
-    const { store, warnings } = planWorker(lines);
+  ])(
+    "falls back to the central nodes' discovery URL with a warning, given the etcd2 settings %j",
+    (lines, warning) => {
+      const { store, warnings } = planWorker(lines);
 
-    expect(store).toMatchObject({ ETCD_DISCOVERY: url });
-    expect(warnings).toEqual([expect.stringMatching(warning)]);
-  });
+      expect(store).toMatchObject({ ETCD_DISCOVERY: url });
+      expect(warnings).toEqual([expect.stringMatching(warning)]);
+    },
+  );
 
   it('is unchanged if it already points to the central nodes', () => {
     for (const line of [`discovery: ${url}`, 'initial-cluster: n1=http://127.7.0.1:2380']) {
@@ -322,7 +333,7 @@ describe('a worker cloud-config', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('uses the initial-cluster of the central nodes if they have one', () => {
+  it("uses the central nodes' `initial-cluster` if they have one", () => {
     const singleMember = etcd2Config('c', ['name: a', 'initial-cluster: a=http://localhost:2380']);
     const { store } = planWorker([`discovery: ${url}`], { central: singleMember });
 

@@ -37,7 +37,7 @@ describe('the v3 API of a new cluster', () => {
     expect(makePlan(v3Spec, planInputs)).toEqual(makePlan(baseSpec, planInputs));
   });
 
-  it('can be disabled by a cloud-config unless enableV3 is set', () => {
+  it('can be disabled by a cloud-config unless `enableV3` is set', () => {
     const customPlan = makePlan(specWithV3DropIn('false'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(false);
@@ -84,7 +84,7 @@ describe('a cluster that was booted without the v3 API', () => {
     expect(connect).toThrow(/^"x" has no v3 API: boot it with enableV3: true, or with --enable-v3/);
   });
 
-  it('reports no difference from --enable-v3 if its cloud-config enables the API', () => {
+  it('already satisfies `--enable-v3` if its cloud-config enables the API', () => {
     const customPlan = makePlan(specWithV3DropIn('1'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(true);

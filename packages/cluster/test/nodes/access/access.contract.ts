@@ -186,7 +186,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       expect(readlinkSync(join(downloadDir, 'link'))).toBe('../plain');
     });
 
-    it("copies the contents of SRC/. and keeps the target directory's mode", async () => {
+    it("copies only the contents of a source that ends in `/.`, and keeps the target directory's mode", async () => {
       const [source, nodeDir] = [createSampleDir(), await createNodeTempDir()];
       const stdio = captureStdio();
 
@@ -339,7 +339,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       ]);
     });
 
-    it('starts with the requested number of lines and then follows', async () => {
+    it('returns the requested number of past lines, then follows new ones', async () => {
       const { access, writeLog } = getFixture();
       await writeLog(
         'long.service',

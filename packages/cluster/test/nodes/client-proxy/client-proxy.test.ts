@@ -84,7 +84,7 @@ describe.each([
       socket.on('end', () => resolve('end'));
     });
 
-  it('relays data and the close of a connection', async () => {
+  it('relays data and closes the connection when the client does', async () => {
     const { dial } = await startEchoBehindProxy();
     const socket = dial();
 
@@ -160,7 +160,7 @@ describe.each([
     expect([respondedDuringCut, String((await response)[0])]).toEqual([false, 'during']);
   });
 
-  it('refuses only new connections under a refuse rule or while the node is down', async () => {
+  it('refuses new connections but keeps existing ones under a `refuse` rule or while the node is down', async () => {
     const { proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
     await expectEcho(socket, 'before');
@@ -177,7 +177,7 @@ describe.each([
     expect(outcomes).toEqual(['ECONNREFUSED', 'refused', 'ECONNREFUSED', 'refused']);
   });
 
-  it('resets existing connections and accepts new ones', async () => {
+  it('drops existing connections on `reset()` and still accepts new ones', async () => {
     const { proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
     await expectEcho(socket, 'before');

@@ -15,7 +15,7 @@ it('forwards to the same ports on a process node', () => {
   expect(clientProxyUrls(cluster, node!)).toEqual(['http://127.7.250.1:2379']);
 });
 
-it('forwards to the published ports of a container node, if it has some', () => {
+it('forwards to the published ports of a container node, and has no URLs if none are published', () => {
   const cluster = { runtime: 'docker', number: 7 } as const;
   const published = { ...node!, published: { 2379: 20_001, 22: 20_002 } };
 

@@ -186,7 +186,7 @@ describe.runIf(containers !== undefined)('the journal of a container', () => {
     ]);
   });
 
-  it("reads a stopped node's journal even if its status still says running", async () => {
+  it("reads a killed node's journal even if its status still says `running`", async () => {
     const [withStaleState, withCurrentState] = await Promise.all(
       (['running', 'killed'] as const).map((nodeState) => openNode('w1', nodeState).loggedUnits()),
     );
@@ -197,14 +197,19 @@ describe.runIf(containers !== undefined)('the journal of a container', () => {
   it.each([
     ['n1', 'running'],
     ['w1', 'killed'],
-  ] as const)('throws if journalctl fails (%s, %s)', async (name, nodeState) => {
-    await expect(openNode(name, nodeState).lastLines('etcd2.service', NaN)).rejects.toMatchObject({
-      code: 'E_FAILED',
-      message: expect.stringMatching(
-        new RegExp(`^cannot read the journal of ${name}: journalctl exited with 1: .*NaN`),
-      ) as unknown,
-    });
-  });
+  ] as const)(
+    'throws if journalctl fails on the node `%s`, which is %s',
+    async (name, nodeState) => {
+      await expect(openNode(name, nodeState).lastLines('etcd2.service', NaN)).rejects.toMatchObject(
+        {
+          code: 'E_FAILED',
+          message: expect.stringMatching(
+            new RegExp(`^cannot read the journal of ${name}: journalctl exited with 1: .*NaN`),
+          ) as unknown,
+        },
+      );
+    },
+  );
 
   it('stops journalctl in the node when the follower is closed', async () => {
     const source = openNode('n1', 'running').log({ unit: 'etcd2.service', follow: true });
@@ -274,7 +279,7 @@ describe.runIf(containers !== undefined)('ssh and Docker access from the host', 
     await expect(openNode('n1', 'killed').dockerHost()).rejects.toMatchObject({ code: 'E_FAILED' });
   });
 
-  it('returns the host port that forwards to 2375 as DOCKER_HOST', async () => {
+  it('returns the host port that forwards to port 2375 as DOCKER_HOST', async () => {
     const port = fixture.plan.nodes[0]!.published?.['2375'];
 
     expect(await openNode('n1', 'running').dockerHost()).toBe(`tcp://127.0.0.1:${port}`);

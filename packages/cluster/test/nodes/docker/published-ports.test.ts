@@ -117,7 +117,7 @@ coreos:
     expect(after?.published?.['22']).not.toBe(listeningPort);
   });
 
-  it('are reserved by the plan, along with the discovery port', async () => {
+  it('are listed by `reservedPorts`, along with the discovery port', async () => {
     const plan = testPlan({ runtime: 'docker' }, { discoveryPort: 20_000 });
     const nodes = await publishPorts(plan.nodes, new Set());
 

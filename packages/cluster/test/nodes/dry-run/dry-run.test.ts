@@ -62,7 +62,7 @@ describe('dryRunRole', () => {
     expect(dryRun('hostname: a\n', 'worker')).toEqual({ warnings: [], settings: [] });
   });
 
-  it('rejects the same files as corral up, with the same messages', () => {
+  it('rejects the same cloud-configs as `corral up`, with the same messages', () => {
     expect(dryRun('hostname: a\n').refusal?.message).toBe(
       'mine.yaml has no settings under coreos.etcd2, but a central node must be an etcd member',
     );
@@ -72,7 +72,7 @@ describe('dryRunRole', () => {
     expect(dryRun(`${storeConfig}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
   });
 
-  it('accepts a file with a host name by assuming one central node', () => {
+  it('accepts a cloud-config that sets `hostname`, because it assumes a single central node', () => {
     const singleNodeConfig =
       'hostname: a\ncoreos: {etcd2: {name: a, initial-cluster: "a=http://$private_ipv4:2380"}}\n';
 

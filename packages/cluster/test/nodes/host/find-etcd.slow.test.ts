@@ -35,7 +35,7 @@ it('picks the first real etcd on PATH that is recent enough', async () => {
   expect(etcd).toEqual({ file: join(suitableEtcd, 'etcd'), version: '3.4.23' });
 });
 
-it('explains why each candidate is unsuitable and suggests remedies', async () => {
+it('explains why each etcd on PATH is unsuitable and suggests remedies', async () => {
   const dirs = [
     createEtcdWithVersion('3.6.14', 'none (Node v20)'),
     createEtcdWithVersion('3.3.25'),
@@ -57,7 +57,7 @@ it('explains why each candidate is unsuitable and suggests remedies', async () =
 });
 
 it.each(['etcd2', 'etcd'])(
-  'recognizes the Corral %s program by its version output',
+  "recognizes Corral's own `%s` program by its version output",
   async (name) => {
     const corralEtcd = findInstallation().programs['etcd2'] ?? '';
     const program = join(dirname(corralEtcd), `${name}.js`);
@@ -83,7 +83,7 @@ it('requires the etcd binary to exist when the cluster starts again', () => {
   );
 });
 
-it('validates --set against the flags that the etcd binary lists', async () => {
+it('validates `--set` against the flags that the etcd binary lists', async () => {
   const versions = "echo 'etcd Version: 3.6.1'; echo 'Go Version: go1.23'";
   const help = "echo '  --max-txn-ops'; echo '  --feature-gates'";
   const PATH = createEtcdDir(`[ "$1" = --help ] && { ${help}; exit; }; ${versions}`);

@@ -93,7 +93,7 @@ describe('preflight', () => {
     expect(error.remedies.join()).toContain('corral gc');
   });
 
-  it('rejects macOS, which lacks the full loopback range', async () => {
+  it('rejects macOS, where only one loopback address is usable', async () => {
     const error = await captureError(
       preflight(planWithNumber(246), tmpdir(), { ...currentSystem, platform: 'darwin' }),
     );

@@ -33,7 +33,7 @@ it('runs one start for concurrent callers', async () => {
   expect(startCount()).toBe(1);
 });
 
-it('rejects a canceled start, but not one that a reboot replaces', async () => {
+it('rejects a canceled start, but resolves a start that is replaced by a reboot', async () => {
   const canceled = createFixture();
   const rebooted = createFixture();
   const first = canceled.start();

@@ -54,7 +54,7 @@ describeAccess('process', () => ({
   },
 }));
 
-describe('access to a process node', () => {
+describe('commands, shells and file transfers on a process node', () => {
   it("runs commands in the node's root, with CORRAL_DIAL and CORRAL_NAME set", async () => {
     const stdio = captureStdio();
 
@@ -63,7 +63,7 @@ describe('access to a process node', () => {
     expect(stdio.out()).toBe(`${root}\n7.1 a\n`);
   });
 
-  it("shows the node's files along with the user's home and working directory", async () => {
+  it("lets a command see the node's files and the user's home and working directories", async () => {
     const stdio = captureStdio();
     const dir = createTempDir();
     writeFileSync(join(dir, 'mine'), 'mine\n');
@@ -90,7 +90,7 @@ describe('access to a process node', () => {
     expect(stdio.err().match(errorPattern)).toHaveLength(2);
   });
 
-  it('does not overwrite the programs that the units use', async () => {
+  it("runs a command without overwriting the programs that the node's units use", async () => {
     const unitProgram = join(root, '..', 'inside', 'usr', 'bin', 'etcdctl');
     mkdirSync(join(unitProgram, '..'), { recursive: true });
     writeFileSync(unitProgram, 'unit program\n');
@@ -100,7 +100,7 @@ describe('access to a process node', () => {
     expect(readFileSync(unitProgram, 'utf8')).toBe('unit program\n');
   });
 
-  it('runs a host-only program outside the sandbox', async () => {
+  it('runs a program that exists only on the host outside the sandbox', async () => {
     const stdio = captureStdio();
     const dir = createTempDir();
     writeFileSync(join(dir, 'tool'), '#!/bin/sh\npwd; cat "$0"\n', { mode: 0o755 });
@@ -198,7 +198,7 @@ describe('access to a process node', () => {
     expect(readdirSync(join(root, 'in', 'real'))).toEqual(['a']);
   });
 
-  it('extracts sparse files and non-UTF-8 names, but not data that is not tar', async () => {
+  it('extracts sparse files and non-UTF-8 names, and rejects data that is not a tar archive', async () => {
     const { files } = openNode();
     const dir = createTempDir();
     const name = Buffer.from('gr\xfcn', 'latin1');

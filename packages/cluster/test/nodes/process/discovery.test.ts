@@ -6,7 +6,7 @@ import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery
 import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
 
-it('stays stopped and writes nothing if it is stopped while starting', async () => {
+it('keeps the discovery service stopped and writes no files if it is stopped while starting', async () => {
   const clusterDir = createTempDir();
   const discovery = new ClusterDiscovery({
     plan: testPlan({}, { number: 0, discoveryPort: await freePort() }),

@@ -53,7 +53,7 @@ describe('LogTail', () => {
     ]);
   });
 
-  it('returns an unterminated last line from remainder()', async () => {
+  it('returns an unterminated last line from `remainder()`', async () => {
     const file = tempLogPath();
     const tail = new LogTail('n1', file);
     writeFileSync(file, 'whole\nhalf');
@@ -127,7 +127,7 @@ describe('LogTail on a large file', () => {
     expect(lines.filter(last.fits).map(parseSecond)).toEqual([69_800, 69_900]);
   });
 
-  it('finds the lines since a time without reading the whole file', async () => {
+  it('finds the lines after a given time without reading the whole file', async () => {
     const { counter, openFile } = createCountingOpener();
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
     const tail = new LogTail('n1', createLargeLog(0), { since }, openFile);
@@ -197,7 +197,7 @@ describe('LogTail on a large file', () => {
     ]);
   });
 
-  it('skips existing lines if count is 0, except for an unfinished last line', async () => {
+  it('skips existing lines if `count` is 0, except for an unfinished last line', async () => {
     const file = tempLogPath();
     writeFileSync(file, 'one\nha');
     const tail = new LogTail('n1', file, { last: { count: 0 } });

@@ -82,7 +82,7 @@ describe('a member with a client proxy', () => {
 });
 
 describe('a path in the node environment', () => {
-  it('cannot escape the node root through .. or symlinks', () => {
+  it('cannot escape the node root through `..` or symlinks', () => {
     const root = createTempDir();
     symlinkSync('/', join(root, 'link'));
     symlinkSync('../../../..', join(root, 'up'));

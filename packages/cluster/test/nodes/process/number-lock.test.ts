@@ -30,7 +30,7 @@ async function isLocked(number: number): Promise<boolean> {
   return locks.includes(undefined);
 }
 
-it('gives different numbers to clusters that are created concurrently', async () => {
+it('gives different cluster numbers to clusters that are created concurrently', async () => {
   const home = createTempDir();
 
   const [first, second] = await Promise.all([chooseNumber(home), chooseNumber(home)]);
@@ -38,7 +38,7 @@ it('gives different numbers to clusters that are created concurrently', async ()
   expect(first.number).not.toBe(second.number);
 });
 
-it('reuses a released number, but not one that a daemon has locked', async () => {
+it('reuses a released cluster number, but not one that a daemon has locked', async () => {
   const home = createTempDir();
   const first = await chooseNumber(home);
   first.release();
@@ -53,7 +53,7 @@ it('reuses a released number, but not one that a daemon has locked', async () =>
   expect(third.number).not.toBe(first.number);
 });
 
-it('chooses a number on macOS too, so that a plan can be shown', async () => {
+it('chooses a cluster number on macOS too, so that a plan can be shown', async () => {
   const home = createTempDir();
   const { number } = await chooseNumber(home);
   const { platform } = process;

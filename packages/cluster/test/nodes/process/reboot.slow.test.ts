@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { oneshot, startNode, waitUntil } from '../../support/process-node.js';
 
-it('gets a new boot ID and an empty /run after rebooting itself', async () => {
+it('gives a process node a new boot ID and an empty /run after it reboots itself', async () => {
   const { node, root } = await startNode({
     noted: oneshot(
       '/bin/sh -c "{ echo %b; cat /proc/sys/kernel/random/boot_id; ls /run/left; } >>/var/boots 2>&1"',

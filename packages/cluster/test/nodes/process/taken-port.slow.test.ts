@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { singleMemberConfig } from '../../support/plan.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
-it('fails to start while its port is taken, and names the process using it', async () => {
+it('fails to start a node whose port is taken, and names the process using the port', async () => {
   const cloudConfigs = { central: singleMemberConfig() };
   const spec = { central: 1, workers: 0, ignoreUnknown: false, cloudConfigs };
   const { runtime, plan, close } = await startProcessRuntime('taken', spec);

@@ -186,7 +186,7 @@ function Bar({ box, spaceBefore, spaceAfter }: BarProps) {
       : item.kind === 'gap'
         ? undefined
         : spaceAfter > textWidth
-          ? 'behind'
+          ? 'after'
           : // Require twice the width, because the previous bar may put its own text in this gap.
             item.kind !== 'leader' && spaceBefore > 2 * textWidth
             ? 'before'

@@ -10,7 +10,7 @@ function splitWithShell(commandLine: string): readonly string[] {
 }
 
 describe('key changes', () => {
-  it('adds a condition so that concurrent writes are not overwritten', () => {
+  it('makes each request conditional, so that concurrent writes are not overwritten', () => {
     const edit: Change = { kind: 'edit', path: '/a', value: 'x', index: 7, ttl: 9 };
     expect(toChangeRequest(edit).fields).toEqual({ value: 'x', prevIndex: '7', ttl: '9' });
     expect(toChangeRequest({ kind: 'create', path: '/a', value: '' }).fields).toEqual({
@@ -38,7 +38,7 @@ describe('key changes', () => {
     expect(splitWithShell(formatEtcdctlArgs(change))).toEqual(expectedArgs);
   });
 
-  it('redirects a long value from a file instead of inlining it', () => {
+  it('shows a `<FILE` redirect in the etcdctl command instead of a long value', () => {
     const largeChange = { kind: 'create', path: '/a', value: 'x'.repeat(5_000) } as const;
     expect(formatEtcdctlArgs(largeChange)).toBe('mk /a <FILE');
   });

@@ -49,7 +49,7 @@ describe('KeyTree', () => {
     expect(tree.listNames('/')).toEqual(['a']);
   });
 
-  it("returns the directory's path for a change inside an unloaded directory", () => {
+  it("returns the unloaded directory's path for a change inside it", () => {
     expect(set('/a/x/y', 11)).toBe('/a');
     expect(set('/new/x/y', 12)).toBe('/new');
 
@@ -96,7 +96,7 @@ describe('KeyTree', () => {
     expect(tree.listNames('/')).toEqual(['_coreos.com', 'b']);
   });
 
-  it('finds directories with an expired key that got no expire event', () => {
+  it("finds directories in which a key's TTL has passed without an `expire` event", () => {
     set('/c', 11, { ttl: 5 });
 
     expect(tree.findOverdueDirectories(now + 5_000)).toEqual([]);

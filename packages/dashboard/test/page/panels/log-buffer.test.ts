@@ -29,7 +29,7 @@ describe('log buffer', () => {
     expect(unstructured).toMatchObject({ clock, level: 'info', message: '<b>bold</b>\\u001b' });
   });
 
-  it('keeps full blocks unchanged and drops the oldest lines at the limit', () => {
+  it('reuses full blocks when appending, and drops the oldest lines at the limit', () => {
     const batch = Array.from({ length: 250 }, (_, index) => logLine(`line ${index}`));
     const first = appendLines(emptyLogBuffer, batch);
     const second = appendLines(first, batch);

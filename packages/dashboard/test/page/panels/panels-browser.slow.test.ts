@@ -112,7 +112,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     await page.getByText('no machine has disk=ssd').waitFor();
   });
 
-  it('shows a loading message until the response arrives', async () => {
+  it("shows a loading message until a panel's data arrives", async () => {
     let releaseResponses = (): void => undefined;
     const responsesReleased = new Promise<void>((resolve) => (releaseResponses = resolve));
     await page.route('**/api/v1/*', async (route) => {

@@ -43,7 +43,7 @@ describe('key tree rows', () => {
     ['ArrowLeft', '/app/port', { go: '/app' }],
     ['ArrowLeft', '/beta', undefined],
     ['x', '/beta', undefined],
-  ])('handles %s when %s is selected', (keyName, selected, expected) => {
+  ])('handles the %s key when %s is selected', (keyName, selected, expected) => {
     expect(resolveKeyPress(keyName, rows, selected, 2)).toEqual(expected);
   });
 

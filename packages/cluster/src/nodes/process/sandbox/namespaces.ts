@@ -18,7 +18,7 @@ export type NamespaceOptions = {
    * `unit` is for a node's units, and isolates files, the host name and processes. `session` is for
    * a user's command, and does not isolate processes.
    */
-  readonly kind: 'unit' | 'person';
+  readonly kind: 'unit' | 'session';
   /**
    * A script that sh runs as root in the new namespaces. It reports progress on fd 3: `given` once
    * the namespaces work, and `ready` when its setup is done. It must then wait for EOF on stdin.
@@ -235,7 +235,7 @@ const blockingSysctls = [
     blockingValue: '0',
     name: 'user.max_user_namespaces',
     allowingValue: '15000',
-    exempt: 'nobody',
+    exempt: 'none',
   },
 ] as const;
 

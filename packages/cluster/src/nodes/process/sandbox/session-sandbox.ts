@@ -98,7 +98,7 @@ export async function createSessionSandbox(
   try {
     const args = [plan.nodeDir, fstabFile, plan.hostname];
     return await createNamespaces({
-      kind: 'person',
+      kind: 'session',
       script: `${fstabFile}.sh`,
       args,
       environment: {},

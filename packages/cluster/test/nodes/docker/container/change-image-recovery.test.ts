@@ -48,8 +48,8 @@ class ImageChangeFixture {
 const intactNode = [{ name: 'n1', hasRun: true, files: { '/sbin/init': 'init', ...nodeFiles } }];
 
 it.each([
-  ['before Docker performs a call', false],
-  ['before the response arrives', true],
+  ['before Docker performed a call', false],
+  ['before a response arrived', true],
 ])('completes or rolls back an image change that crashed %s', async (_, isApplied) => {
   const images: (string | undefined)[] = [];
   for (let call = 1, isKilled = true; isKilled; call += 1) {

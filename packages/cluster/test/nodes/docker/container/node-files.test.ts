@@ -84,13 +84,16 @@ describe('nodeFiles', () => {
     ['[{name: flanneld.service, enable: true}]', '[Unit]\nWants=flanneld.service\n'],
     ['[{name: flanneld.service, mask: true, command: start}]', '[Unit]\n'],
     ['[{name: flanneld.service, command: stop}, {name: a.service, command: start}]', '[Unit]\n'],
-  ])('makes Docker depend on flanneld only if it is started or enabled: %s', (units, text) => {
-    const cloudConfig = { file: 'x.yaml', text: `#cloud-config\ncoreos: {units: ${units}}\n` };
+  ])(
+    'makes Docker depend on flanneld only if flanneld is started or enabled: %s',
+    (units, text) => {
+      const cloudConfig = { file: 'x.yaml', text: `#cloud-config\ncoreos: {units: ${units}}\n` };
 
-    const files = generateFiles({ cloudConfig });
+      const files = generateFiles({ cloudConfig });
 
-    expect(files.get('/etc/systemd/system/docker.service.d/20-flannel.conf')).toBe(text);
-  });
+      expect(files.get('/etc/systemd/system/docker.service.d/20-flannel.conf')).toBe(text);
+    },
+  );
 
   it("escapes special characters in the etcd drop-in's variables", () => {
     const path = '/etc/systemd/system/etcd2.service.d/99-corral.conf';

@@ -14,7 +14,7 @@ describe('Docker error messages', () => {
     ['write /x: no space left on device', 'E_DISK_LOW'],
     ['No such image: corral/node:x', 'E_IMAGE_MISSING'],
     ['something else', 'E_FAILED'],
-  ])('classifies the message "%s"', (message, code) => {
+  ])('maps the message "%s" to an error code', (message, code) => {
     const error = toNodeError('n1', 'started', { statusCode: 500, json: { message } });
 
     expect(error).toMatchObject({ code, message: `n1 cannot be started: ${message}` });

@@ -17,13 +17,13 @@ const plan = testPlan(
 const key = { home: '/home/ada/.local/state/corral', name: 'x' };
 
 describe('cluster labels', () => {
-  it('rebuild the plan regardless of the order of the nodes', () => {
+  it('restore the plan regardless of the order of the nodes', () => {
     const nodes = plan.nodes.map((node) => nodeLabels(key, node)).reverse();
 
     expect(planFromLabels(networkLabels(key, plan), nodes)).toEqual(plan);
   });
 
-  it('ignore the discovery container when rebuilding the node list', () => {
+  it('of the discovery container add no node to the restored plan', () => {
     const discovery = { 'io.corral.cluster': 'x', 'io.corral.home': key.home };
 
     expect(planFromLabels(networkLabels(key, plan), [discovery]).nodes).toEqual([]);
@@ -36,7 +36,7 @@ describe('cluster labels', () => {
     expect(parseLabels).toThrow(/the labels of cluster "x" cannot be read/);
   });
 
-  it('filter by both the cluster name and its home', () => {
+  it('are filtered by both the cluster name and its home directory', () => {
     expect(clusterFilter(key)).toEqual({
       label: ['io.corral.cluster=x', 'io.corral.home=/home/ada/.local/state/corral'],
     });
@@ -44,7 +44,7 @@ describe('cluster labels', () => {
 });
 
 describe('Docker resource names', () => {
-  it('differ for clusters with the same name in different homes', () => {
+  it('differ for clusters with the same name in different home directories', () => {
     const otherKey = { ...key, home: '/home/bob/.local/state/corral' };
 
     expect(resourceName(key, 'n1')).toMatch(/^corral-x-[0-9a-f]{6}-n1$/);

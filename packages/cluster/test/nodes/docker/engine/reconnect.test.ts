@@ -76,12 +76,15 @@ it.each([
   ['stopped or killed on purpose', false, { ...halted, policy: 'no' }],
   ['powered off from inside', false, { ...halted, code: 0 }],
   ['never started', false, { ...halted, status: 'created', code: 128 }],
-])('after Docker restarts, starts a node that was %s: %s', async (_, expected, state) => {
-  expect(await isRestartedAfterReconnect(state)).toBe(expected);
-});
+])(
+  'decides whether to start a node after Docker restarts (node was %s, started: %s)',
+  async (_, expected, state) => {
+    expect(await isRestartedAfterReconnect(state)).toBe(expected);
+  },
+);
 
 it.each(['stop', 'kill', 'abortStart'] as const)(
-  'does not restart the node if %s is called while its state is being read',
+  'does not restart the node if `%s` is called while its state is being read',
   async (method) => {
     expect(await isRestartedAfterReconnect(halted, (node) => node[method]())).toBe(false);
   },

@@ -52,7 +52,7 @@ it('parses the unit list and exit code from output split across chunks', async (
   });
 });
 
-it('returns undefined if the container exits before it is ready', async () => {
+it('reports no boot result if the container exits before it is ready', async () => {
   const { result } = await attachToFakeContainer('a.service\tactive\n');
 
   expect(await result).toBeUndefined();

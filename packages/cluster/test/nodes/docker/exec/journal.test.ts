@@ -57,7 +57,7 @@ it('throws if journalctl fails in a running container', async () => {
   await expect(journal.lastLines('web.service', 5)).rejects.toThrow('journalctl exited with 1');
 });
 
-it('ignores only "no such container" errors while following', async () => {
+it('ignores only "no such container" errors while following the journal', async () => {
   const container = createFakeContainer(0, Infinity);
   const query = { unit: 'web.service', follow: true };
 
@@ -69,7 +69,7 @@ it('ignores only "no such container" errors while following', async () => {
   );
 });
 
-it('applies backpressure while lines are unread, without losing lines', async () => {
+it('pauses reading the journal until its lines are consumed, and loses none', async () => {
   const container = createFakeContainer(0, Infinity);
   const entry = JSON.stringify({ MESSAGE: 'x', __REALTIME_TIMESTAMP: '1', __CURSOR: 'c' });
   const lines = Buffer.from(`${entry}\n`.repeat(1_000));

@@ -181,7 +181,7 @@ describe.runIf(engine !== undefined)('component images', () => {
     },
   );
 
-  it('issues tokens from the discovery-service image', { timeout: 3 * minuteMs }, async () => {
+  it('issues tokens from the `discovery-service` image', { timeout: 3 * minuteMs }, async () => {
     await using service = await startContainer(image('discovery-service'), []);
     const script =
       "fetch('http://127.0.0.1:8087/new?size=3').then((a) => a.text()).then(console.log)";
@@ -194,7 +194,7 @@ describe.runIf(engine !== undefined)('component images', () => {
   });
 
   it(
-    'refuses to apply a cloud-config to the coreos-cloudinit container itself',
+    'refuses to apply a cloud-config to the `coreos-cloudinit` container itself',
     async () => {
       await using cloudinit = await startContainer(image('coreos-cloudinit'), [
         '-from-file=/etc/passwd',
@@ -209,7 +209,7 @@ describe.runIf(engine !== undefined)('component images', () => {
   );
 
   it(
-    'serves the validator page from the coreos-cloudinit image',
+    'serves the validator page from the `coreos-cloudinit` image',
     { timeout: minuteMs },
     async () => {
       const Entrypoint = ['/cloud-config-validator'];
@@ -225,7 +225,7 @@ describe.runIf(engine !== undefined)('component images', () => {
     },
   );
 
-  it('runs etcd2 as a proxy with -proxy on', { timeout: 3 * minuteMs }, async () => {
+  it('runs etcd2 as a proxy with `-proxy on`', { timeout: 3 * minuteMs }, async () => {
     await using etcd = await startContainer(image('etcd2'), ['-name', 'x']);
     const cluster = ['-initial-cluster', 'x=http://localhost:2380'];
     const args = ['-proxy', 'on', ...cluster, '-listen-client-urls', 'http://127.0.0.1:2400'];
@@ -239,7 +239,7 @@ describe.runIf(engine !== undefined)('component images', () => {
   });
 
   it(
-    'applies a cloud-config under the directory given with -root',
+    'applies a cloud-config under the directory given with `-root`',
     { timeout: minuteMs },
     async () => {
       const text =

@@ -185,7 +185,7 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
     },
   );
 
-  it('boots on cgroup v2 and keeps commands out of the root cgroup', async () => {
+  it('boots on cgroup v2, where the `leaf` wrapper keeps commands out of the root cgroup', async () => {
     await using node = await startStandaloneNode(containers!, '#cloud-config\n', {
       entrypointScript: cgroupV2Entrypoint,
     });

@@ -14,19 +14,22 @@ shift
 PATH=$INSIDE exec "$@"
 `;
 
-it.each(['bash', 'sh'])('opens %s and passes its stderr and exit code through', (shell) => {
-  const dir = createTempDir();
-  const containerBinDir = join(dir, 'inside');
-  mkdirSync(containerBinDir);
-  for (const name of new Set(['sh', shell]))
-    symlinkSync(`/bin/${name}`, join(containerBinDir, name));
-  writeFileSync(join(dir, 'docker'), fakeDocker, { mode: 0o755 });
+it.each(['bash', 'sh'])(
+  'opens %s in the toolbox and passes its stderr and exit code through',
+  (shell) => {
+    const dir = createTempDir();
+    const containerBinDir = join(dir, 'inside');
+    mkdirSync(containerBinDir);
+    for (const name of new Set(['sh', shell]))
+      symlinkSync(`/bin/${name}`, join(containerBinDir, name));
+    writeFileSync(join(dir, 'docker'), fakeDocker, { mode: 0o755 });
 
-  const { status, stderr } = spawnSync(toolbox, {
-    encoding: 'utf8',
-    input: 'echo "error from $0" >&2; exit 3\n',
-    env: { HOME: dir, INSIDE: containerBinDir, PATH: `${dir}${delimiter}${process.env['PATH']}` },
-  });
+    const { status, stderr } = spawnSync(toolbox, {
+      encoding: 'utf8',
+      input: 'echo "error from $0" >&2; exit 3\n',
+      env: { HOME: dir, INSIDE: containerBinDir, PATH: `${dir}${delimiter}${process.env['PATH']}` },
+    });
 
-  expect([status, stderr]).toEqual([3, expect.stringMatching(`error from -?${shell}\n$`)]);
-});
+    expect([status, stderr]).toEqual([3, expect.stringMatching(`error from -?${shell}\n$`)]);
+  },
+);

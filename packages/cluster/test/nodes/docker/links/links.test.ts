@@ -61,7 +61,7 @@ fi
   });
 }
 
-it('rejects a reset if the kernel cannot close connections', async () => {
+it('rejects a connection reset if the kernel cannot close connections', async () => {
   const links = createLinksWithFakeSs('0 0 10.0.0.1:2380 10.0.0.2:4000');
 
   await expect(links.reset({ from: 'n1', to: 'n2' })).rejects.toMatchObject({
@@ -70,7 +70,7 @@ it('rejects a reset if the kernel cannot close connections', async () => {
   });
 });
 
-it('treats a reset as successful if only new connections remain', async () => {
+it('treats a connection reset as successful if only new connections remain', async () => {
   const links = createLinksWithFakeSs('0 0 10.0.0.1:2380 10.0.0.2:4001');
 
   await expect(links.reset({ from: 'n1', to: 'n2' })).resolves.toBeUndefined();
@@ -97,7 +97,7 @@ function kernelWithoutMacMatch(routes: string): { readonly run: DockerLinksOptio
   };
 }
 
-it('can cut a link without MAC matching only if no container traffic is routed', async () => {
+it('cuts a link on a kernel without MAC matching, unless the nodes route container traffic', async () => {
   const cutRule = { ...healthyLinkRule, cut: true };
   const link = { from: 'n1', to: 'n2' };
   const linksWithoutRoutes = new DockerLinks({ plan, ...kernelWithoutMacMatch('') });

@@ -54,7 +54,7 @@ describe('filterTable', () => {
     ]);
   });
 
-  it('matches packets that a peer forwards by its MAC address', () => {
+  it("uses a peer's MAC address to match the packets that it forwards", () => {
     const combinedRule = rule({ cut: true, refuse: true, lossRatio: 0.25 });
 
     const table = filterTable([{ peer, out: undefined, in: combinedRule }], nodeAddress);
@@ -93,7 +93,7 @@ describe('trafficScript', () => {
     expect(script).not.toContain('netem');
   });
 
-  it('centers the netem delay between delayMs and delayMs + jitterMs', () => {
+  it('centers the netem delay between `delayMs` and `delayMs + jitterMs`', () => {
     const out = rule({ delayMs: 80, jitterMs: 20 });
 
     const script = trafficScript([{ peer, out, in: undefined }]);

@@ -290,7 +290,7 @@ describe('LinkRelay', () => {
     expect(await probing).toBe('passes');
   });
 
-  it('refuses connections while the refuse rule is set', async () => {
+  it('refuses connections while the `refuse` rule is set', async () => {
     const { relay, dial } = await startEchoBehindRelay();
     const refuseRule = { ...healthyLinkRule, refuse: true };
 
@@ -303,7 +303,7 @@ describe('LinkRelay', () => {
     await client.waitForText('a');
   });
 
-  it('keeps applying a refuse rule when the target comes up', async () => {
+  it('keeps applying a `refuse` rule when the target comes up', async () => {
     const { relay, dial } = await startEchoBehindRelay();
     relay.markDown();
     await relay.setRules({ ...healthyLinkRule, refuse: true }, healthyLinkRule);

@@ -64,7 +64,7 @@ it('reports a starting store as reachable once it listens on all its URLs', asyn
   expect(notifications).toEqual([false, true]);
 });
 
-it('stops checking if the store fails before it listens', async () => {
+it('stops checking the ports if the store fails before it listens', async () => {
   const client = await reserveUrl();
   const { reachability, clock, notifications } = createFixture(client.url);
 

@@ -18,8 +18,8 @@ import { oneshot, waitUntil } from '../../../support/process-node.js';
 import type { StartNode } from '../../../support/process-node.js';
 
 export function describeIsolation(userDescription: string, startNode: StartNode): void {
-  describe(`the isolation of a unit, run by ${userDescription}`, () => {
-    it('confines writes to the node and makes /usr read-only', async () => {
+  describe(`a sandboxed unit, run by ${userDescription}`, () => {
+    it('writes only inside the node, and cannot write to /usr', async () => {
       const markerFile = `corral-mark-${process.pid}`;
       const hostDir = createTempDir();
       const nodeDirs = ['/tmp', '/etc', '/opt', '/var/lib', '/home', '/root', '/run', '/srv'];
@@ -97,7 +97,7 @@ export function describeIsolation(userDescription: string, startNode: StartNode)
       );
     });
 
-    it("includes a shim's error message in the unit's failure reason", async () => {
+    it("includes a shim's error message in its failure reason", async () => {
       const lookalikeMessage = 'docker: process nodes have no engine; use --runtime docker';
       const { unit } = await startNode({
         direct: oneshot('/usr/bin/timedatectl set-ntp true'),

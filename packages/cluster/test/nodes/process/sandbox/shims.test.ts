@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { writePrograms } from '../../../../src/nodes/process/sandbox/shims.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 
-it('replaces a program atomically, so a running copy stays intact', () => {
+it('replaces a shim program atomically, so a running copy stays intact', () => {
   const dir = createTempDir();
   const path = join(dir, 'a');
   writePrograms(dir, { a: 'old' });

@@ -62,7 +62,7 @@ describe('a store that runs on the host', () => {
     expect(existsSync(join(root, hostDir, 'member'))).toBe(true);
   });
 
-  it('keeps its data inside the node if its name is a path', async () => {
+  it('keeps its data inside the node if its `-name` is a path', async () => {
     const hostDir = createTempDir();
     const { unit, root } = await startNode({
       a: `ExecStart=/usr/bin/etcd2 -name=${hostDir}/mine`,

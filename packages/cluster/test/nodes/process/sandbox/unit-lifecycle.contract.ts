@@ -20,7 +20,7 @@ export function describeUnitLifecycle(
   startNode: StartNode,
   etcdctl = '/usr/bin/etcdctl',
 ): void {
-  describe(`the lifecycle of a sandboxed unit, run by ${userDescription}`, () => {
+  describe(`a sandboxed unit and its processes, run by ${userDescription}`, () => {
     it('reports the exit code or signal of the program', async () => {
       const { unit } = await startNode({
         code: oneshot('/bin/sh -c "exit 7"'),
@@ -40,7 +40,7 @@ export function describeUnitLifecycle(
       expect((await unit('none'))?.state).toBe('failed');
     });
 
-    it('passes exactly the configured arguments, environment and working directory', async () => {
+    it('gets exactly the configured arguments, environment and working directory', async () => {
       const { log } = await startNode({
         a: [
           'Type=oneshot',
@@ -60,7 +60,7 @@ export function describeUnitLifecycle(
       expect(log('a')).toMatch(/^\/var\/log\n0027$/m);
     });
 
-    it('sends SIGTERM according to KillMode and waits for the program to exit', async () => {
+    it('gets SIGTERM according to `KillMode=`, and is given time to exit', async () => {
       const script =
         'trap "sleep 0.3; echo bye; exit 3" TERM; echo up; while :; do sleep 0.05; done';
       const { node, waitForLog } = await startNode({
@@ -76,7 +76,7 @@ export function describeUnitLifecycle(
       expect(await waitForLog('main', 'bye')).toBe('up\nbye\n');
     });
 
-    it('sets MAINPID to the PID inside the sandbox', async () => {
+    it('has MAINPID set to the PID inside the sandbox', async () => {
       const { log } = await startNode({
         a: `ExecStart=/bin/sleep 1000\nExecStartPost=/bin/sh -c 'tr "\\\\0" " " </proc/$MAINPID/cmdline'`,
       });
@@ -134,7 +134,7 @@ export function describeUnitLifecycle(
       );
     });
 
-    it('keeps the sandbox alive when a unit runs kill -1', async () => {
+    it('does not take down the sandbox by running `kill -TERM -1`', async () => {
       const { log } = await startNode({
         a: oneshot(
           '/bin/readlink /proc/self/ns/pid',

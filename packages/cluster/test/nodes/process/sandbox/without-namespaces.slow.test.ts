@@ -56,7 +56,7 @@ describe('explainNamespaceError', () => {
         '--security-opt systempaths=unconfined',
     ],
     [{}, true, 'this machine does not allow namespaces (unshare: no)'],
-  ])('explains the settings %j (root: %s)', (files, isRoot, reason) => {
+  ])('explains the error given the host files %j (root: %s)', (files, isRoot, reason) => {
     expect(explainNamespaceError('unshare: no\nmore', fakeReader(files), isRoot)).toBe(reason);
   });
 
@@ -176,7 +176,7 @@ describe('a node whose root file system cannot be created', () => {
 
 describe('a running unit after namespaces become unavailable', () => {
   it.each(['stop', 'restart'])(
-    'runs none of its commands on the host during a %s',
+    'runs none of its commands on the host during a `%s`',
     async (action) => {
       const hostDir = createTempDir();
       const touch = `/bin/sh -c 'touch ${hostDir}/mark'`;

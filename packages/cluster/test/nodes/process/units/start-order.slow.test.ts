@@ -39,7 +39,7 @@ it('runs the unit commands of a cloud-config sequentially', async () => {
   expect(readFileSync(join(root!, 'var/order'), 'utf8')).toBe('slow\nquick\n');
 });
 
-it('starts a unit with After=etcd2.service once the store responds', async () => {
+it('starts a unit with `After=etcd2.service` once the store responds', async () => {
   const node = await boot({
     announce: `[Unit]
 After=etcd2.service
