@@ -103,7 +103,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       const units = await fleetctl('list-units --no-legend --fields unit,machine,active');
       return units.includes(`${addressOf(secondWorker)}\tactive`);
     });
-    if (runtime === 'process') expect(countProcesses(sleepCommand)).toBe(1);
+    if (runtime === 'process') expect(countHostProcesses(sleepCommand)).toBe(1);
 
     await cluster.heal();
     const statusOnFirstWorker = await execOnNode(cluster, firstWorker, [
@@ -120,7 +120,7 @@ function parseMainPid(status: string): string | undefined {
   return /Main PID: (\d+)/.exec(status)?.[1];
 }
 
-function countProcesses(commandLine: string): number {
+function countHostProcesses(commandLine: string): number {
   const pids = readdirSync('/proc').filter((name) => {
     try {
       return (

@@ -76,11 +76,11 @@ describe.concurrent('the default cluster', () => {
 });
 
 describe.concurrent('`corral try`', () => {
-  async function tryService(home: string, isFixed: boolean): Promise<RunResult> {
+  async function tryJobsExample(home: string, shouldApplyFix: boolean): Promise<RunResult> {
     cpSync(join(repoRoot, 'examples/jobs/node'), home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module" }');
     symlinkSync(join(repoRoot, 'node_modules'), join(home, 'node_modules'));
-    if (isFixed) {
+    if (shouldApplyFix) {
       const original = readFileSync(join(home, 'jobs.js'));
       await run(home, 'git', 'apply', '-p0', 'fix.diff');
       expect(readFileSync(join(home, 'jobs.js'))).not.toEqual(original);
@@ -103,7 +103,7 @@ describe.concurrent('`corral try`', () => {
   it('finds that the example service drops a job when a response is lost', async ({
     onTestFinished,
   }) => {
-    const { code, stdout, stderr } = await tryService(createHome(onTestFinished), false);
+    const { code, stdout, stderr } = await tryJobsExample(createHome(onTestFinished), false);
 
     expect(code, stderr).toBe(9);
     const { findings } = JSON.parse(stdout) as { readonly findings: readonly { id: string }[] };
@@ -113,7 +113,7 @@ describe.concurrent('`corral try`', () => {
   });
 
   it('reports no findings once the example service is fixed', async ({ onTestFinished }) => {
-    const { code, stdout, stderr } = await tryService(createHome(onTestFinished), true);
+    const { code, stdout, stderr } = await tryJobsExample(createHome(onTestFinished), true);
 
     expect(code, stderr).toBe(0);
     const { survived } = JSON.parse(stdout) as { readonly survived: readonly unknown[] };

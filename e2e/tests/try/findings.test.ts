@@ -26,10 +26,10 @@ const requestPattern = 'Txn: *jobs/0';
 /** The GOPATH in which Debian installs etcd's source, including its Go client. */
 const goPath = '/usr/share/gocode';
 
-function copyExample(language: string, isFixed: boolean): string {
-  const dir = join(scratchDir, `${language}${isFixed ? '-fixed' : ''}`);
+function copyExample(language: string, shouldApplyFix: boolean): string {
+  const dir = join(scratchDir, `${language}${shouldApplyFix ? '-fixed' : ''}`);
   cpSync(join(repoRoot, 'examples/jobs', language), dir, { recursive: true });
-  if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: dir });
+  if (shouldApplyFix) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: dir });
   return dir;
 }
 

@@ -315,7 +315,7 @@ async function reset(
   await withRolloutTimeout({ cluster, flags, context }, async (signal) => {
     const selected =
       namedComponent === undefined
-        ? components.filter(matchesTargets(nodeTargets))
+        ? components.filter(appliesToTargets(nodeTargets))
         : [namedComponent];
     const nodes = await resolveNodeNames(cluster, namedComponent, nodeTargets);
     for (const [i, component] of selected.entries()) {
@@ -347,7 +347,7 @@ async function reset(
     printOut(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
-function matchesTargets(targets: readonly string[]): (component: Component) => boolean {
+function appliesToTargets(targets: readonly string[]): (component: Component) => boolean {
   return ({ renewal }) => renewal.by !== 'cluster' || targets.length === 0;
 }
 

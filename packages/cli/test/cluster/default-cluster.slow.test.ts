@@ -32,7 +32,7 @@ async function status(): Promise<ClusterStatus> {
   return JSON.parse(await corralOk('status -o json')) as ClusterStatus;
 }
 
-async function findFollowers() {
+async function findFollowersAndLeaderUrl() {
   const { nodes } = await status();
   const [first, second] = nodes.filter(({ raft }) => raft?.role === 'follower');
   const leader = nodes.find(({ raft }) => raft?.role === 'leader');
@@ -113,7 +113,7 @@ describe('the default cluster', () => {
   );
 
   it('rejects a membership change that would lose the quorum', async () => {
-    const { first, second, url } = await findFollowers();
+    const { first, second, url } = await findFollowersAndLeaderUrl();
     const id = second.memberId!;
     await corralOk(`node kill ${first.name}`);
 
@@ -176,7 +176,7 @@ describe('the default cluster', () => {
       await send(`${workerUrl}/v2/keys/cut?value=off`, 'PUT'),
       await send(`${workerUrl}/v3/kv/put`, 'POST', { key: btoa('cut') }),
     ];
-    const { first } = await findFollowers();
+    const { first } = await findFollowersAndLeaderUrl();
     await write();
     const otherNodes = ['n1', 'n2', 'n3'].filter((node) => node !== first.name);
     await corralOk(`fault partition ${first.name} / ${otherNodes.join()}`);
@@ -190,7 +190,7 @@ describe('the default cluster', () => {
   });
 
   it('requires root for v2 membership changes while v3 authentication is enabled', async () => {
-    const { first, url } = await findFollowers();
+    const { first, url } = await findFollowersAndLeaderUrl();
     for (const line of [
       'user add root:pw',
       'user add ann:pw',

@@ -211,7 +211,7 @@ export function processCases(dir: string, repository: string) {
     {
       remedy: 'corral fault heal --all%',
       setup: killTwoMembers,
-      priorCases: [
+      casesSharingSetup: [
         {
           remedy: 'corral status%',
           trigger: 'corral dev etcdctl -n one',
@@ -255,7 +255,7 @@ export function processCases(dir: string, repository: string) {
     {
       remedy: 'corral start *',
       setup: ['corral stop two'],
-      priorCases: [
+      casesSharingSetup: [
         {
           remedy: 'corral down *',
           trigger: 'corral node start n1 -n two',

@@ -43,7 +43,7 @@ export type RemedyCase<Tested extends CommandTemplate = CommandTemplate> = {
   /** Other commands that the same output suggests. They run before `remedy`, and must not fix the error. */
   readonly otherRemedies?: readonly Pick<RemedyCase<Tested>, 'remedy' | 'expectedOutput'>[];
   /** These run before this case's remedy, and must not fix the error. */
-  readonly priorCases?: readonly RemedyCase<Tested>[];
+  readonly casesSharingSetup?: readonly RemedyCase<Tested>[];
   /** Other commands whose error or hint must suggest the same command line in this state. */
   readonly otherTriggers?: readonly Pick<RemedyCase, 'trigger' | 'cancelWith'>[];
   readonly cleanup?: readonly string[];

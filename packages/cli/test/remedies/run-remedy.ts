@@ -33,7 +33,7 @@ export async function runRemedyCase(
   };
   try {
     for (const line of setup) await runOk(line, shellEnv);
-    for (const other of testCase.priorCases ?? []) await runRemedy(other, shellEnv);
+    for (const other of testCase.casesSharingSetup ?? []) await runRemedy(other, shellEnv);
     await runRemedy(testCase, shellEnv);
   } catch (error) {
     // Report the original error, because the cleanup may fail as a consequence of it.

@@ -10,9 +10,9 @@ const spec = { kind: 'kill', node: 'n1' } as const;
 function createFakeDaemon(
   events: readonly ClusterEvent[],
 ): ConstructorParameters<typeof EventReader>[0] {
-  const callIfHeld = (_call: string, { after = 0 }: { readonly after?: number }) =>
+  const callIfRunning = (_call: string, { after = 0 }: { readonly after?: number }) =>
     Promise.resolve({ events: events.filter(({ id }) => id > after), isWhole: true });
-  return { callIfRunning: callIfHeld } as ConstructorParameters<typeof EventReader>[0];
+  return { callIfRunning } as ConstructorParameters<typeof EventReader>[0];
 }
 
 it('adds each event once when two reads run concurrently', async () => {

@@ -66,7 +66,9 @@ describe.each(stores)('the fault proxy forwarding to %s', (_, start) => {
     const metadata = new Metadata();
     metadata.set('token', token);
     try {
-      const refused = await client.call('put', { key: 'mine' }).catch((error: unknown) => error);
+      const anonymousPutError = await client
+        .call('put', { key: 'mine' })
+        .catch((error: unknown) => error);
       proxy.begin({ failure: { name: 'Get mine', count: 1, kind: 'lease-expired' } });
       using rootClient = new GrpcClient(url);
       const { id } = await rootClient.call('leaseGrant', { ttl: 60 }, metadata);
@@ -92,7 +94,7 @@ describe.each(stores)('the fault proxy forwarding to %s', (_, start) => {
         failure: 'watch-ended',
         problem: expect.stringContaining('permission denied') as unknown,
       });
-      expect(refused).toMatchObject({ details: 'etcdserver: user name is empty' });
+      expect(anonymousPutError).toMatchObject({ details: 'etcdserver: user name is empty' });
       expect(count).toBe(0);
     } finally {
       using rootClient = new GrpcClient(url);

@@ -13,7 +13,7 @@ import { serve } from '../../support/serve.js';
 const plan = testPlan({ name: 'm', central: 3 });
 const newNode = planAddedNode(plan, 'central');
 
-function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
+function healthyStatusAt(url: string, clusterPlan = plan): ClusterStatus {
   const raft = { role: 'leader', term: 2, commit: 1, applied: 1 } as const;
   const stopped = stoppedStatus(clusterPlan);
   const nodes = stopped.nodes.map((node) => ({
@@ -42,7 +42,7 @@ describe('adding a member', () => {
         });
       }
     });
-    const status = healthyStatus(url);
+    const status = healthyStatusAt(url);
     // The status has no member IDs, so the members can only come from the members API.
     const nodes = status.nodes.map((node) => ({ ...node, memberId: null }));
 
@@ -68,7 +68,7 @@ describe('adding a member', () => {
       const isList = request.url?.endsWith('list') === true;
       response.end(isList ? '{"members":[]}' : '{"member":{"ID":"4"}}');
     });
-    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+    const view = { status: healthyStatusAt(url), faults: [], wallTime: 0 };
 
     expect(await registerMember(planAddedNode(etcdPlan, 'central'), view, v3Adapter)).toMatchObject(
       {
@@ -82,7 +82,7 @@ describe('adding a member', () => {
     const rejectAll: RequestListener = (_request, response) => {
       response.writeHead(500).end('etcdserver: unhealthy cluster');
     };
-    const status = healthyStatus((await serve(rejectAll)).url);
+    const status = healthyStatusAt((await serve(rejectAll)).url);
     const nodes = status.nodes.map((node) =>
       node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
     );
@@ -124,7 +124,7 @@ describe('adding a member', () => {
       requests.push(`${request.method ?? ''} ${request.url ?? ''}`);
       response.writeHead(status).end(body);
     });
-    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+    const view = { status: healthyStatusAt(url), faults: [], wallTime: 0 };
     const outcome: unknown = await registerMember(newNode, view, v2Adapter).catch(
       (thrown: unknown) => thrown,
     );
@@ -183,7 +183,7 @@ describe('removing a member', () => {
       else if (rejectionsLeft-- > 0) response.writeHead(500).end('{"message":"unhealthy cluster"}');
       else response.writeHead(204).end();
     });
-    const status = healthyStatus(url, { ...rest, nodes: nodePlans });
+    const status = healthyStatusAt(url, { ...rest, nodes: nodePlans });
     const nodes = status.nodes.map((node) =>
       node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
     );
@@ -204,7 +204,7 @@ describe('removing a member', () => {
   it('fails the removal if the member list cannot be read', async () => {
     const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
 
-    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+    const view = { status: healthyStatusAt(url), faults: [], wallTime: 0 };
 
     await expect(unregisterMember(plan.nodes[2]!, view, v2Adapter)).rejects.toMatchObject({
       code: 'E_FAILED',

@@ -191,7 +191,7 @@ function Bar({ box, spaceBefore, spaceAfter }: BarProps) {
             item.kind !== 'leader' && spaceBefore > 2 * textWidth
             ? 'before'
             : undefined;
-  const textX = { inside: 7, behind: width + 4, before: -4 };
+  const textX = { inside: 7, after: width + 4, before: -4 };
   const isSelected = item.eventId === selectedEventId.value;
   return (
     <g

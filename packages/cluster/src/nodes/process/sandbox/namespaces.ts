@@ -42,7 +42,7 @@ export type NamespaceProcess = {
 
 const unshareFlags = {
   unit: ['--mount', '--uts', '--ipc', '--pid', '--fork'],
-  person: ['--mount', '--uts'],
+  session: ['--mount', '--uts'],
 } as const;
 
 /** Thrown if the host does not allow namespaces. The message gives the reason and the fix. */
