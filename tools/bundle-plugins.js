@@ -58,8 +58,8 @@ export const stubSchemaCompilers = {
 export const inlineDockerClient = {
   name: 'inline-docker-client',
   load: {
-    filter: { id: /images\/dist\/engine\/client\.js$/ },
-    handler: () => `import Docker from 'dockerode'; export const loadClient = () => Docker;`,
+    filter: { id: /images\/dist\/engine\/load-dockerode\.js$/ },
+    handler: () => `import Docker from 'dockerode'; export const loadDockerode = () => Docker;`,
   },
 };
 
