@@ -12,7 +12,7 @@ const npmBinPattern = /(^|[\\/])(node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/;
 
 export function withUserPath(environment: Environment): Environment {
   const { PATH, npm_config_user_agent: npmUserAgent } = environment;
-  // If npm did not start Corral, leave PATH alone: any `node_modules/.bin` in it is the user's own
+  // If npm did not start Corral, leave PATH alone. Every `node_modules/.bin` in it is the user's own
   // choice.
   if (PATH === undefined || npmUserAgent === undefined) return environment;
   const dirs = PATH.split(delimiter).filter((dir) => !npmBinPattern.test(dir));
