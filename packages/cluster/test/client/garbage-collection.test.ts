@@ -93,7 +93,10 @@ describe('garbage collection of unfinished work', () => {
       mkdirSync(join(home, 'clusters', `.staged.${creatorPid}.abc123`));
     }
 
-    const { clusters } = await collectGarbage(home, { dryRun: false });
+    const { clusters } = await collectGarbage(home, {
+      dryRun: false,
+      environment: { TMPDIR: home },
+    });
 
     expect(clusters).toEqual(['killed']);
     expect(readdirSync(join(home, 'clusters')).sort()).toEqual([

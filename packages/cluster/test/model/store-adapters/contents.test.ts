@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { clearStore } from '../../../src/model/store-adapters/contents.js';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -22,7 +22,7 @@ it('does not replay deleted keys to a watch from the current revision', async ()
       throw error;
     },
   });
-  afterAll(async () => {
+  onTestFinished(async () => {
     await store.close();
     rmSync(dataDir, { recursive: true, force: true });
   });

@@ -50,7 +50,7 @@ it('reuses a released cluster number, but not one that a daemon has locked', asy
   const third = await chooseNumber(home);
 
   expect(second.number === first.number || (await isLocked(first.number))).toBe(true);
-  expect(third.number).not.toBe(first.number);
+  expect(third.number).not.toBe(second.number);
 });
 
 it('chooses a cluster number on macOS too, so that a plan can be shown', async () => {
