@@ -273,8 +273,8 @@ async function createCorralRunner(
 }
 
 /**
- * Takes a host-wide lock on a released cluster's addresses, by listening on an address in its
- * range. The addresses are fixed, so only one test run at a time can use the cluster.
+ * Takes a host-wide lock on the addresses of a cluster from an earlier release, by listening on an
+ * address in its range. The addresses are fixed, so only one test run at a time can use the cluster.
  */
 async function lockAddresses(clusterNumber: number): Promise<void> {
   const lockServer = await poll(

@@ -13,7 +13,7 @@ export type ComparisonRow = {
 };
 
 const shareTolerance = 0.5;
-/** An outcome is ignored as noise if, for both stores, less than this fraction of clients observed it. */
+/** An outcome is compared only if at least this fraction of one store's clients observed it. */
 const shareMin = 0.2;
 const timeFactorMax = 2;
 /** Time differences up to this size are ignored, because a busy host alone can cause them. */

@@ -18,7 +18,7 @@ export async function needsRegistry(
     readonly systemFolders?: readonly string[];
   },
 ): Promise<boolean> {
-  // If the user named a Debian mirror, do not fall back to a registry. A base image from there
+  // If the user named a Debian mirror, do not fall back to a registry. The registry's base image
   // would ignore the mirror when it installs packages.
   if (options.mirror !== undefined) return false;
   const isRootMissing = await Promise.all(

@@ -1,4 +1,4 @@
-// Tests what `EtcdTestEnvironment` reports to the search about each run.
+// Tests what `EtcdTestEnvironment` reports to `corral try` about each test run.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findFreePort } from '@corral/witness';

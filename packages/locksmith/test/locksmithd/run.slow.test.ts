@@ -155,8 +155,8 @@ describe('locksmithd exit codes', () => {
       1,
       'Failed to set up lock: open /nowhere/ca.pem: no such file or directory',
     ]);
-    // Claiming succeeds only if the failed daemon closed its coordinator socket. An open socket
-    // would keep its process alive.
+    // The lock can be acquired only if the failed daemon closed its coordinator socket. An open
+    // socket would keep the daemon from exiting.
     (await Coordinator.acquire(withMissingCa.dir, 'reboot')).close();
   });
 });

@@ -48,9 +48,9 @@ export async function runCheck(
   await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
-  // cluster is used.
+  // cluster is used. Skip this after a failure, so that the failed step stays last in the progress
+  // output.
   if (failure === undefined) {
-    // After a failure, the failed step must stay last in the progress output.
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await group
       .forEach((workload) => workload.progress(clients, recoveryTimeoutMs))

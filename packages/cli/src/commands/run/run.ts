@@ -157,7 +157,7 @@ async function runRepeatedly(
   return 0;
 }
 
-/** Throws ClusterError. Tests that pass against another server say nothing about faults. */
+/** Throws ClusterError if the tests used another server, because no fault could affect them there. */
 function requireNoBypass(harness: RunHarness): void {
   const error = harness.bypassError?.();
   if (error !== undefined) throw error;
@@ -171,7 +171,7 @@ export function wasFaultInjected({
   faults,
   missedFaults,
 }: CompletedRun): boolean {
-  // Events alone are not enough, because the tests may inject faults of their own.
+  // A `fault` event does not prove that a planned fault ran, because tests can inject their own.
   if (missedFaults.length === faults.length) return false;
   return events.some(
     (event) => event.kind === 'fault' && eventEndTime(event) <= startWallTime + durationMs,

@@ -112,7 +112,7 @@ function parseLeniently(text: string): ReturnType<typeof parseUnitFile> {
   return [...ignoringErrors(() => parseUnitFile(text, ''))];
 }
 
-/** systemd also skips invalid lines. */
+/** Returns no values for an invalid line of a unit file, because systemd skips such lines. */
 function ignoringErrors<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

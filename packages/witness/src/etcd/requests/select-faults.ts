@@ -236,7 +236,10 @@ type FaultRule = {
 const isKillableWrite = ({ sort, isKillable }: EtcdRequestRecord): boolean =>
   sort === 'write' && isKillable === true;
 
-/** Watches are included to check that the application does not miss changes made before its watch starts. */
+/**
+ * An outage can also start at a watch request. This checks that the application does not miss
+ * changes made before its watch starts.
+ */
 const canStartOutage = ({ sort }: EtcdRequestRecord): boolean =>
   unaryTypes.includes(sort) || sort === 'watch';
 

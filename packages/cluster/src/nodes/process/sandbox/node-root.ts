@@ -1,7 +1,7 @@
 // Builds the root file system that a node's programs see. It consists of the node's directory, the
 // host's /usr (read-only), and the few files and devices that programs need. This code runs on the
-// host, and a unit could have replaced any path with a symlink, so such paths are resolved within
-// the node's root.
+// host. A unit could have replaced any path in the node's directory with a symlink, so symlinks are
+// resolved within the node's root.
 import {
   chmodSync,
   copyFileSync,
