@@ -21,7 +21,7 @@ export async function needsRegistry(
   // If the user named a Debian mirror, do not fall back to a registry. The registry's base image
   // would ignore the mirror when it installs packages.
   if (options.mirror !== undefined) return false;
-  const isRootMissing = await Promise.all(
+  const missingByTarget = await Promise.all(
     targets.filter(usesRootImage).map(async (target) => {
       if ((await inspectCurrentImage(engine, target)) !== undefined) return false;
       const packages = readDebianPackages(target, installDir);
@@ -31,7 +31,7 @@ export async function needsRegistry(
       );
     }),
   );
-  if (!isRootMissing.includes(true)) return false;
+  if (!missingByTarget.includes(true)) return false;
   try {
     findBootstrapper(options.environment, undefined, options.systemFolders);
     return false;

@@ -110,7 +110,7 @@ export function describeRuntime(
       expect((await other.inspect()).state).toBe(before.state);
     });
 
-    it('restarts a unit more often than its systemd start limit allows', async () => {
+    it("can restart a unit repeatedly without hitting systemd's start limit", async () => {
       const [node] = await startFirstNodeOnly();
       const pids = new Set([(await node.inspect()).pid]);
 

@@ -34,7 +34,7 @@ export type ScaleReport = ScaleOptions & {
 
 type TimedResponse = ResponseRecord & { readonly second: number };
 
-const [steadyStateAtS, killedAtS, endS] = [20, 50, 60];
+const [steadyStateAtSeconds, killedAtSeconds, endSeconds] = [20, 50, 60];
 const restartMs = 5_000;
 
 /** Rejects with a `Violation` if an invariant is violated, or if units do not run where they should. */
@@ -51,7 +51,7 @@ export async function measureScale({ workers, members, seed }: ScaleOptions): Pr
     onResponse: (time, response) =>
       responses.push({ ...response, second: Math.floor(time / 1_000) }),
   });
-  sim.schedule(killedAtS * 1_000, () => {
+  sim.schedule(killedAtSeconds * 1_000, () => {
     const { leader } = sim;
     leader?.kill('process');
     sim.schedule(restartMs, () => leader?.start());
@@ -61,9 +61,9 @@ export async function measureScale({ workers, members, seed }: ScaleOptions): Pr
     workers,
     members,
     seed,
-    start: measureLoad(responses, 0, steadyStateAtS),
-    calm: measureLoad(responses, steadyStateAtS, killedAtS),
-    failover: measureLoad(responses, killedAtS, endS),
+    start: measureLoad(responses, 0, steadyStateAtSeconds),
+    calm: measureLoad(responses, steadyStateAtSeconds, killedAtSeconds),
+    failover: measureLoad(responses, killedAtSeconds, endSeconds),
   };
 }
 
@@ -87,7 +87,7 @@ function measureLoad(allResponses: readonly TimedResponse[], from: number, to: n
 
 const faultFreeSettings = {
   spares: 0,
-  faultyMs: endS * 1_000,
+  faultyMs: endSeconds * 1_000,
   everyMs: {},
   tickMs: 100,
   passMs: 0,

@@ -60,7 +60,7 @@ it.each([
   },
 );
 
-it("returns no sender if the test's process does not respond", async () => {
+it('reports no origin if the test process does not return its stack traces', async () => {
   expect(
     await new SenderDetector(systemClock, () => Promise.resolve(undefined)).detectOrigin(
       podRequest('PUT'),

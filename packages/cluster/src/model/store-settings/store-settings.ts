@@ -112,7 +112,7 @@ function parseLeniently(text: string): ReturnType<typeof parseUnitFile> {
   return [...ignoringErrors(() => parseUnitFile(text, ''))];
 }
 
-/** Returns no values for an invalid line of a unit file, because systemd skips such lines. */
+/** Treats invalid unit file text as empty, because systemd skips invalid lines instead of failing. */
 function ignoringErrors<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

@@ -155,7 +155,7 @@ describe('LogTail on a large file', () => {
     expect(Math.max(...sizes)).toBeLessThan(257 * 1024);
   });
 
-  it('gives a line without a timestamp the time of the previous line', async () => {
+  it("uses the previous line's time for a line without a timestamp", async () => {
     const file = createLargeLog(0);
     appendFileSync(file, 'a stack\n  at once\n');
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
