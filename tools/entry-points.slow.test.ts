@@ -1,10 +1,10 @@
 // Tests the built files that a running daemon loads by path. The daemon may load them after its
 // installation was rebuilt or upgraded.
 import { once } from 'node:events';
-import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -32,7 +32,11 @@ describe('the build output', () => {
     'dist/page.js',
     'dist/stand-in.js',
   ])('still contains %s, which earlier releases load by path', (path) => {
-    expect(existsSync(join(root, path))).toBe(true);
+    const code = readFileSync(join(root, path), 'utf8');
+
+    // A forwarding module is one line, and is useless without its target.
+    const [, target = '.'] = /^(?:import |require\()'(.+)'\)?;\n$/.exec(code) ?? [];
+    expect(existsSync(join(root, dirname(path), target))).toBe(true);
   });
 });
 

@@ -313,8 +313,8 @@ describe("the project's terminology", () => {
     });
   }
 
-  function findNonstandardWordsInCode(pattern: RegExp): string[] {
-    return codeFiles.flatMap((path) =>
+  function findNonstandardWordsInCode(pattern: RegExp, paths = codeFiles): string[] {
+    return paths.flatMap((path) =>
       findNonstandardWords(path, read(path).match(pattern)?.join('\n') ?? ''),
     );
   }
@@ -332,16 +332,27 @@ describe("the project's terminology", () => {
     expect(findNonstandardWordsInCode(/^ *\/\*[^]*?\*\/|(^| )\/\/ .*/gm)).toEqual([]);
   });
 
-  it('is standard in test titles', () => {
+  it('is standard in the comments of scripts, images, examples and stylesheets', () => {
+    const paths = files.filter((path) => /^(\.ci|docker)\/|\.(sh|ya?ml|py|go|css)$/.test(path));
+    const comment = /^ *(#|\/\/) .*|^ *\/\*[^]*?\*\//gm;
     expect(
-      findNonstandardWordsInCode(/\b(it|test|describe)(\.\w+\(.*\))?\(\s*(['"]).*\3/g),
+      findNonstandardWordsInCode(
+        comment,
+        paths.filter((path) => !path.includes('/test/')),
+      ),
     ).toEqual([]);
   });
 
-  it('is standard in the names of variables, functions and types', () => {
+  it('is standard in test titles', () => {
+    // A title follows `it(` and its variants, or the `)(` after the table of `it.each`.
+    const title = /(\b(it|test|describe)(\.\w+)*|Test|\))\(\s*(['"]).*\4/g;
+    expect(findNonstandardWordsInCode(title)).toEqual([]);
+  });
+
+  it('is standard in the names of variables, functions, types and private fields', () => {
     expect(
       findNonstandardWordsInCode(
-        /\b(const|let|function\*?|class|interface) \w+|^(export )?type \w+/gm,
+        /\b(const|let|function\*?|class|interface) \w+|^(export )?type \w+|\.#\w+/gm,
       ),
     ).toEqual([]);
   });
