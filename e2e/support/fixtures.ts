@@ -34,12 +34,15 @@ export const it = test.extend<Fixtures>({
       clusters.push(cluster);
       return cluster;
     });
-    for (const cluster of clusters) await destroyTestCluster(cluster);
+    await Promise.all(clusters.map((cluster) => destroyTestCluster(cluster)));
   },
   sharedCluster: async ({ signal }, use) => {
     await use(async (options = {}) => {
-      if (currentCluster !== undefined && (await resetForReuse(currentCluster, options)))
-        return currentCluster;
+      const previous = currentCluster;
+      const isReusable = previous !== undefined && (await resetForReuse(previous, options));
+      // If the test timed out meanwhile, `currentCluster` may already belong to the next test.
+      signal.throwIfAborted();
+      if (isReusable) return previous;
       await destroySharedCluster();
       currentCluster = await bootTestCluster(options, signal);
       return currentCluster;
