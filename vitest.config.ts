@@ -17,14 +17,17 @@ const testGroup = process.env['CORRAL_TESTS'] ?? 'all';
 /** Resolves Corral's packages to their sources, both in tests and in the code under test. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
 const excludedDirs = ['**/node_modules/**', '**/dist/**', '**/dist-test/**'];
-/** Tests that start programs, need programs installed on the host, or take longer than a few seconds. */
+/**
+ * Tests that start Node or Corral's programs, need programs installed on the host, or take longer
+ * than a few seconds.
+ */
 const slowGlob = '**/*.slow.test.ts';
 /** Tests that change the state of their process or mock modules. */
 const isolatedGlob = '**/*.isolated.test.ts';
 const slowIsolatedGlob = '**/*.isolated.slow.test.ts';
 
-// Loading these certificates costs every Node process 40 ms at startup. Tests do not need them,
-// because they connect only to the local machine.
+// Loading these certificates costs every Node process 40 ms at startup, and nearly all tests
+// connect only to the local machine.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 // nx sets this variable, which would make the programs under test color the output that tests compare.
 delete process.env['FORCE_COLOR'];

@@ -109,7 +109,7 @@ async function timeDevCommand(names) {
   const exited = new Promise((resolve) => child.once('close', resolve));
   await waitForVersion(names, version);
   const ms = performance.now() - startMs;
-  // Do not wait for the type check, which runs in parallel and takes longer.
+  // The new code is live, so do not wait for `corral dev` to finish.
   child.kill('SIGINT');
   await exited;
   return ms;

@@ -8,8 +8,8 @@
 //
 //   node tools/bundle.js --out DIR NAME...
 //
-// Writes each named program to DIR/NAME.mjs, which needs only Node.js. For a program that cluster
-// nodes start at every boot, DIR/NAME/ holds the bundle and its code cache.
+// Writes each named program to DIR/NAME.mjs, which needs only Node.js. For a program that is marked
+// `isCompiled`, DIR/NAME/ holds the bundle and its code cache.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,7 @@
 // Runs a program from the current sources in this working tree, so that it never tests an outdated
-// build. A package's bin loads this script to run its src/main.ts. All programs of the package are
-// bundled into .cache/programs, so the files that a running cluster uses stay untouched.
+// build. The bins of the sim and mutants packages load this script to run their src/main.ts. All
+// programs of the package are bundled into .cache/programs, so the files that a running cluster
+// uses stay untouched.
 //
 //   node tools/run-sources.js packages/NAME/src/FILE.ts ARG...
 import { execFileSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 // Runs the tests, and prints a summary at the end.
 //
-//   npm test                     the quick tests, which start no program, and the smoke tests
+//   npm test                     the quick tests, which need no build, and the smoke tests
 //   npm run test:all             all tests
 //   node tools/test.js others    the tests that `npm test` leaves out
 //   node tools/test.js affected  the same, but only in affected projects (see tools/affected.js)

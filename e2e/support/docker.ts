@@ -67,7 +67,7 @@ export function findDaemonPid(home: string): number | undefined {
   const daemonPid = pids.find((pid) => {
     try {
       const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
-      // `keeper-main` is the file name of the daemon's entry point.
+      // `keeper-main` is part of the file name of the daemon's entry point.
       return commandLine.includes('keeper-main') && commandLine.includes(home);
     } catch {
       return false;

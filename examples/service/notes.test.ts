@@ -26,7 +26,7 @@ test(
     await cluster.kill('leader');
     await cluster.waitFor.leader();
     clearInterval(timer);
-    await Promise.all(requests); // a write lost with the leader times out after 7 s
+    await Promise.all(requests); // a write lost with the leader times out after 3 s
     await expect.poll(() => save('last'), { timeout: 10_000 }).toBe(true);
 
     await using etcd = await cluster.etcd3();

@@ -6,7 +6,7 @@ import type { BenchContext, Metric, Goal, PerSide } from '../harness/benchmark.j
 import type { BenchCluster } from '../harness/bench-cluster.js';
 import type { LoadResult } from '../clients/wrk.js';
 
-/** The write throughput goal for members that share one core. docs/benchmarks.md explains why it is not higher. */
+/** The write throughput goal for members that share one core. */
 export const oneCoreWriteGoal: Goal = { ratioLeast: 1.4 };
 
 export type RateOptions = {

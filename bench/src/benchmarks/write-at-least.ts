@@ -1,4 +1,4 @@
-// Sends a given number of writes in short wrk runs, and logs the progress after each.
+// Sends at least a given number of writes in short wrk runs, and logs the progress after each.
 import type { BenchContext } from '../harness/benchmark.js';
 import type { BenchCluster } from '../harness/bench-cluster.js';
 import { runWrk } from '../clients/wrk.js';

@@ -1,5 +1,5 @@
-// Loads many equally sized objects into a cluster. Both sides get the same data, in the largest
-// transactions that a member accepts.
+// Loads many equally sized objects into a cluster. Both sides get the same data. With the v3 API,
+// it is written in transactions of up to 1 MiB.
 import { Agent } from 'node:http';
 import { rpcs } from '@corral/etcd3';
 import { GrpcClient } from './grpc-client.js';

@@ -1,5 +1,6 @@
 // Generates HTTP load with wrk. It runs one process per member with a Lua script for the workload,
-// and adds up the results. The requests are formatted before the run, so that wrk uses little CPU.
+// and adds up the results. Unless `isGrowing` is set, the requests are formatted before the run, so
+// that wrk uses little CPU.
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

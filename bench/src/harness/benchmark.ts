@@ -38,8 +38,8 @@ export type BenchContext = {
   readonly scale: number;
   readonly log: (text: string) => void;
   /**
-   * Returns a three-member cluster for each side. All benchmarks of one API share these clusters,
-   * and must leave them as they found them.
+   * Returns a three-member cluster for each side. The benchmarks that set `usesSharedClusters`
+   * share these clusters, and must leave them as they found them.
    */
   readonly getSharedClusters: (api: Api) => Promise<PerSide<BenchCluster>>;
 };

@@ -14,7 +14,10 @@ export function sum<T>(items: readonly T[], valueOf: (item: T) => number): numbe
   return items.reduce((total, item) => total + valueOf(item), 0);
 }
 
-/** Keeps about three significant digits, which is as precise as these measurements are. */
+/**
+ * Keeps all integer digits, and adds decimals up to three significant digits, which is as precise
+ * as these measurements are.
+ */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(value) || 1)));

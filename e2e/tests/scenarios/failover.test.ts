@@ -1,6 +1,6 @@
 // Tests replication and failover in the cluster from CoreOS's overview article. Its three central
-// nodes and two workers find each other through the public discovery URL. These are the failover
-// tests that the README describes.
+// nodes and two workers find each other through the public discovery URL, which Corral serves
+// locally. These are the failover tests that the README describes.
 import { describe, expect } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
 import { it, runtimes } from '../../support/fixtures.js';

@@ -267,8 +267,8 @@ const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
   // Mask generated lease IDs, both as fields and inside lock keys.
   [/((?:ID|lease)"?: ?"?)\d{15,}/g, '$1*'],
   [/\/[\da-f]{13,16}\b/g, '/*'],
-  // Mask a lease's remaining TTL. It has three digits, because all leases in the scripts last
-  // hundreds of seconds.
+  // Mask a lease's remaining TTL. Only three digits are matched, because the leases that the
+  // scripts query last hundreds of seconds.
   [/(TTL"?: ?"?)\d{3}(?="?, ?"?grantedTTL)/g, '$1*'],
 ];
 

@@ -53,7 +53,7 @@ function printRow(...cells: readonly string[]): void {
   process.stdout.write(`| ${cells.join(' | ')} |\n`);
 }
 
-/** Returns false if the findings differ from the known ones, or if there is no report. */
+/** Returns false if `findDeviations` finds a deviation, or if there is no report. */
 async function runProgram(
   program: PublishedProgram,
   flags: readonly string[],

@@ -109,8 +109,8 @@ function usageLines(
 
 /**
  * Returns placeholder assignments, such as `COREOS_PRIVATE_IPV4=ADDRESS`, for the address variables
- * that `text` uses. coreos-cloudinit cannot detect addresses, so it reads them from its
- * environment.
+ * that `text` uses. With `--from-file`, coreos-cloudinit has no metadata source for addresses, so
+ * it reads them from its environment.
  */
 function formatAddressVariables(text: string): string {
   const usedVariables = new Set(text.match(/\$(public|private)_ipv[46]/g));

@@ -40,8 +40,8 @@ export type ExportedNode = {
    */
   readonly asked?: Readonly<Record<string, string>>;
   /**
-   * The data directory on a machine, and the WAL directory if it is separate. Absent if the default
-   * directory is used.
+   * The data directory on a machine, and the WAL directory if it is separate. If absent, the
+   * default directory is used.
    */
   readonly dataFolders?: readonly string[];
   /** Absent if clients use plain HTTP. */

@@ -1,5 +1,5 @@
-// Helpers for writing YAML by hand. Exported files are meant to be read, and need comments and a
-// specific order, so they are not produced by a serializer.
+// Helpers for writing YAML by hand. The Compose, Swarm and Kubernetes files are meant to be read,
+// and need comments and a specific order, so they are not produced by a serializer.
 import { escapeControls } from '@corral/kit';
 
 /**

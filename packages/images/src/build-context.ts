@@ -67,8 +67,8 @@ export async function bundlePrograms(
 
 /**
  * Writes the build context to `pack` and finalizes it. A `base` image provides its own Node.
- * Otherwise the host's Node binary is added, along with its shared libraries for component images,
- * which are built from scratch.
+ * Otherwise the host's Node binary is added, along with its shared libraries for images that are
+ * built from scratch.
  */
 export async function writeBuildContext(
   pack: Pack,
@@ -82,7 +82,7 @@ export async function writeBuildContext(
   },
 ): Promise<void> {
   const { target, installDir, bundlesDir, binary, base } = options;
-  // Give all entries the same mtime, because etcd2's bundle is ignored as stale if one of its input
+  // Give the files the same mtime, because etcd2's bundle is ignored as stale if one of its input
   // files is newer.
   const mtime = new Date();
   const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {

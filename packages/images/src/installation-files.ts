@@ -1,6 +1,6 @@
-// Lists the files of this Corral installation that go into the cli image: the compiled packages and
-// their runtime dependencies. The files from which image tags are hashed are included too, so that
-// `corral` inside the image computes the same node image tag.
+// Lists the files of this Corral installation that go into the cli and cluster images: the compiled
+// packages and their runtime dependencies. The files from which image tags are hashed are included
+// too, so that `corral` inside the image computes the same node image tag.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {

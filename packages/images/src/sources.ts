@@ -146,8 +146,8 @@ export function readDebianPackages(target: ImageTarget, installDir: string): rea
 }
 
 /**
- * Lists the JavaScript files that tsc wrote. Skips the directory of etcd2's bundle, which is
- * generated from those files.
+ * Lists the JavaScript files under `path`. Skips directories whose name starts with "bundle", to
+ * exclude the program bundles that are generated from those files.
  */
 function listCompiledFiles(installDir: string, path: string): string[] {
   let entries;
@@ -200,7 +200,7 @@ function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
   }));
 }
 
-/** Returns the files in sorted order. The tree must contain no symlinks. */
+/** Returns the files in sorted order. Symlinks are followed. */
 export function readFilesRecursively(
   rootDir: string,
   path: string,

@@ -6,7 +6,7 @@ export type NodeView = {
   readonly role: 'central' | 'worker';
   readonly state: string;
   readonly clientUrls: readonly string[];
-  /** The Raft state that the member itself reports, or null while it does not respond. */
+  /** The member's Raft state, or null while it is unknown. */
   readonly raft: {
     readonly role: string;
     readonly term: number;

@@ -1,4 +1,4 @@
-// Validates faults that arrive as JSON from a command, the dashboard or a file.
+// Validates faults that arrive as JSON from a command or the dashboard.
 import { ClusterError } from '@corral/kit';
 import {
   isLinkKind,

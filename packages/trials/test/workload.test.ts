@@ -153,7 +153,7 @@ describe('Workload', () => {
     await workload.progress(100, progressTimeoutMs);
     const { operations } = workload.history;
 
-    // Each of the four clients sends at most one request every 20 ms. A timer may fire slightly early.
+    // Each of the four clients is due to send one request every 20 ms. A timer may fire slightly early.
     const invocationTimes = operations.map(({ invokedAt }) => invokedAt).sort((a, b) => a - b);
     const tooEarly = invocationTimes.filter(
       (time, i) => time < startedAt + Math.floor(i / 4) * 20 - 2,

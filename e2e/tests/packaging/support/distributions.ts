@@ -38,7 +38,7 @@ export class Distribution {
     const inheritedEnv = Object.entries(process.env).filter(
       ([name]) => !/^(ETCD|CORRAL_)/.test(name),
     );
-    // The commands start with `#!/usr/bin/env node`, so PATH selects the Node version.
+    // The commands run the first `node` on PATH, so PATH selects the Node version.
     const PATH = `${dirname(this.#node)}:${process.env['PATH'] ?? ''}`;
     const env = { ...Object.fromEntries(inheritedEnv), PATH, ...environment };
     return new RunningProgram(

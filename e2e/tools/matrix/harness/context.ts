@@ -156,7 +156,7 @@ export class ScenarioContext {
     return this.#injectAndVerify(node, 'kill', 'gone');
   }
 
-  /** Sends SIGSTOP to all processes of a node, and verifies that its etcd process is stopped. */
+  /** Pauses a node with SIGSTOP or `docker pause`, and verifies that its etcd process is paused. */
   pause(node: string): Promise<void> {
     return this.#injectAndVerify(node, 'pause', 'paused');
   }

@@ -34,7 +34,7 @@ export const allScenarios: readonly Scenario[] = [
 /**
  * Returns the scenarios that the selectors match, or undefined if any selector matches nothing.
  * `E5` selects E5 and its variants, `E5b` selects only that variant, and `E7-E12` selects a range.
- * Without selectors, returns all scenarios except the opt-in ones.
+ * Without selectors, returns all scenarios. Opt-in scenarios are included only if selected by ID.
  */
 export function selectScenarios(selectors: readonly string[]): readonly Scenario[] | undefined {
   if (selectors.length === 0) return allScenarios.filter((scenario) => scenario.isOptIn !== true);

@@ -9,7 +9,7 @@ export function findSubcommand(group: Command, name: string): Command | undefine
 
 /**
  * Rewrites `-n second status` to `status -n second`, `nodes` to `node ls`, and `--version` or a
- * lone `-v` to `version`. Other command lines are unchanged.
+ * lone `-v` or `-V` to `version`. Other command lines are unchanged.
  */
 export function normalizeArgs(program: Command, args: readonly string[]): readonly string[] {
   const [first = '', second = ''] = args;

@@ -83,7 +83,7 @@ export async function runDev(
   }
 }
 
-/** Resolves targets such as `leader` to node names once, because every rollout changes the leader. */
+/** Resolves targets such as `leader` to node names once, because a rollout can change the leader. */
 async function resolveNodeNames(
   cluster: Cluster,
   component: Component | undefined,

@@ -110,8 +110,8 @@ export function controlCode(code: string): string {
 }
 
 /**
- * Escapes control characters other than newlines and Corral's own codes, because names and messages
- * may come from untrusted files.
+ * Escapes control characters other than newlines, tabs and Corral's own codes, because names and
+ * messages may come from untrusted files.
  */
 export function escapeForTerminal(text: string): string {
   const parts = text.split(controlCodeDelimiter);

@@ -3,7 +3,6 @@
 // faults.
 import { closeSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-// Import only this module, so that `corral --help` does not load all of kit.
 import { systemErrorCode } from '@corral/kit/errors';
 
 import type { InterruptNotice } from './context.js';

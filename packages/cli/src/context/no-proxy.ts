@@ -7,7 +7,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const proxyVariables = ['http_proxy', 'https_proxy', 'all_proxy', 'grpc_proxy'];
 /** gRPC clients prefer `no_grpc_proxy` if it is set. */
 const noProxyVariables = ['no_proxy', 'NO_PROXY', 'no_grpc_proxy'] as const;
-/** Matches the addresses that cluster plans assign to nodes, but not 127.0.0.1. */
+/** Matches the addresses of process nodes, but not 127.0.0.1. */
 const nodeAddressPattern = /^127\.[1-9]\d*\.0\.\d+$/;
 
 export function findProxyVariable(environment: Environment): string | undefined {
@@ -51,7 +51,7 @@ export function noProxyChanges(
   });
 }
 
-/** Returns the `no_proxy` variables that list nodes of any cluster, with those addresses removed. */
+/** Returns the `no_proxy` variables that list process nodes of any cluster, with those addresses removed. */
 export function noProxyWithoutNodes(
   environment: Environment,
 ): readonly (readonly [string, string])[] {

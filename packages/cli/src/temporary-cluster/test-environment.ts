@@ -39,7 +39,8 @@ export async function runUnderTest(
     readonly onStart: () => Promise<void> | void;
   },
 ): Promise<CommandResult> {
-  // `CORRAL_TRY` tells tests to skip their own fault injection, because the search chooses the faults.
+  // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
+  // because the search chooses the faults.
   const base = { ...withUserPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
   const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
   const env = applyInvocationEnv(invocation, standardEnv);

@@ -1,5 +1,5 @@
-// Kills commands and daemons midway, and checks that no process, port or file remains after
-// `corral gc`.
+// Kills commands and daemons midway, and checks that no process, port or file remains, or that
+// `corral gc` removes it.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -1,5 +1,4 @@
-// Tests container nodes on a simulated non-Linux host, which has no /proc, no ldd, and 127.0.0.1 as
-// its only loopback address.
+// Tests container nodes on a simulated non-Linux host, which has no /proc and no ldd.
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,6 +1,6 @@
-// Tests `corral dev` on a small cluster: its output, errors, `--watch` and `--reset`. It builds
-// from a copy of the sources in which only the version string differs. Where possible the tests
-// deploy etcdctl, which needs no restart, unlike the store.
+// Tests `corral dev` (its output, errors, `--watch` and `--reset`) and `corral upgrade` on a small
+// cluster. They build from a copy of the sources, in which the tests change the version string.
+// Where possible the tests deploy etcdctl, which needs no restart, unlike the store.
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';

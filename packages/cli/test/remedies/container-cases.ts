@@ -23,7 +23,10 @@ export const bootCommand =
   `${writeWorkerConfig(workerConfig)} && ` +
   'corral up box --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml';
 
-/** The cases share the cluster `box`, which has one central node and one worker. */
+/**
+ * The cases share the cluster `box`, which has one central node and one worker. Each case must
+ * leave it that way.
+ */
 export function containerCases() {
   const waitReady = 'corral wait --for ready --timeout 30s -n box';
   const slow = 'corral fault slow n1:w1 --delay 5ms -n box';

@@ -1,4 +1,5 @@
-// Runs the commands that errors suggest for container nodes, and checks that each one fixes its error.
+// Runs the commands that errors suggest for container nodes, and checks that each one fixes its
+// error or prints the expected output.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { hasDocker, createTempHome } from '../run-cli.js';
 import { bootCommand, containerCases } from './container-cases.js';

@@ -1,4 +1,5 @@
-// Runs the commands that errors suggest for process nodes, and checks that each one fixes its error.
+// Runs the commands that errors suggest for process nodes, and checks that each one fixes its error
+// or prints the expected output.
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

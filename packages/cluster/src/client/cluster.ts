@@ -177,8 +177,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Validates `spec` as `up` would and returns the same warnings, without creating a cluster.
-   * Throws ClusterError.
+   * Validates `spec` without creating a cluster, and returns the warnings about its plan. Throws
+   * ClusterError. See `checkPlan`.
    */
   static async check(
     home: string,

@@ -30,7 +30,7 @@ export class DaemonClient {
     return callDaemon(this.#state, call, params, options);
   }
 
-  /** Like `call`, but returns undefined if the cluster is not running, or if its daemon exits during the call. */
+  /** Like `call`, but returns undefined if the cluster is not running, or if it stops during the call. */
   async callIfRunning<C extends CallName>(
     call: C,
     params: DaemonCalls[C]['words'],
@@ -76,8 +76,8 @@ export class DaemonClient {
   }
 
   /**
-   * Resolves when the cluster is up. If `signal` aborts, it rejects after the boot has been rolled
-   * back. With `keep`, the rollback keeps the files on disk.
+   * Resolves when the cluster is up. If `signal` aborts a boot that this call started, it rejects
+   * after the boot has been rolled back. With `keep`, the rollback keeps the files on disk.
    */
   async boot(
     onProgress: (progress: Progress) => void,

@@ -38,7 +38,7 @@ export type Garbage = {
 /**
  * Removes:
  * - the processes of clusters under `home` that have no daemon, even if their directory is gone
- * - the directories and Docker resources of clusters that never finished booting
+ * - the directories and Docker resources of clusters that never booted (see `wasBooted`)
  * - the temporary directories of killed commands and tests, and the processes that use them
  * Keeps the data of a cluster that has run, so that `start` can restart it.
  */
@@ -111,7 +111,10 @@ async function removeAbandonedTempDir(dir: string): Promise<void> {
   await removeTempDir(dir);
 }
 
-/** Whether the cluster completed its first boot, or was kept after a failed one. */
+/**
+ * Whether the cluster has booted, or was kept after a failed boot. A Docker cluster must have
+ * completed a boot. A process cluster counts as soon as its node directories exist.
+ */
 function wasBooted(state: ClusterState): boolean {
   if (state.isKept) return true;
   return isDocker(state) ? state.isVerified : existsSync(join(state.dir, 'nodes'));

@@ -81,8 +81,8 @@ const boot = new SharedBoot(async (context) => {
 async function createProcessRuntime(): Promise<NodeRuntime> {
   const { ProcessRuntime } = await import('../nodes/process/runtime.js');
   const { lockClusterNumber } = await import('../nodes/process/number-lock.js');
-  // Reserve the cluster number, which determines the nodes' ports. If another cluster has taken it
-  // since the last start, the nodes fail to start and report the port conflict.
+  // Reserve the cluster number, which determines the nodes' addresses. If another cluster has taken
+  // it since the last start, the nodes fail to start and report the port conflict.
   await lockClusterNumber(plan.number, 'keeper');
   const installation = findInstallation();
   const { commands, programs } = installation;

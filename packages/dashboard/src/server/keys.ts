@@ -1,4 +1,4 @@
-// Proxies v2 and v3 key requests to a member. Requests and responses pass through unchanged.
+// Proxies v2 and v3 key requests to a member. Request and response bodies pass through unchanged.
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';

@@ -24,8 +24,8 @@ export type DashboardOptions = {
   /** The access token, which may contain letters, digits, `-` and `_`. */
   readonly token: string;
   /**
-   * Accept any Host header, so that the token is the only check. A container needs this, because it
-   * can be reached under any hostname that its networks assign.
+   * Accept any Host header. The token and the origin are still checked. A container needs this,
+   * because it can be reached under any hostname that its networks assign.
    */
   readonly hasAnyName?: boolean;
   readonly clock?: Clock;

@@ -75,8 +75,9 @@ describe('formatCommand', () => {
         streams: { stdout: appendOutput, stderr: appendOutput },
         terminal: { colour: {}, width: 80 },
       });
-      // The CLI parses all arguments before it looks up the cluster. Failing on the unknown cluster
-      // "none" therefore proves that they were valid.
+      // Failing on the unknown cluster "none" proves that the CLI accepted the command and its
+      // flags. It validates some values, such as links and `--for`, only after it has found the
+      // cluster.
       expect({ code, message: output }).toEqual({
         code: 3,
         message: expect.stringContaining('"none"') as string,

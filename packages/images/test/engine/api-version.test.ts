@@ -10,8 +10,8 @@ const docker29 = { Version: '29.0.0', ApiVersion: '1.52', MinAPIVersion: '1.44' 
 const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: [{ Name: 'Podman Engine' }] };
 
 /**
- * Returns the engine's address. Unlike Podman, Docker identifies itself in the `Server` header of
- * each response.
+ * Returns the engine's address. Only the fake Docker daemon sends a `Server` header, so the fake
+ * Podman must be recognized through `/version`.
  */
 async function startFakeEngine(
   version: typeof docker29 | typeof podman,

@@ -19,8 +19,9 @@ const envtestRemedy =
   'install it with Go: go install sigs.k8s.io/controller-runtime/tools/setup-envtest@latest, then export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
 
 /**
- * Finds the binaries in envtest's locations first, then on PATH. Throws `ClusterError`
- * E_PROGRAM_MISSING if a required one is missing.
+ * Looks for each binary in its TEST_ASSET_* variable, then in KUBEBUILDER_ASSETS, on PATH, and in
+ * envtest's default directory. Throws `ClusterError` E_PROGRAM_MISSING if a required one is
+ * missing.
  */
 export function findBinaries(
   environment: Environment,

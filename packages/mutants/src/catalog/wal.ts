@@ -1,4 +1,4 @@
-// Planted bugs in writing and replaying the WAL (S1-S7, S10-S14).
+// Planted bugs in writing and replaying the WAL (S1-S7, S10, S12-S14).
 import type { Mutant } from './mutant.js';
 
 const recoveryTests = 'kv-raft/test/disk/recovery.test.ts';

@@ -1,13 +1,14 @@
 // Reads the file of accepted survivors, which are mutations that no test detects and that are known
-// to be harmless. It has the format in which the command prints survivors, so you can paste one in
-// and add the reason:
+// to be harmless. It has the format in which the command prints survivors, so you can paste one in,
+// remove the line numbers after the file name, and add the reason:
 //
 //   packages/raft/src/log.ts
 //     the source line
 //       the original text -> its replacement
 //         the reason why the mutation is harmless
 //
-// If the same line occurs several times in a file, each occurrence that survives needs its own entry.
+// If the same line occurs several times in a file, each occurrence that survives needs its own
+// entry.
 import { readFileSync } from 'node:fs';
 import type { FileMutation } from './run-mutation-tests.js';
 

@@ -23,9 +23,9 @@ type AstNode = { readonly type: string; readonly start: number; readonly end: nu
 /**
  * How an AST node is used, which determines how it is mutated:
  * - `condition` is replaced with true and with false.
- * - `and-operand`, inside a condition, is replaced only with true.
- * - `or-operand`, inside a condition, is replaced only with false.
- * - `value` is passed on to other code, and is mutated if it is a number or a boolean.
+ * - `and-operand`, inside a condition, is replaced with true, but not with false.
+ * - `or-operand`, inside a condition, is replaced with false, but not with true.
+ * - `value` is passed on to other code, and may be mutated if it is a number or a boolean.
  * - `chain-link` is part of an optional chain such as `a?.b.c`, and cannot be mutated on its own.
  */
 type NodeContext = 'condition' | 'and-operand' | 'or-operand' | 'value' | 'chain-link' | 'other';
@@ -84,7 +84,7 @@ export function instrument(text: string, firstId: number): InstrumentedSource {
   return new Instrumenter(text, firstId).run(program as unknown as AstNode);
 }
 
-/** Adds a step counter to every loop, so that a loop that a mutation has made infinite can be stopped. */
+/** Adds a step counter to loops, so that a loop that a mutation has made infinite can be stopped. */
 export function addStepCounters(text: string): string {
   const insertions: { readonly offset: number; readonly text: string }[] = [];
   const visit = (node: AstNode): void => {
@@ -134,7 +134,8 @@ class Instrumenter {
 
   run(program: AstNode): InstrumentedSource {
     this.#collectPaths(program, program);
-    // Mutate only function bodies. Code that runs once at module load cannot be switched afterward.
+    // Mutate only functions and instance fields. Code that runs once at module load cannot be
+    // switched afterward.
     for (const node of getChildren(program)) this.#visitFunctions(node);
     const offsets = new Set([...this.#before.keys(), ...this.#after.keys()]);
     let code = '';
@@ -289,7 +290,8 @@ class Instrumenter {
 
   /**
    * Numbers are mutated by ±1 and booleans are negated. The type is often unknown until run time,
-   * so this accepts any expression that could be either.
+   * so this also accepts variables, properties and calls. Number literals and arithmetic are
+   * excluded.
    */
   #mayBeNumberOrBoolean(node: AstNode): boolean {
     if (node.type === 'Literal') return typeof node['value'] === 'boolean';

@@ -12,8 +12,9 @@ export class MutationSwitch {
   #activeId = -1;
   hitStepLimit = false;
   /**
-   * The IDs of the mutations that would have had an effect since `start()`. The value is true for a
-   * mutation that negates a boolean.
+   * The IDs of the mutations that the test has reached since `start()`. A mutation of a value
+   * counts only if it would have changed that value. An entry is true for a mutation that negates a
+   * boolean.
    */
   readonly reached = new Map<number, boolean>();
   /** The number of loop iterations and mutation checks since `start`. */

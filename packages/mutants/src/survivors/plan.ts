@@ -59,7 +59,7 @@ export type TestCoverage = {
   readonly steps: number;
   /** Whether the test hit the step limit. */
   readonly isOver: boolean;
-  /** The IDs of the mutations that would have had an effect during the test. */
+  /** The IDs of the mutations that the test reached. */
   readonly reached: readonly number[];
   /**
    * One mutation ID for each instrumented value that the test evaluated, even if the value was

@@ -17,7 +17,10 @@ export type MutationReport = {
   readonly testedCount: number;
   /** The mutations that no test detects. Each line that no test reaches also has one placeholder entry here. */
   readonly survivors: readonly FileMutation[];
-  /** Tests that were ignored because they fail on the unmodified sources, or when they are repeated. */
+  /**
+   * Tests that were ignored because they fail on the unmodified sources, fail when they are
+   * repeated, or are marked `fails` or `concurrent`.
+   */
   readonly unreliableTests: readonly string[];
   readonly killed: readonly (Kill & { readonly mutation: FileMutation })[];
 };

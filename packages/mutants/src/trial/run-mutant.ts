@@ -32,7 +32,10 @@ export type Verdict = {
 };
 
 export type RunOptions = {
-  /** The checker's CPU time limit. */
+  /**
+   * The CPU time limit of a simulation-based checker. The `tests` checker has only a wall-time
+   * timeout, which is derived from this value.
+   */
   readonly budgetSeconds: number;
   readonly signal: AbortSignal;
 };
@@ -43,8 +46,8 @@ export async function runMutant(mutant: Mutant, options: RunOptions): Promise<Ve
   const check = mutant.judge === 'tests' ? checkWithTests : checkWithSeeds;
   const result = await check(mutant, options).catch(toUnfinishedResult);
   const { invariant, ...rest } = result;
-  // Match against the message too. An error thrown by the Raft core is not a named invariant, so
-  // only its message says what went wrong.
+  // Match against the message too. All errors thrown by the Raft core are reported under one
+  // invariant name, so only the message says what went wrong.
   const isExpected =
     invariant !== undefined && mutant.violates.test(`${invariant} ${result.message}`);
   const outcome = invariant === undefined ? 'survived' : isExpected ? 'caught' : 'otherwise';

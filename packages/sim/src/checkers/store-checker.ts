@@ -24,7 +24,7 @@ export class StoreChecker {
     this.#wallTimeMax = wallTimeMax;
   }
 
-  /** The highest index that any member has applied. */
+  /** The index of the latest watch event on any member. */
   get index(): number {
     return this.#events.length - 1;
   }

@@ -23,7 +23,7 @@ const nearlyFullBytesMax = 4_096;
 
 export class Nemesis {
   readonly #sim: NemesisContext;
-  /** The faults injected so far, by kind and number, such as "kill 3". */
+  /** The faults attempted so far, by kind and number, such as "kill 3". Includes those that could not apply. */
   readonly injected: string[] = [];
   #isHealed = false;
 

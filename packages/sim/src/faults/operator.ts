@@ -60,7 +60,7 @@ export class Operator {
     if (learner !== undefined && prng.next() < 0.5) this.#promote(learner, via);
     else if (machine.memberSpec === undefined) this.#add(machine, via, prng.next() < 0.5);
     // Never remove one of only two voters. The remaining voter might still need the vote of the
-    // removed one, which would no longer take part (see the README).
+    // removed one, which would no longer take part (see raft's README).
     else if (!isVoter || members.filter(({ isLearner }) => !isLearner).length > 2) {
       this.#remove(machine, via);
     } else return false;

@@ -1,5 +1,5 @@
-// Faults for the `fleet` profile. They hit the machines that run units, or make etcd unavailable
-// for longer than the machines' TTL.
+// Faults for the `fleet` profile. They hit the machines that run units, or make etcd unavailable,
+// sometimes for longer than the machines' TTL.
 import type { Prng } from '@corral/kit';
 import type { Nemesis } from '../faults/nemesis.js';
 import type { SimContext, Machine } from '../machine/machine.js';

@@ -91,7 +91,7 @@ export class FleetMachine {
         pageLimit: 100,
       },
       etcd: {
-        // Rotate the endpoints, so that each machine tries a different member first.
+        // Rotate the endpoints, so that the machines do not all try the same member first.
         endpoints: [
           ...endpoints.slice(machineNumber % 3),
           ...endpoints.slice(0, machineNumber % 3),

@@ -1,6 +1,6 @@
 // The fleet workload. It runs real fleetd instances and a simulated user against the cluster, while
-// injecting faults. It checks that no unit runs on two machines, and that every unit reaches its
-// desired state after the faults end.
+// injecting faults. It checks that only global units run on more than one machine, and that every
+// unit reaches its desired state after the faults end.
 import type { Nemesis } from '../faults/nemesis.js';
 import type { FleetOptions } from '../options/options.js';
 import type { ClientContext } from './client-transport.js';

@@ -79,7 +79,7 @@ export class ElectionLog {
   }
 }
 
-/** Returns the first reason to reject a vote request, in the order in which Raft checks them. */
+/** Returns the first reason that applies for rejecting a vote request. */
 export function explainRejection(voter: VoterState, request: VoteRequest): string {
   const { term, role, leader, inLease, vote, lastIndex, lastTerm } = voter;
   const leaderReason = role === 'leader' ? 'it is the leader' : `it follows ${leader}`;

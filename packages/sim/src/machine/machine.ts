@@ -386,7 +386,7 @@ export class Machine {
 
   /**
    * Creates the v3 components if the run uses the v3 API. Membership faults also need them, because
-   * learners are added through that API.
+   * only members with v3 enabled support learners.
    */
   #prepareV3(process: SimProcess): ReturnType<typeof createV3Components> | undefined {
     const { options } = this.#sim;

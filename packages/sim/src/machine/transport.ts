@@ -183,7 +183,7 @@ export class SimTransport implements Transport {
         ...remote.#createSocketHandlers(self),
       },
     );
-    // The accepting side sees the connection before the dialing side does.
+    // The remote side accepts without a network delay, since the dial has already taken a round trip.
     const { hasStarted } = peer;
     remote.#options.process.after(0, () => remote.#accept(self, remoteSocket, hasStarted));
     peer.isDialing = false;

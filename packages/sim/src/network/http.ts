@@ -21,7 +21,10 @@ export type HttpResponseHead = {
 export type ResponseHandler = {
   readonly onChunk?: (text: string) => void;
   readonly onEnd: (head: HttpResponseHead, body: string) => void;
-  /** Called when the server closes the connection without a response. */
+  /**
+   * Called when the server closes the connection without finishing the response, or the client
+   * aborts the request.
+   */
   readonly onReset?: () => void;
 };
 

@@ -1,6 +1,6 @@
 // Simulates TCP connections over links that can be slow, cut or temporarily stalled ("clogged").
-// Within a connection, data arrives in order or not at all, and a reset loses the data in flight.
-// As in TCP, a lost packet shows up as a delay.
+// Within a connection, data arrives in order or not at all, and whatever has not arrived when a
+// socket closes is lost. As in TCP, a lost packet shows up as a delay.
 import { crc32 } from 'node:zlib';
 import type { Prng } from '@corral/kit';
 import type { EventLoop } from '../time/event-loop.js';

@@ -33,8 +33,8 @@ export type FaultKind = keyof typeof meanIntervalMs;
 export const faultKinds = Object.keys(meanIntervalMs) as readonly FaultKind[];
 
 /**
- * Faults of the `fleet` profile. They hit the machines that run units, or make etcd unavailable for
- * longer than the machines' TTL.
+ * Faults of the `fleet` profile. They hit the machines that run units, or make etcd unavailable,
+ * sometimes for longer than the machines' TTL.
  */
 export const fleetFaultKinds = [
   'machine lost',
@@ -106,7 +106,7 @@ export type SimOptions = {
   readonly skip: readonly string[];
 };
 
-/** Returns how long a follower waits for its leader before it campaigns. */
+/** Returns the minimum time that a follower waits for a silent leader before it campaigns. */
 export function electionTimeoutMs({ raft, tickMs }: SimOptions): number {
   return raft.electionTicks * tickMs;
 }

@@ -24,7 +24,7 @@ export type Outcome = {
   readonly virtualMs: number;
   /** How often each fault and event occurred. */
   readonly counts: ReadonlyMap<string, number>;
-  /** The injected faults, by kind and number. */
+  /** The attempted faults, by kind and number. Includes those that could not apply. */
   readonly faults: readonly string[];
   readonly options: SimOptions;
   readonly failure: Failure | undefined;

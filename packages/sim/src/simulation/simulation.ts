@@ -52,7 +52,7 @@ interface Workload {
   check?(): void;
 }
 
-/** A removed member exits after this delay, as in kv-raft's main.ts. */
+/** A removed member exits after this delay, as in kv-raft's server-main.ts. */
 const removedGraceMs = 1_000;
 const restartMs = 300;
 const maintenanceIntervalMs = 500;

@@ -1,5 +1,5 @@
 // The v3 clients. Each makes one call at a time to a randomly chosen member, and the checker
-// verifies every response.
+// verifies the response to every successful read or write.
 import type { Prng } from '@corral/kit';
 import { rpcs } from '@corral/etcd3';
 import type { AnyRequest, V3Checker } from '../checkers/v3-checker.js';

@@ -39,7 +39,10 @@ export class LeaseHolder {
     this.#stopped = true;
   }
 
-  /** If `key` belongs to one of this client's leases, checks that it was deleted neither too early nor too late. */
+  /**
+   * If `key` belongs to one of this client's leases, checks that it was not deleted too early, or,
+   * in a run without faults, too late.
+   */
   onKeyDeleted(key: string): void {
     const lease = this.#leases.get(key);
     if (lease === undefined) return;

@@ -11,7 +11,7 @@ it('restores all units after faults, and never runs one on two machines', async 
   const { failure, counts } = await runSeed(8, { change: profile('fleet', { faultyMs: 40_000 }) });
 
   expect(failure).toBeUndefined();
-  // Six units exist at the start, so further starts mean that some have moved.
+  // The user launches six units at the start, so expect more starts than that.
   expect(counts.get('unit started')).toBeGreaterThan(6);
 });
 

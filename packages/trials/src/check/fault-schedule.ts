@@ -29,7 +29,7 @@ export type PlannedFault = {
   readonly kind: CheckFaultKind;
   /**
    * The target nodes, as indexes into the list of central nodes. Index 0 is the leader, and the
-   * others are sorted by name.
+   * others follow in the order of the cluster's status.
    */
   readonly victims: readonly number[];
   /** How long the cluster stays healthy before the fault. */

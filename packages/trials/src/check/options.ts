@@ -19,10 +19,7 @@ export type CheckOptions = {
   readonly clients: number;
   /** Default: the API that the cluster's store is configured for. */
   readonly api?: ApiName | undefined;
-  /**
-   * Allows faults on so many nodes that the cluster loses quorum. The check then only requires that
-   * it recovers afterward.
-   */
+  /** Allows faults on so many nodes that the cluster loses quorum. It must still recover afterward. */
   readonly loseQuorum?: boolean;
   readonly onProgress?: (step: Step) => void;
   /** Stops the faults early. The history recorded so far can still be checked. */

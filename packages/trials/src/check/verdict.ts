@@ -33,7 +33,7 @@ export type CheckResult = {
   readonly unread: number;
   /** The number of writes that got no response. */
   readonly unknown: number;
-  /** The number of requests that no member accepted. */
+  /** The number of requests that no member accepted, plus reads that failed. */
   readonly notTaken: number;
   /** The longest period without an acknowledged write while clients were trying to write. */
   readonly gap: WriteGap | undefined;

@@ -25,7 +25,10 @@ const ttlSeconds = 2;
 const writesMax = 5;
 /** Writes that a client attempts after losing or releasing its lock. The store must reject them. */
 const lateWritesMax = 2;
-/** To test lease expiry, each client stops renewing its lease after a random delay of up to this long. */
+/**
+ * To test lease expiry, each client picks a random delay of up to this long, and stops renewing its
+ * lease when it next acquires a lock after that.
+ */
 const renewalPeriodMsMax = 16_000;
 
 export class LockJob implements Job {

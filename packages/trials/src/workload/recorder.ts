@@ -9,7 +9,7 @@ export type OperationCounts = {
   readonly operations: number;
   /** The number of writes that the store acknowledged. */
   readonly acknowledged: number;
-  /** The number of requests that no member accepted. */
+  /** The number of requests that no member accepted, plus reads that failed. */
   readonly notTaken: number;
   /** The number of writes that got no response. */
   readonly unknown: number;

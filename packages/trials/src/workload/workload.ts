@@ -1,6 +1,6 @@
 // Runs clients against a live cluster, and records the history of their requests and responses.
-// Each client has one request in flight at a time. After a request with no response, a client
-// continues under a new client number, because that request may still take effect.
+// Each client has one request in flight at a time. After a write with no response, a client
+// continues under a new client number, because that write may still take effect.
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { Operation } from '@corral/checker';

@@ -1,4 +1,4 @@
-// Tests each fault kind from the application's point of view.
+// Tests faults from the application's point of view. Outages and kills have their own test files.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';

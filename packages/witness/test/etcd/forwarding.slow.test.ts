@@ -1,4 +1,4 @@
-// Tests that the proxy is transparent to an application when no fault is injected.
+// Tests how the proxy forwards an application's requests and connections to a member.
 import { createServer } from 'node:http';
 import { Metadata, status } from '@grpc/grpc-js';
 import { Etcd3Client } from '@corral/etcd-client/v3';

@@ -54,7 +54,7 @@ export type CheckOutcome = CheckRun & {
 export interface CheckTarget {
   /** Prints the plan and runs the check. */
   run(): Promise<CheckOutcome>;
-  /** Writes the members' logs from the time of the check to `dir`. */
+  /** Writes the last lines of each node's etcd log to `dir`. */
   writeLogs?(dir: string): Promise<void>;
   close?(): Promise<void>;
 }

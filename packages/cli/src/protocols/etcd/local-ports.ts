@@ -5,8 +5,8 @@ import type { Listener } from '@corral/kit';
 import type { FaultProxy } from '@corral/witness';
 
 /**
- * Rethrows the error with the advice to use `--port`. The default advice, to boot the cluster again
- * on another port, does not apply to `corral run` and `corral try`.
+ * Rethrows the error with only the advice to use `--port`. The default advice also says how to move
+ * a stopped cluster to another port, which does not apply to `corral run` and `corral try`.
  */
 export function rethrowPortError(error: unknown): never {
   if (!(error instanceof ClusterError)) throw error;

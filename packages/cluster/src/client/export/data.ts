@@ -95,7 +95,7 @@ async function backUp(
   return [];
 }
 
-/** Keys that the boot created are not user data, and are not reported. */
+/** The directories in `bootKeys` are not user data, and are not reported. */
 function describeOmittedV2Keys(keys: readonly string[]): readonly Omission[] {
   const userKeys = keys.filter((key) => !bootKeys.includes(key));
   if (userKeys.length === 0) return [];

@@ -62,8 +62,8 @@ export class Fleet {
   }
 
   /**
-   * Returns the name of the running node that the unit is scheduled on. For a global unit, returns
-   * the first such node.
+   * Returns the name of the running node that the unit is loaded on. For a global unit, returns the
+   * first such node.
    */
   async nodeOf(name: string): Promise<string | undefined> {
     return (await this.unit(name))?.places[0]?.node;
@@ -114,8 +114,8 @@ export class Fleet {
 
   /**
    * Waits until the unit has a systemd state, such as `running`, `active` or `failed`, on every
-   * running node that it is scheduled on. Throws ClusterError E_TIMEOUT, whose message says where
-   * the unit is or why it is not scheduled.
+   * running node that it is loaded on. Throws ClusterError E_TIMEOUT, whose message says where the
+   * unit is or why it is not scheduled.
    */
   waitFor(unitName: string, state: string, options: FleetWaitOptions = {}): Promise<FleetUnit> {
     const name = withUnitType(unitName);

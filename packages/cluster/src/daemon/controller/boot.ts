@@ -117,9 +117,9 @@ async function waitForLeader(context: BootContext): Promise<string> {
 }
 
 /**
- * Writes a test key through the last node that runs etcd (a worker's proxy, if there is one), and
- * reads it back from every central node. If authentication is enabled, each central node only has
- * to respond. Returns a summary line for the user.
+ * Writes a test key through the last node that runs etcd (usually a worker's proxy), and reads it
+ * back from every central node. If authentication is enabled, each central node only has to
+ * respond. Returns a summary line for the user.
  */
 export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>): Promise<string> {
   const { store, clock, prng, signal } = context;

@@ -57,9 +57,10 @@ export class FaultManager {
   }
 
   /**
-   * Injects a fault, and resolves after verifying its effect. Returns undefined for a one-shot
-   * fault. If `forMs` is positive, the fault heals that long after it took effect, but not before
-   * the verification ends. Throws ClusterError E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE.
+   * Injects a fault, and resolves when it has taken effect. Links that it blocks are probed to
+   * verify that. Returns undefined for a one-shot fault. If `forMs` is positive, the fault heals
+   * that long after it took effect, but not before the verification ends. Throws ClusterError
+   * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes.
    */
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     const { runtime, clock } = this.#options;

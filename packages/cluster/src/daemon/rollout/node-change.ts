@@ -19,7 +19,7 @@ export interface NodeChange {
   readonly unit: string | undefined;
   /** How long a node must stay healthy before the rollout moves on. */
   readonly steadyMs: number;
-  /** Set if the entire node reboots. All units that were running must then run again. */
+  /** Set if the entire node reboots. The units that were running must then not fail. */
   readonly rebootsNode?: boolean;
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
   skipReason(node: NodeStatus): string | undefined;

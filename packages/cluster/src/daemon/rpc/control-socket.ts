@@ -21,7 +21,7 @@ import { findTrustedDaemonSocket } from './trusted-socket.js';
 
 /** A healthy daemon authenticates itself well within this time, even on a busy host. */
 const authTimeoutMs = 10_000;
-/** The space that the secret takes in a serialized call, including its field name. */
+/** An upper bound on the space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
 
 /** Rejects with EADDRINUSE if another daemon already manages the cluster. */

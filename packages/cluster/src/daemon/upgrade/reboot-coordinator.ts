@@ -23,7 +23,10 @@ export type GroupLock = Pick<RebootLock, 'lock' | 'unlock' | 'status'>;
 
 export type RebootCoordinatorOptions = {
   readonly plan: ClusterPlan;
-  /** Returns the reboot lock of a group. Undefined if the store has no v2 API, which the lock requires. */
+  /**
+   * Returns the reboot lock of a group. Undefined for a real etcd, because the lock requires the v2
+   * API and the adapter for a real etcd uses only v3.
+   */
   readonly getLock: ((group: string) => GroupLock) | undefined;
   readonly clock: Clock;
 };

@@ -45,7 +45,10 @@ export type SystemRecord = {
   readonly schema: 1;
   readonly active: System & {
     readonly version: Version;
-    /** Whether the node passed the health check with this system. If not, it next boots the previous system. */
+    /**
+     * Whether the node passed the health check with this system. If not, the next start of the
+     * cluster or the next upgrade restores the previous system.
+     */
     readonly successful: boolean;
   };
   /** The previous system. Its programs are in `previousCodeDir`. */

@@ -55,10 +55,7 @@ export class UpgradeManager {
     }
   }
 
-  /**
-   * Restores the previous system on stopped or killed nodes whose new system never passed the
-   * health check. A new system gets only one boot to pass it.
-   */
+  /** Restores the previous system on stopped or killed nodes whose new system never passed the health check. */
   async revertUnverified(nodes: readonly NodeHandle[]): Promise<void> {
     for (const node of nodes) {
       if (!hasUnverifiedSystem(node)) continue;

@@ -41,7 +41,7 @@ export type ClusterEventData =
       /** Sorted by time. Empty if the members' logs do not show the election. */
       readonly steps: readonly ElectionStep[];
     }
-  /** New code or a new system was rolled out to the nodes. */
+  /** A rollout of new code or a new system has started. */
   | { readonly kind: 'rollout'; readonly text: string };
 
 /** `at` is the event's start time in milliseconds since the epoch, and defaults to now. */
@@ -52,7 +52,10 @@ export type ClusterEvent = ClusterEventData & {
   readonly id: number;
   /** When the event happened or started, in milliseconds since the epoch. */
   readonly at: number;
-  /** The duration, for events that are only recorded once they are complete, such as stopping a node. */
+  /**
+   * The duration, for events that are only recorded once they are complete, such as injecting a
+   * fault or adding a node.
+   */
   readonly tookMs?: number;
 };
 

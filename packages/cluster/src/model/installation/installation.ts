@@ -1,5 +1,5 @@
 // Locates the parts of this installation. A Git clone has them in its packages, and the npm package
-// `corral` has them next to this file. No other module looks up its own location.
+// `corral` has them next to this file.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {
@@ -23,7 +23,7 @@ export type Installation = {
   readonly folder: string | undefined;
   /** The script that Node runs for each of Corral's programs. Missing programs are omitted. */
   readonly programs: ProgramPaths;
-  /** The directory that has the same programs as executables, for the PATH. */
+  /** The directory with Corral's commands, for the PATH. It omits the programs that are only for nodes. */
   readonly commands: string | undefined;
   /** The daemon's entry point. All entry points here refer to build output, never to sources. */
   readonly keeper: string;

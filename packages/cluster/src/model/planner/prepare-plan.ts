@@ -32,8 +32,9 @@ export async function preparePlan(
 type WithSignal = { readonly signal: AbortSignal | undefined };
 
 /**
- * A dry run of `preparePlan`: returns the same warnings, or throws the same ClusterError. Ignores
- * problems that removing an existing cluster of the same name would fix.
+ * Checks `spec` before an existing cluster is replaced, or as a dry run. Returns the same warnings
+ * as `preparePlan`, or throws ClusterError. Builds no image. Runs the preflight check only if a
+ * cluster of the same name exists, and ignores problems that removing it would fix.
  */
 export async function checkPlan(
   provider: ClusterProvider,

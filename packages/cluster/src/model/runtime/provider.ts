@@ -19,13 +19,13 @@ export type PrepareOptions = {
 
 export interface ClusterProvider {
   /**
-   * Chooses free addresses and ports, and returns a plan that uses them. They are reserved until
-   * `release`. Throws ClusterError.
+   * Chooses free addresses and ports, and returns a plan that uses them. If the provider has
+   * `release`, the addresses are reserved until it is called. Throws ClusterError.
    */
   choose(home: string, spec: ClusterSpec): Promise<ChosenPlan>;
   /**
-   * Releases the addresses and ports that `choose` reserved. Call it once the daemon is running or
-   * the boot has been abandoned. Absent if the container engine holds the reservation.
+   * Releases the addresses that `choose` reserved. Call it once the daemon is running or the boot
+   * has been abandoned. Absent if `choose` reserves nothing.
    */
   release?(): void;
   /** Builds whatever the nodes need and is still missing, such as their image. Throws ClusterError. */
@@ -51,6 +51,9 @@ export interface ClusterProvider {
   preflight(plan: ClusterPlan, home: string): Promise<string>;
   /** Used when there is no daemon to query. */
   hasRunningNodes(state: ClusterState): Promise<boolean>;
-  /** Stops whatever an exited daemon left running. With `remove`, also deletes it. */
+  /**
+   * Kills the host processes that an exited daemon left running. With `remove`, deletes the
+   * cluster's Docker resources.
+   */
   sweep(state: ClusterState, options: { readonly remove: boolean }): Promise<void>;
 }

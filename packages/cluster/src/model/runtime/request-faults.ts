@@ -4,8 +4,8 @@ import type { RequestFaultKind } from '@corral/witness';
 
 /**
  * The request faults that a cluster supports. `late-start` is excluded because it does not target a
- * request. The kill faults are excluded because only `corral try` knows which processes it may
- * kill.
+ * request. `killed-before` and `killed-after` are excluded because only `corral try` knows which
+ * processes it may kill.
  */
 export type SupportedRequestFaultKind = Exclude<
   RequestFaultKind<'etcd'>,

@@ -38,7 +38,7 @@ export type NodeInfo = {
   /** The hash of the installed code that the node's etcd started with, or of the code in its image. */
   readonly code?: string | undefined;
   readonly units: readonly NodeUnitInfo[];
-  /** The parts of the cloud-config that could not be applied at the node's last start. */
+  /** Warnings from the node's last start, such as the parts of the cloud-config that could not be applied. */
   readonly warnings?: readonly string[];
 };
 
@@ -48,7 +48,7 @@ export type InspectOptions = {
   readonly fresh?: boolean;
   /** The unit whose main process is reported as `pid`. */
   readonly pidOf?: string;
-  /** Accepts the unit states that the node reported when it booted, however old they are. */
+  /** Accepts the unit states that the node last reported, however old they are. */
   readonly asTold?: boolean;
 };
 
@@ -127,9 +127,9 @@ export interface NodeHandle {
   replaceFile(path: string, text: string): Promise<void>;
   /**
    * Restarts one unit, and resolves when it is active again. Repeated restarts are not
-   * rate-limited. With `kill`, the unit is stopped with SIGKILL. Throws ClusterError E_FAILED if
-   * the node is not running, has no such unit, or the unit does not come up. In the last case the
-   * error includes the end of the etcd log.
+   * rate-limited. With `kill`, the unit is stopped with SIGKILL. Throws ClusterError E_FAILED, with
+   * the end of the unit's log, if the node is not running, has no such unit, or the unit does not
+   * come up.
    */
   restartUnit(unit: string, stopMode?: 'stop' | 'kill'): Promise<void>;
   /**

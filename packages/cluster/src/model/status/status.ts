@@ -48,8 +48,8 @@ export type NodeStatus = {
   readonly dev: Readonly<Record<string, string>>;
   /**
    * The hash (12 hex digits) of the installed code that the member last started with, which changes
-   * when Corral is rebuilt. For a container, it identifies the image. Omitted for a real etcd, or
-   * if the daemon is too old to report it.
+   * when Corral is rebuilt. For a container, it identifies the image. Omitted for a real etcd on a
+   * process node, or if the daemon is too old to report it.
    */
   readonly code?: string;
 };

@@ -1,5 +1,5 @@
 // Summarizes and deletes the data that clients have written to a store, in whichever of the v2 and
-// v3 APIs it serves. The summary excludes the keys that a boot creates.
+// v3 APIs it serves. The summary excludes the boot's test key and the directories in `bootKeys`.
 import { errorMessage } from '@corral/kit';
 import { ClusterError } from '../errors.js';
 import { httpProbe, basicAuthHeader, parseErrorMessage, isAuthError } from './http-probe.js';
@@ -19,8 +19,8 @@ export type StoreContents = {
 
 const requestTimeoutMs = 10_000;
 /**
- * The v2 directories that a boot creates: one for its test write, and one for the settings that
- * CoreOS programs share.
+ * The v2 directories that do not count as user data. A boot creates /corral for its test write.
+ * /coreos.com holds the settings that CoreOS programs share.
  */
 export const bootKeys = ['/corral', '/coreos.com'];
 const testKey = '/corral/ready';
@@ -60,7 +60,7 @@ export async function clearStore(urls: readonly string[], user?: string): Promis
   }
 }
 
-/** Disables authentication in both APIs, because `etcdctl auth enable` enables it in both. */
+/** Disables authentication in both APIs, because `etcdctl auth enable` may have enabled it in both. */
 async function disableAuthentication(url: string, user: string): Promise<void> {
   const v2Options = {
     method: 'DELETE',

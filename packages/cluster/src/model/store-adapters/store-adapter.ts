@@ -1,5 +1,5 @@
-// The interface to the etcd implementation on the central nodes: its Raft status, its members, test
-// writes and its contents. Code outside this directory should not know the HTTP paths of its API.
+// The interface to the etcd implementation on the central nodes: its Raft status, its members and
+// test writes. Code outside this directory should not know the HTTP paths of its API.
 import type { Clock } from '@corral/kit';
 import type { ApiName } from '@corral/trials';
 import type { NodePlan } from '../plan/cluster-plan.js';

@@ -96,8 +96,8 @@ export type HostsEntry = { readonly name: string; readonly address: string };
 
 /**
  * Returns the entries for the hosts file of `node`, two for each node in the cluster. A node's
- * hostname reaches all its ports directly. Its `NAME.corral` name reaches only its etcd, and is
- * subject to link faults.
+ * hostname reaches all its ports directly. Its `NAME.corral` name leads through the link relays,
+ * which forward only to a member's etcd and to fleetd, and is subject to link faults.
  */
 export function listHostsEntries(
   { number }: Pick<ClusterPlan, 'number'>,

@@ -28,8 +28,8 @@ type Settings = NonNullable<ClusterSpec['set']>;
 const variablesWithOwnFlag = ['ETCD_ENABLE_V3', 'ETCD_FAILOVER'];
 
 /**
- * Returns the `--set` settings that the cluster was created with, or undefined if there are none.
- * Added members get the same settings.
+ * Returns the cluster's current `--set` settings, or undefined if there are none. Added members get
+ * the same settings.
  */
 export function requestedSettings({
   nodes,

@@ -114,7 +114,10 @@ function joinAsMember({ node, bootstrap, central, settings, warnings }: JoinCont
   warnings.push({ text: `${locateSetting(node, 'ETCD_NAME')} ${text}` });
 }
 
-/** A worker always connects to the central nodes, even if its own file refers to another cluster. */
+/**
+ * Points a worker at the central nodes, even if its own file refers to another cluster. Does
+ * nothing if the bootstrap is left to the cloud-config.
+ */
 function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinContext): void {
   if (bootstrap.by === 'file') return;
   const list = settings.get(initialClusterVariable) ?? '';

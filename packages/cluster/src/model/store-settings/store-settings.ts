@@ -54,8 +54,8 @@ function findDiscoveryProblem(
 }
 
 /**
- * Returns all variables that the node's etcd gets, or undefined if the node does not run etcd.
- * Empty values count as unset.
+ * Returns the variables that the node's etcd gets, except those from `storeFileVariables`. Returns
+ * undefined if the node does not run etcd. Empty values count as unset.
  */
 export function storeVariables(node: NodePlan): Variables | undefined {
   const { enabledBy, variables } = storeSettings(node);

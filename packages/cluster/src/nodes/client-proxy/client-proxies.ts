@@ -65,7 +65,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     ]);
   }
 
-  /** The proxy refuses connections while the node's etcd member is not serving. */
+  /** The proxy refuses connections while `isUp` is false. */
   setServing(node: string, isUp: boolean): Promise<void> {
     return this.#updateState(node, { isUp });
   }

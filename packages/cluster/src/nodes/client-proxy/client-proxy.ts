@@ -20,7 +20,7 @@ export type ClientProxyPlan = {
 type Address = { readonly host: string; readonly port: number };
 
 export type ClientProxyState = {
-  /** Whether the node's etcd member is serving. */
+  /** For a process node, whether its etcd is listening. For a container node, whether the container is running. */
   readonly isUp: boolean;
   /** The rule for traffic from clients to the node. */
   readonly there: LinkRule;

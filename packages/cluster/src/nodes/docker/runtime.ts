@@ -34,8 +34,8 @@ export type DockerRuntimeOptions = {
   readonly plan: ClusterPlan;
   readonly clusterDir: string;
   /**
-   * True until the cluster has booted successfully once. Only a new cluster's containers may be
-   * created. After that they hold data, and must already exist.
+   * True until the cluster has booted successfully once. Until then, the containers of the nodes in
+   * `plan` may be created. After that they hold data, and must already exist.
    */
   readonly isNew: boolean;
   /** The node image. Defaults to the image that matches this copy of Corral. */

@@ -15,8 +15,8 @@ import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
 
 export type RoleDryRun = {
   /**
-   * The warnings that `up` would print about member discovery, each with its file and line.
-   * Problems in the cloud-config file itself are not included.
+   * The warnings that `up` would print, such as those about member discovery or loopback addresses.
+   * Those from validating the cloud-config file itself are not included.
    */
   readonly warnings: readonly string[];
   /** The etcd settings that Corral adds or overrides, such as `discovery`. */

@@ -21,7 +21,7 @@ import { writeInRoot, writeShippedFiles, writeShippedUnits } from './system-file
 
 export type ConfigureResult = {
   readonly commands: readonly UnitCommand[];
-  /** The parts of the cloud-config that could not be applied. */
+  /** The parts of the cloud-config that could not be applied, and warnings about ignored development code. */
   readonly failures: readonly string[];
 };
 
@@ -39,8 +39,8 @@ export async function configureNode(
   const userData = parseUserData(renderCloudConfig(node));
   if (userData.kind !== 'cloud-config') return { commands: [], failures: [] };
   const addresses = { privateIpv4: node.address, publicIpv4: node.address };
-  // Collect the cloud-config's unit commands instead of running them now. They run later, after the
-  // units that the boot itself starts.
+  // Collect the cloud-config's unit commands instead of running them now. `Supervisor.boot` later
+  // starts their units together with the other units of the boot.
   const commands: UnitCommand[] = [];
   const target = rootTarget({
     root,

@@ -81,7 +81,7 @@ export class ProcessNode implements NodeHandle {
   /** Resolves once the relays to this node have been opened or closed to match the latest state of its services. */
   #linkUpdate: Promise<void> = Promise.resolve();
   #pendingShutdown: Promise<NodeStopResult> | undefined;
-  /** The parts of the cloud-config that could not be applied. */
+  /** The parts of the cloud-config that could not be applied, and warnings about ignored development code. */
   #configFailures: readonly string[] = [];
   readonly #sandbox: NodeSandbox;
   /** Created at the first start, once the node's environment is known. */

@@ -1,4 +1,4 @@
-// Relays one direction of a connection, and applies a link rule to it. All chunks go through one
+// Relays one direction of a connection, and applies a link rule to it. Delayed chunks wait in one
 // queue, so jitter never reorders them. When the queue is full, or during a cut, the pipe stops
 // reading and TCP backpressure slows the sender.
 import type { Duplex } from 'node:stream';

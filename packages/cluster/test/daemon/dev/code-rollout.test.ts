@@ -262,7 +262,7 @@ describe('rolling out on a busy host', () => {
     const { onEvent } = cluster.node('n2');
     cluster.node('n2').onEvent = (event) => {
       onEvent(event);
-      // The status is polled every 10 ms on the fake clock, so 2,000 polls last 20 s.
+      // Polling backs off to 40 ms on the fake clock, so 2,000 polls last about 80 s.
       for (const name of ['n2', 'n3']) cluster.slowPolls.set(name, 2_000);
     };
 

@@ -1,4 +1,4 @@
-// Tests that clients can no longer observe old keys after `clearStore`.
+// Tests that a watch that starts after `clearStore` does not receive the deletions of the old keys.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

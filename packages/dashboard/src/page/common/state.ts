@@ -7,7 +7,7 @@ import type { StatusResponse } from '../../server/api-types.js';
 
 /** Bounds the history of a tab that stays open for weeks. The daemon keeps fewer events. */
 const eventsMax = 20_000;
-/** About ten minutes of samples, at one sample per second. */
+/** About twenty minutes of samples, at one sample every two seconds. */
 const ratesMax = 600;
 
 /** Null until the first status update arrives. */

@@ -1,13 +1,13 @@
 // Converts metric samples to the column arrays that a chart takes. Does no I/O.
 import type { WriteRates } from '@corral/cluster';
 
-/** Samples arrive about once a second. A sample older than this is stale. */
+/** Samples arrive about every two seconds. A sample older than this is stale. */
 export const sampleAgeMaxMs = 10_000;
 const timeRangeMinSeconds = 60;
 
 export type Series = [seconds: number[], values: (number | null)[]];
 
-/** Inserts a null to break the line where samples are missing, for example because the dashboard was closed. */
+/** Inserts a null to break the line where samples are missing, for example because the tab was hidden. */
 export function toSeries(
   rates: readonly WriteRates[],
   getValue: (rates: WriteRates) => number | null,

@@ -12,8 +12,9 @@ export class NodeVariables {
   }
 
   /**
-   * Returns the statements that declare a variable for each central node in `nodes`. The variable
-   * for `leader` holds whichever node is the leader at that point in the test.
+   * Returns the statements that declare a variable for each central node in `nodes` that has none
+   * yet. If `leader` is in `nodes`, it always gets a new variable, which holds whichever node is
+   * the leader at that point in the test.
    */
   bind(nodes: readonly string[], leader: string | null): readonly string[] {
     const central = nodes.filter((node) => this.#central.has(node));

@@ -87,7 +87,7 @@ export class EtcdRun extends Run {
     );
   }
 
-  /** Holds back a watch event until the store has been compacted past its revision. */
+  /** Compacts the store past a watch event's revision. The watch then ends without delivering the event. */
   compact(entry: RequestEntry, revision: number, token: string | undefined): FaultAction {
     const compacted = this.#storeAdmin.compactPast(revision, token);
     const ready = compacted

@@ -24,7 +24,7 @@ export type ForwardedRequest = {
   readonly method: string;
   readonly target: string;
   readonly headers: Headers;
-  /** The user from the client certificate. Undefined if the request has a token or no credentials. */
+  /** The user from the client certificate. Undefined if the client presented no valid certificate. */
   readonly user: User | undefined;
 };
 

@@ -34,7 +34,7 @@ export type ProxyPortOptions = {
   readonly isDirect?: boolean;
 };
 
-/** The same limit on concurrent streams as an API server has. */
+/** The same limit on concurrent streams as an aggregated API server has by default. */
 const streamsMax = 1_000;
 
 export class ProxyPort {

@@ -8,7 +8,8 @@ import { findFaultEnd, findTestWrites, findWatchesEnd } from '../requests/timeli
 export type Pause = {
   /**
    * The pause starts at the first read after the test has made this many writes and the fault has
-   * been injected. Earlier steps of the test are not slowed down, so their races can still occur.
+   * been injected, or at the latest when the test's cleanup starts. Earlier steps of the test are
+   * not slowed down, so their races can still occur.
    */
   readonly afterWrites: number;
   /** The pause ends once the operator has sent nothing for this long. */

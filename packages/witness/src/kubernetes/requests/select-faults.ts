@@ -178,7 +178,8 @@ function createFaultRules(
 
 /**
  * Creates one fault per request, grouped by request class. `boundaries` targets the first and last
- * request of a class. The last one matters because no later reconciliation can repair its effects.
+ * request of a class, or only the last with `groupsByType`. The last one matters because no later
+ * reconciliation can repair its effects.
  */
 function groupFaults(
   { kind, appliesTo, groupsByType = false }: FaultRule,

@@ -141,7 +141,7 @@ function parseSize(header: Buffer): number {
 }
 
 /**
- * Parses the records of a pax header, such as `20 path=some/where` followed by a newline. The
+ * Parses the records of a pax header, such as `19 path=some/where` followed by a newline. The
  * number is the record's length in bytes.
  */
 function parsePaxRecords(bytes: Buffer): { path?: string | undefined; size?: string | undefined } {

@@ -1,6 +1,6 @@
-// Watches Docker's event stream for containers that start or exit on their own, as after a reboot
-// inside a node or a restart of the Docker daemon. The stream ends when the daemon stops, and is
-// then reopened.
+// Watches Docker's event stream for nodes that start or exit, which can happen without Corral, as
+// after a reboot inside a node or a restart of the Docker daemon. The stream ends when the daemon
+// stops, and is then reopened.
 import { Readable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';

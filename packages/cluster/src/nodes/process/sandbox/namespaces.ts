@@ -1,6 +1,6 @@
 // Starts a process that keeps a set of namespaces alive, and builds the command that enters them.
-// It uses util-linux and needs no privileges. When that process exits, the kernel kills everything
-// in its PID namespace.
+// It uses util-linux and needs no privileges. If that process has its own PID namespace, the kernel
+// kills everything in it when the process exits.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, readdirSync, writeFileSync, existsSync } from 'node:fs';
@@ -35,7 +35,7 @@ export type NamespaceProcess = {
   /** The nsenter command line. Append the command to run. */
   readonly enterCommand: readonly string[];
   readonly isAlive: () => boolean;
-  /** Also kills everything in the process's PID namespace. */
+  /** For the kind `unit`, this also kills everything in the PID namespace. */
   readonly kill: () => void;
   readonly exited: Promise<void>;
 };

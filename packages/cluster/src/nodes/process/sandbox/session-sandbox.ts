@@ -14,8 +14,8 @@ import { ensureDirInRoot, bindReadWrite } from './mount-points.js';
 import type { RootPlan } from './node-root.js';
 
 /**
- * The directories in which a user's command sees the node's files. All other directories, and the
- * process list, are the host's.
+ * The directories in which a user's command sees the node's files instead of the host's. The
+ * command still sees the host's process list.
  */
 const replacedDirs = ['/etc', '/var', '/run', '/opt', '/srv', '/home', '/root', '/tmp'];
 

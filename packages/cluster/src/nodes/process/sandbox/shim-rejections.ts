@@ -28,7 +28,7 @@ export const rejectFunction = `refuse() {
   exit 1
 }`;
 
-/** Every user of the node may write to the directory for rejections, but only the supervisor may list it. */
+/** Every user of the node may write to the directory for rejections, but only its owner may list it. */
 export function prepareRejectionsMount(nodeDir: string): Mount {
   const dir = join(nodeDir, 'inside', dirName);
   rmSync(dir, { recursive: true, force: true });

@@ -160,7 +160,7 @@ describe.runIf(containers !== undefined)('example recipes', () => {
 
       await verify(node, await node.exec('/usr/lib/corral/wait-ready'));
     },
-    // The timeout is long because all nodes boot concurrently.
+    // The timeout is long because several nodes boot concurrently.
     180_000,
   );
 });
