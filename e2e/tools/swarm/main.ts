@@ -158,6 +158,8 @@ try {
 } catch (error) {
   process.stderr.write(`${errorMessage(error)}\n`);
   if (shell.exitCode === violationExitCode) saveReport(dir);
+  // A timeout fails the trial although no command has failed.
+  shell.exitCode ||= 1;
 } finally {
   await shell.runCleanup('corral down --all');
   await removeTempDir(dir);
