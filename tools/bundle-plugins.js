@@ -65,7 +65,7 @@ export const inlineDockerClient = {
 
 /**
  * Rewrites `import.meta` and computed `import()` calls, which do not work in code from a V8 code
- * cache. They become calls to functions that kit/src/bundle/bundled.ts provides. Modules use them
+ * cache. They become calls to functions that kit/src/programs/bundled.ts provides. Modules use them
  * to find files relative to their own path, or to import a module that is known only at run time.
  * `bundleDir` is the directory that will hold the bundle.
  *

@@ -17,8 +17,8 @@ import { join, parse, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { rolldown } from 'rolldown';
-import { wrapBundleCode } from '../packages/kit/dist/bundle/bundled.js';
-import { builtinPrograms } from '../packages/kit/dist/bundle/own-programs.js';
+import { wrapBundleCode } from '../packages/kit/dist/programs/bundled.js';
+import { builtinPrograms } from '../packages/kit/dist/programs/builtin-programs.js';
 import {
   inlineBcrypt,
   inlineDockerClient,
@@ -92,7 +92,7 @@ async function bundleProgram(name, outDir) {
  * @returns {Plugin}
  */
 function launcherPlugin(bundleDir) {
-  const [loaderPath, versionCheckPath] = ['bundle/bundled.js', 'machine/needed-node.js'].map(
+  const [loaderPath, versionCheckPath] = ['programs/bundled.js', 'machine/needed-node.js'].map(
     (file) => JSON.stringify(join(packagesDir, 'kit/dist', file)),
   );
   const text = `import { readBundle } from ${loaderPath};
@@ -158,7 +158,7 @@ async function bundleIntoDist(name, packageName, main, subdir = 'bundle') {
 }
 
 /**
- * Writes a bundle and its code cache to `bundleDir`, in the layout that kit/src/bundle/bundled.ts
+ * Writes a bundle and its code cache to `bundleDir`, in the layout that kit/src/programs/bundled.ts
  * reads. `listInputs` returns the files to check for staleness: if one is newer than the bundle,
  * the bundle is not used.
  *

@@ -14,7 +14,7 @@ import v8 from 'node:v8';
 import { freePorts } from '../packages/kit/dist/testing/free-port.js';
 import { ClusterState } from '../packages/cluster/dist/model/state/cluster-state.js';
 import { makePlan } from '../packages/cluster/dist/model/planner/plan.js';
-import { encodeCodeCache, readBundle } from '../packages/kit/dist/bundle/bundled.js';
+import { encodeCodeCache, readBundle } from '../packages/kit/dist/programs/bundled.js';
 
 /**
  * The warm-up workload of each program. The process exits when the program or the workload

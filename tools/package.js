@@ -18,7 +18,7 @@ import {
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
-import { programNamesIn } from '../packages/kit/dist/bundle/own-programs.js';
+import { programNamesIn } from '../packages/kit/dist/programs/builtin-programs.js';
 import { inlineBcrypt, inlineDockerClient, stubUnusedDockerModules } from './bundle-plugins.js';
 import { writeClientProxyWorker } from './entry-points.js';
 import { collectTypes } from './package-types.js';

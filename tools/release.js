@@ -20,7 +20,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { builtinPrograms } from '../packages/kit/dist/bundle/own-programs.js';
+import { builtinPrograms } from '../packages/kit/dist/programs/builtin-programs.js';
 
 const root = join(import.meta.dirname, '..');
 /** Keep this small, because users download the archive before they have tried Corral. */

@@ -70,6 +70,10 @@ describe('repository files', () => {
     ).toEqual([]);
   });
 
+  it('no source directory starts with "bundle", which the content hash of images skips', () => {
+    expect(productionFiles.filter((path) => /\/bundle[^/]*\//.test(path))).toEqual([]);
+  });
+
   it('every package.json, the README and the `corral` launcher state the minimum Node version', () => {
     const manifests = trackedFiles.filter((path) =>
       /^(packages\/[^/]+\/)?package\.json$/.test(path),

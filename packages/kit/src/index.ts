@@ -171,9 +171,9 @@ export {
   componentNames,
   builtinPrograms,
   programNamesIn,
-} from './bundle/own-programs.js';
-export type { BuiltinProgram, ReloadStrategy } from './bundle/own-programs.js';
-export { packageNames } from './bundle/package-names.js';
+} from './programs/builtin-programs.js';
+export type { BuiltinProgram, ReloadStrategy } from './programs/builtin-programs.js';
+export { packageNames } from './programs/package-names.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
@@ -373,7 +373,7 @@ export {
   type BuiltinProgram as OwnProgram,
   /** @deprecated Use `ReloadStrategy`. */
   type ReloadStrategy as Renewal,
-} from './bundle/own-programs.js';
+} from './programs/builtin-programs.js';
 export {
   /** @deprecated Use `setPauseAwareTimer`. */
   setPauseAwareTimer as setAwakeTimer,

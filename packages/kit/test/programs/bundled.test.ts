@@ -8,7 +8,7 @@ import {
   encodeCodeCache,
   readBundle,
   runBundle,
-} from '../../src/bundle/bundled.js';
+} from '../../src/programs/bundled.js';
 
 let dir: string;
 const loadBundle = (): ReturnType<typeof readBundle> => readBundle(pathToFileURL(`${dir}/`));
