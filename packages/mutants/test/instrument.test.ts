@@ -98,7 +98,7 @@ it('identifies an accepted surviving mutant by the text of its source line', () 
     const file = join(dir, 'accepted.txt');
     writeFileSync(
       file,
-      '# why\n\na.ts\n  return a < b;\n    a < b -> a <= b\n      They\n      differ.\n',
+      '# why\n\na.ts:3, 17\n  return a < b;\n    a < b -> a <= b\n      They\n      differ.\n',
     );
     const mutation = { file: 'a.ts', lineText: 'return a < b;', from: 'a < b', to: 'a <= b' };
 

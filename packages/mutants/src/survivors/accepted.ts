@@ -1,6 +1,6 @@
 // Reads the file of accepted survivors, which are mutations that no test detects and that are known
-// to be harmless. It has the format in which the command prints survivors, so you can paste one in,
-// remove the line numbers after the file name, and add the reason:
+// to be harmless. It has the format in which the command prints survivors, so you can paste one in
+// and add the reason. Line numbers after the file name are ignored:
 //
 //   packages/raft/src/log.ts
 //     the source line
@@ -29,7 +29,7 @@ export function readAccepted(path: string): readonly AcceptedSurvivor[] {
     if (text.trim() === '' || text.startsWith('#')) continue;
     const depth = text.search(/\S/) / 2;
     const last = accepted.at(-1);
-    if (depth === 0) file = text.trim();
+    if (depth === 0) file = text.trim().replace(/:[\d, ]+$/, '');
     else if (depth === 1) line = text.trim();
     else if (depth === 2)
       accepted.push({ key: `${file}\n${line}\n${text.trim()}`, file, reason: '' });
