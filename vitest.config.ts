@@ -9,7 +9,7 @@ import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
-import { packageNames } from './packages/kit/src/bundle/package-names.js';
+import { packageNames } from './packages/kit/src/programs/package-names.js';
 import './tools/test-temp-dir.js';
 
 /** The group of tests that `tools/test.js` or nx requests: quick, others, e2e or all. */
