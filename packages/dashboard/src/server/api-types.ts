@@ -6,8 +6,8 @@
 //   GET    api/v1/events?after=ID         ClusterUpdate as server-sent events, with the event's ID
 //   POST   api/v1/faults                  FaultRequest -> FaultRecord, or null if it is instantaneous
 //   POST   api/v1/heal                    HealTarget -> StatusResponse
-//   POST   api/v1/fail-next               RequestFaultSpec -> the state of the request fault
-//   GET    api/v1/fail-next/ID?waitMs=N   the same state, after waiting up to N ms for it to finish
+//   POST   api/v1/fail-next               RequestFaultSpec -> RequestFaultStatus
+//   GET    api/v1/fail-next/ID?waitMs=N   RequestFaultStatus, after waiting up to N ms for it to finish
 //   DELETE api/v1/fail-next               null; cancels the pending request faults, as heal does
 //   POST   api/v1/nodes/NAME/ACTION       start, stop, restart or reboot -> StatusResponse
 //   GET    api/v1/logs?node=N&unit=U&since=ISO&tail=N&follow=1   LogLine as server-sent events

@@ -26,7 +26,7 @@ export type CheckResult = {
   readonly watch?: WatchVerdict;
   /** Undefined if no client took locks. */
   readonly locks?: LockVerdict;
-  /** The acknowledged writes that the final reads did not find. */
+  /** The acknowledged writes that the final reads did not find, and that no later write or delete replaced. */
   readonly lost: readonly Operation[];
   readonly acknowledged: number;
   /** The number of acknowledged writes whose keys were not read afterward. These may have been lost. */

@@ -73,7 +73,7 @@ class ResumingWatcher {
   readonly #firstEndpoint: number;
   #stopped = new AbortController();
   #watchLoop: Promise<void> | undefined;
-  /** The watcher has seen every change up to this revision. */
+  /** The watcher has received every change up to this revision, except those skipped after a compaction. */
   lastRevision: number;
   until: number | undefined;
 

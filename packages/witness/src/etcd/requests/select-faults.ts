@@ -1,5 +1,6 @@
 // Chooses the faults to try against etcd, most promising first. Similar requests form a class, and
-// each class gets one fault of each kind.
+// each class gets one fault of each kind that applies to it. Some kinds are tried only once per
+// request type.
 import type { RequestFault, RequestFaultKind, RequestType } from '../../requests/types.js';
 import type { EtcdRequestRecord } from './request-record.js';
 import type { LabelParts } from '../../requests/request-label.js';
