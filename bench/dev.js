@@ -80,11 +80,11 @@ function copyTree() {
 
 /** Edits the source, and returns the version that nodes report once they run the new code. */
 function bumpVersion() {
-  const version = `2.3.${(patch += 1)}`;
+  const version = `3.6.${(patch += 1)}`;
   const text = readFileSync(versionFile, 'utf8');
   writeFileSync(
     versionFile,
-    text.replace(/serverVersion = '[^']+'/, `serverVersion = '${version}'`),
+    text.replace(/v3ServerVersion = '[^']+'/, `v3ServerVersion = '${version}'`),
   );
   return version;
 }
