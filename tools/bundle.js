@@ -19,6 +19,7 @@ import { parseArgs } from 'node:util';
 import { rolldown } from 'rolldown';
 import { wrapBundleCode } from '../packages/kit/dist/programs/bundled.js';
 import { builtinPrograms } from '../packages/kit/dist/programs/builtin-programs.js';
+import { bundleModule } from './bundle-module.js';
 import {
   inlineBcrypt,
   inlineDockerClient,
@@ -42,6 +43,7 @@ const programsWithCodeCache = builtinPrograms.flatMap((program) =>
 );
 const bundlerFiles = [
   'bundle.js',
+  'bundle-module.js',
   'bundle-plugins.js',
   'compile-program.js',
   'current-bundle.js',
@@ -104,29 +106,6 @@ function launcherPlugin(bundleDir) {
     resolveId: (id) => (id === 'launcher' ? '\0launcher' : null),
     load: (id) => (id === '\0launcher' ? text : null),
   };
-}
-
-/**
- * Bundles `input` into one `file`: as CommonJS if the name ends in .cjs, otherwise as an ES module.
- *
- * @param {string} input
- * @param {string} file
- * @param {{ external?: string | string[], plugins?: readonly Plugin[] }} [options]
- */
-async function bundleModule(input, file, { external = [], plugins = [] } = {}) {
-  const bundle = await rolldown({
-    input,
-    external,
-    platform: 'node',
-    plugins: [inlineBcrypt, stubSchemaCompilers, ...plugins],
-  });
-  // Write to a temporary file and rename it, so that a process that starts meanwhile never reads a
-  // partial file.
-  const tempPath = `${file}.${process.pid}`;
-  const format = file.endsWith('.cjs') ? 'cjs' : 'esm';
-  await bundle.write({ file: tempPath, format, codeSplitting: false });
-  await bundle.close();
-  renameSync(tempPath, file);
 }
 
 /**

@@ -1,9 +1,8 @@
 // Writes the entry points that Corral starts by path. An installation can be rebuilt while a daemon or a
 // `corral try` of an earlier version is running, and those processes load these files later. The paths therefore
 // stay as they were released, even where the source file has another name.
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { build } from 'rolldown';
+import { bundleModule, writeAtomically } from './bundle-module.js';
 
 const packagesDir = join(import.meta.dirname, '../packages');
 
@@ -33,7 +32,8 @@ export async function writeEntryPoints() {
  * @param {string} file
  */
 export async function writeClientProxyWorker(file) {
-  writeAtomically(file, await bundle('cluster/dist/nodes/client-proxy/client-proxies.worker.js'));
+  const worker = join(packagesDir, 'cluster/dist/nodes/client-proxy/client-proxies.worker.js');
+  await bundleModule(worker, file);
 }
 
 /**
@@ -46,33 +46,9 @@ export async function writeClientProxyWorker(file) {
  */
 async function writeFaultProxyForOldWorkers(workerDir) {
   const packageDir = join(workerDir, 'node_modules/@corral/witness');
-  writeAtomically(join(packageDir, 'index.js'), await bundle('witness/dist/index.js'));
+  await bundleModule(join(packagesDir, 'witness/dist/index.js'), join(packageDir, 'index.js'));
   writeAtomically(
     join(packageDir, 'package.json'),
     '{ "type": "module", "exports": "./index.js" }\n',
   );
-}
-
-/** @param {string} module relative to packages/ */
-async function bundle(module) {
-  const { output } = await build({
-    input: join(packagesDir, module),
-    platform: 'node',
-    write: false,
-    output: { format: 'esm', codeSplitting: false },
-  });
-  return output[0].code;
-}
-
-/**
- * Replaces the file in one step, because another process may be loading it.
- *
- * @param {string} path
- * @param {string} text
- */
-function writeAtomically(path, text) {
-  mkdirSync(dirname(path), { recursive: true });
-  const tempPath = `${path}.${process.pid}`;
-  writeFileSync(tempPath, text);
-  renameSync(tempPath, path);
 }

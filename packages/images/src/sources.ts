@@ -17,7 +17,7 @@ export type SourceFile = {
   readonly mode: number;
 };
 
-export const bundlerScripts = ['bundle', 'bundle-plugins', 'compile-program'].map(
+export const bundlerScripts = ['bundle', 'bundle-module', 'bundle-plugins', 'compile-program'].map(
   (name) => `tools/${name}.js`,
 );
 
