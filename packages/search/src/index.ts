@@ -1,25 +1,53 @@
-// The names that other packages may use.
-
-// runs of a command
-export { searchWhole } from './whole-search.js';
-export type { Attempt, Said } from './runs/attempt.js';
+// Finds the injected faults that an application does not survive.
+export { runSearch } from './whole-search.js';
+export type { TestRun, OutputLine, StoredKey } from './runs/test-run.js';
 export type { Shard } from './plan/shard.js';
 export { outputBytesMax } from './runners/files.js';
 export { templateRunner } from './runners/template.js';
 export type { Inspector, Invocation } from './runners/runner.js';
-export type { RunOptions, Stage, UsualPort } from './runs/stage.js';
+export type { RunOptions, TestEnvironment, DefaultPort, Hold } from './runs/test-environment.js';
+export { holdFileVariable } from './runners/runner.js';
 export type { Outcome } from './runs/examine.js';
-export { idOf, readId } from './runs/failure-id.js';
-// what the command speaks
+export { formatFaultId, parseFaultId } from './runs/fault-id.js';
 export type { Protocol } from './runs/protocol.js';
 export { etcdProtocol } from './etcd/protocol.js';
-// what the runs have shown
 export type { Finding, Findings } from './findings/findings.js';
-export { verdictOf } from './findings/verdict.js';
+export { getVerdict } from './findings/verdict.js';
 export type { Verdict } from './findings/verdict.js';
 export { readAccepted, withAccepted, writeAccepted } from './findings/accepted.js';
-// for people and programs
 export { renderFindings } from './report/report.js';
-export { objectOf } from './report/object.js';
+export { toReportObject } from './report/object.js';
 export { writeJunit } from './report/junit.js';
 export { writeFindingsPage } from './report/page/page.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `runSearch`. */
+  runSearch as searchWhole,
+} from './whole-search.js';
+export type {
+  /** @deprecated Use `TestRun`. */
+  TestRun as Attempt,
+  /** @deprecated Use `OutputLine`. */
+  OutputLine as Said,
+} from './runs/test-run.js';
+export type {
+  /** @deprecated Use `TestEnvironment`. */
+  TestEnvironment as Stage,
+  /** @deprecated Use `DefaultPort`. */
+  DefaultPort as UsualPort,
+} from './runs/test-environment.js';
+export {
+  /** @deprecated Use `formatFaultId`. */
+  formatFaultId as idOf,
+  /** @deprecated Use `parseFaultId`. */
+  parseFaultId as readId,
+} from './runs/fault-id.js';
+export {
+  /** @deprecated Use `getVerdict`. */
+  getVerdict as verdictOf,
+} from './findings/verdict.js';
+export {
+  /** @deprecated Use `toReportObject`. */
+  toReportObject as objectOf,
+} from './report/object.js';

@@ -7,7 +7,7 @@ import type { Findings } from './findings/findings.js';
 import { shareOf } from './plan/shard.js';
 import { Subject } from './plan/subject.js';
 import { asideWords } from './report/coverage.js';
-import { linesOf } from './runs/attempt.js';
+import { getOutputLines } from './runs/test-run.js';
 import { Deadline } from './runs/deadline.js';
 import { FirstContact, silenceMs } from './runs/first-contact.js';
 import { mortalIn } from './searching/baselines.js';
@@ -15,14 +15,14 @@ import { Jobs } from './searching/jobs.js';
 import { listTests } from './searching/listing.js';
 import { resultsOf } from './searching/results.js';
 import { nameOf, Session } from './searching/session.js';
-import type { WholeSearch } from './searching/wishes.js';
+import type { SearchOptions } from './searching/wishes.js';
 
-export type { WholeSearch };
+export type { SearchOptions };
 
 const outputMax = 20;
 
 /** Runs each test without a fault, and then with each that is worth it. Throws ClusterError where no test can get one. */
-export async function searchWhole(wishes: WholeSearch): Promise<Findings> {
+export async function runSearch(wishes: SearchOptions): Promise<Findings> {
   const deadline = new Deadline(wishes.timeMs, wishes.signal);
   const scratch = mkdtempSync(join(tmpdir(), 'corral-try-'));
   try {
@@ -35,7 +35,7 @@ export async function searchWhole(wishes: WholeSearch): Promise<Findings> {
 
 async function searchUntil(
   deadline: Deadline,
-  wishes: WholeSearch,
+  wishes: SearchOptions,
   scratch: string,
 ): Promise<Findings> {
   const { protocol, say } = wishes;
@@ -101,7 +101,7 @@ function checkSomethingWasPossible(
       : '';
     throw contact.unreached(
       `, and the tests ${how}${check}`,
-      failed && linesOf(failed).slice(-outputMax),
+      failed && getOutputLines(failed).slice(-outputMax),
     );
   }
   const requests = subjects.flatMap((one) => one.requests);
@@ -128,7 +128,7 @@ function checkSomethingWasPossible(
   if (unfit === undefined && wishes.shard === undefined) throw protocol.unasked(runs);
 }
 
-function unfitError(subject: Subject, { protocol: { run } }: WholeSearch): ClusterError {
+function unfitError(subject: Subject, { protocol: { run } }: SearchOptions): ClusterError {
   const { reason, shown } = subject.aside as NonNullable<Subject['aside']>;
   const { tries, failed } = subject.plain;
   const name = nameOf(subject);
@@ -143,7 +143,7 @@ function unfitError(subject: Subject, { protocol: { run } }: WholeSearch): Clust
     reason === 'fails-alone'
       ? `exited with ${shown.code} without a fault, ${often} in a row`
       : asideWords[reason];
-  const lines = linesOf(shown).slice(-outputMax);
+  const lines = getOutputLines(shown).slice(-outputMax);
   return new ClusterError(
     'E_FAILED',
     `${name} ${what}:\n${lines.map((line) => `  ${line}`).join('\n')}`,

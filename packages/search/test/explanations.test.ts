@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { withAccepted } from '../src/findings/accepted.js';
 import { findingsOf } from '../src/findings/findings.js';
-import { objectOf, renderFindings } from '../src/index.js';
+import { toReportObject, renderFindings } from '../src/index.js';
 import type { Findings } from '../src/index.js';
 import type { Runner } from '../src/runners/runner.js';
 import { robust, searchPlayed } from './support/played.js';
@@ -16,7 +16,7 @@ describe('a trace', () => {
     const found = findingsIn([runOf('Put a -> taken\nPut b !refused')]);
 
     expect(reportOf(found)).toContain('Put a   OK\n');
-    expect(objectOf(found, [])).toMatchObject({
+    expect(toReportObject(found, [])).toMatchObject({
       findings: [{ requests: [{ answer: 'taken' }, {}] }],
     });
   });

@@ -5,16 +5,21 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { requestFaultKinds } from '@corral/witness';
 import type { RequestFault, RecordedRequest } from '@corral/witness';
-import type { Attempt } from '../src/runs/attempt.js';
+import type { TestRun } from '../src/runs/test-run.js';
 import { confirm, judgedAnew, outcomeOf } from '../src/runs/examine.js';
 import type { Outcome, PlainRuns } from '../src/runs/examine.js';
-import { failedTests, hasCrashedOutsideTest, placeIn, reasonIn } from '../src/runners/output.js';
+import {
+  findFailedTests,
+  hasCrashedOutsideTest,
+  findFailureLocation,
+  extractFailureMessage,
+} from '../src/runners/output.js';
 import { findingsOf } from '../src/findings/findings.js';
-import { verdictOf } from '../src/findings/verdict.js';
+import { getVerdict } from '../src/findings/verdict.js';
 import { pairOf } from '../src/plan/pairs.js';
-import { idOf, readId } from '../src/runs/failure-id.js';
+import { formatFaultId, parseFaultId } from '../src/runs/fault-id.js';
 import { writeJunit } from '../src/report/junit.js';
-import { objectOf } from '../src/report/object.js';
+import { toReportObject } from '../src/report/object.js';
 import { writeFindingsPage } from '../src/report/page/page.js';
 import { renderFindings } from '../src/report/report.js';
 import { findingsIn, runOf } from './support/runs.js';
@@ -26,7 +31,7 @@ function seenOf(given: Partial<RecordedRequest> = {}): RecordedRequest {
   return { at: 386, ...request, sort: 'write', parts: [], ...given };
 }
 
-function attempt(code: number, given: Partial<Attempt> = {}): Attempt {
+function attempt(code: number, given: Partial<TestRun> = {}): TestRun {
   const { failure = lost } = given;
   const seen = [seenOf({ failure: failure.kind })];
   const ran = {
@@ -44,7 +49,7 @@ function attempt(code: number, given: Partial<Attempt> = {}): Attempt {
 function commandWith(failing: readonly number[], plain: readonly number[]) {
   const left = { failing: [...failing], plain: [...plain] };
   const next = (codes: number[]): number => (codes.length > 1 ? codes.shift() : codes[0]) ?? 0;
-  return (failure?: RequestFault): Promise<Attempt> =>
+  return (failure?: RequestFault): Promise<TestRun> =>
     Promise.resolve(
       failure === undefined
         ? { ...attempt(next(left.plain)), failure, seen: [seenOf()] }
@@ -54,7 +59,7 @@ function commandWith(failing: readonly number[], plain: readonly number[]) {
 
 async function examine(
   failure: RequestFault,
-  run: (failure?: RequestFault) => Promise<Attempt | undefined>,
+  run: (failure?: RequestFault) => Promise<TestRun | undefined>,
   { plain }: { plain: PlainRuns },
 ): Promise<Outcome> {
   const first = outcomeOf(failure, (await run(failure))!, plain);
@@ -106,7 +111,7 @@ describe('a failure is examined until it is clear', () => {
     expect(again.tries - again.failed).toBe(1);
   });
 
-  it.each<[string, Partial<Attempt>]>([
+  it.each<[string, Partial<TestRun>]>([
     [
       'a late start that met no connection',
       { failure: { name: '', count: 1, kind: 'late-start' } },
@@ -123,13 +128,13 @@ describe('a failure is examined until it is clear', () => {
   });
 
   it('a request that did not come again says nothing', async () => {
-    const run = (): Promise<Attempt> => Promise.resolve(attempt(1, { seen: [seenOf()] }));
+    const run = (): Promise<TestRun> => Promise.resolve(attempt(1, { seen: [seenOf()] }));
 
     expect((await examine(lost, run, { plain: { tries: 3, failed: 0 } })).verdict).toBe('missed');
   });
 });
 
-function brokenBy(failure: RequestFault, shown: Partial<Attempt> = {}): Outcome {
+function brokenBy(failure: RequestFault, shown: Partial<TestRun> = {}): Outcome {
   const counts = { failed: 3, tries: 3, plainFailed: 0, plainTries: 1 };
   return { failure, verdict: 'broken', ...counts, shown: attempt(1, { failure, ...shown }) };
 }
@@ -216,11 +221,11 @@ describe('findings', () => {
     const kinds = requestFaultKinds.etcd;
     const failure: RequestFault = { name: 'Txn: if a#1=b: put a', count: 12, kind: 'refused' };
 
-    expect(readId(idOf(failure), kinds)).toEqual(failure);
-    expect(idOf({ ...lost, times: 2 })).toBe('Put queue/0#1=answer-lost-twice');
-    expect(readId('Put queue/0#1=answer-lost-twice', kinds)).toEqual({ ...lost, times: 2 });
-    expect(readId('delete queue/0', kinds)).toBeUndefined();
-    expect(readId('a#1=stale-cache', kinds)).toBeUndefined();
+    expect(parseFaultId(formatFaultId(failure), kinds)).toEqual(failure);
+    expect(formatFaultId({ ...lost, times: 2 })).toBe('Put queue/0#1=answer-lost-twice');
+    expect(parseFaultId('Put queue/0#1=answer-lost-twice', kinds)).toEqual({ ...lost, times: 2 });
+    expect(parseFaultId('delete queue/0', kinds)).toBeUndefined();
+    expect(parseFaultId('a#1=stale-cache', kinds)).toBeUndefined();
   });
 });
 
@@ -279,7 +284,7 @@ describe('the report', () => {
   });
 
   it('tells a test that sends requests where none fails, unless it knows', () => {
-    const reportOf = (shown: Partial<Attempt>): string =>
+    const reportOf = (shown: Partial<TestRun>): string =>
       renderFindings(findingsOf([brokenBy(lost, shown)], [], none), ['go', 'test']);
 
     expect(reportOf({ usesDirect: false })).toContain(`without it.
@@ -288,7 +293,7 @@ describe('the report', () => {
     expect(reportOf({ usesDirect: true })).not.toContain('CORRAL_DIRECT_ENDPOINTS');
   });
 
-  it.each<[string, Partial<Attempt>, string]>([
+  it.each<[string, Partial<TestRun>, string]>([
     [
       'that gave up',
       { lengthMs: 412 },
@@ -405,13 +410,13 @@ describe('the report', () => {
         '✓ survived: answer-lost (1)\n- 2 faults not tried (out of time):\n' +
         '    Put queue/0#2=answer-lost\n    Put queue/0#2=answer-lost\n',
     );
-    expect(verdictOf(found)).toBe('untested');
-    expect(objectOf(found, ['true'])).toMatchObject({ verdict: 'untested' });
+    expect(getVerdict(found)).toBe('untested');
+    expect(toReportObject(found, ['true'])).toMatchObject({ verdict: 'untested' });
     expect(readFileSync(page, 'utf8')).toContain('Not enough coverage');
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="4" failures="0" skipped="2" errors="1"/);
-    expect(verdictOf(findingsOf([survived], [other], none))).toBe('survived');
-    expect(verdictOf(findingsOf([], [], none))).toBe('untested');
-    expect(verdictOf(findingsOf([survived], [], none, { failsAlone: true }))).toBe('untested');
+    expect(getVerdict(findingsOf([survived], [other], none))).toBe('survived');
+    expect(getVerdict(findingsOf([], [], none))).toBe('untested');
+    expect(getVerdict(findingsOf([survived], [], none, { failsAlone: true }))).toBe('untested');
   });
 
   it("goes into JUnit's XML with what XML would take for its own", () => {
@@ -439,12 +444,12 @@ describe('names of failed tests', () => {
     ['not ok 2 - takes each job once', 'takes each job once'],
     ['✖ takes each job once (12.3ms)', 'takes each job once'],
     ['test queue::pop ... FAILED', 'queue::pop'],
-  ])('%s', (line, name) => expect(failedTests(['ok', line, line])).toEqual([name]));
+  ])('%s', (line, name) => expect(findFailedTests(['ok', line, line])).toEqual([name]));
 });
 
 describe('the output that says why a test failed', () => {
   it('is the end, as most runners have it', () => {
-    expect(reasonIn(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
+    expect(extractFailureMessage(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
   });
 
   it('stands before the places in the code where a program in JavaScript has ended by it', () => {
@@ -458,15 +463,17 @@ describe('the output that says why a test failed', () => {
       'Node.js v20.20.2',
     ];
 
-    expect(reasonIn(lines, 1)).toEqual(['TypeError: no seat']);
+    expect(extractFailureMessage(lines, 1)).toEqual(['TypeError: no seat']);
   });
 
   it('stands below the name of the test in Go, whose clients log much', () => {
     const log = '{"level":"warn","msg":"retrying of unary invoker failed"}';
     const lines = [log, '--- FAIL: TestLetters (0.28s)', '    jobs_test.go:25: sent ["to Bob"]'];
 
-    expect(reasonIn([...lines, 'FAIL', 'FAIL\tjobs\t0.284s', 'FAIL'], 9)).toEqual([lines[2]]);
-    expect(reasonIn(['--- FAIL: TestLetters (0.28s)', 'panic: no seat'], 1)).toEqual([
+    expect(extractFailureMessage([...lines, 'FAIL', 'FAIL\tjobs\t0.284s', 'FAIL'], 9)).toEqual([
+      lines[2],
+    ]);
+    expect(extractFailureMessage(['--- FAIL: TestLetters (0.28s)', 'panic: no seat'], 1)).toEqual([
       'panic: no seat',
     ]);
   });
@@ -483,7 +490,7 @@ describe('the output that says why a test failed', () => {
       'FAILED (failures=1)',
     ];
 
-    expect(reasonIn(lines, 9)).toEqual([lines[3], lines[5]]);
+    expect(extractFailureMessage(lines, 9)).toEqual([lines[3], lines[5]]);
   });
 
   it('stands before the numbers in TAP, which node --test prints', () => {
@@ -492,10 +499,15 @@ describe('the output that says why a test failed', () => {
     const behind = ["  code: 'ERR_ASSERTION'", '  ...', '1..1', '# pass 0', '# fail 1'];
     const lines = [...before, ...said.map((line) => `    ${line}`), ...behind];
 
-    expect(reasonIn(lines, 9)).toEqual(['Expected:', "[ 'a', 'b' ]", 'should equal', '[]']);
-    expect(reasonIn(['not ok 1 - a', '  ---', "  error: 'no seat'", ...behind], 9)).toEqual([
-      'no seat',
+    expect(extractFailureMessage(lines, 9)).toEqual([
+      'Expected:',
+      "[ 'a', 'b' ]",
+      'should equal',
+      '[]',
     ]);
+    expect(
+      extractFailureMessage(['not ok 1 - a', '  ---', "  error: 'no seat'", ...behind], 9),
+    ).toEqual(['no seat']);
   });
 });
 
@@ -512,7 +524,7 @@ describe('the place of a failure in the output', () => {
       '/x/a.test.js',
       8,
     ],
-  ])('%j', (lines, file, line) => expect(placeIn(lines)).toEqual({ file, line }));
+  ])('%j', (lines, file, line) => expect(findFailureLocation(lines)).toEqual({ file, line }));
 
   it.each([
     ['/shop/store.go', true],

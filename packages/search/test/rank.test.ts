@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { rankerOf } from '../src/findings/rank.js';
 import { etcdProtocol } from '../src/index.js';
 import type { TestFailure } from '../src/runners/runner.js';
-import type { Attempt } from '../src/runs/attempt.js';
+import type { TestRun } from '../src/runs/test-run.js';
 import type { Outcome } from '../src/runs/examine.js';
 import { brokenBy, runOf } from './support/runs.js';
 
@@ -26,7 +26,7 @@ function evidenceOf(
   requests: string,
   failure: TestFailure | undefined,
   beside: readonly Outcome[],
-  given: Partial<Attempt> = {},
+  given: Partial<TestRun> = {},
 ): string {
   const result = { status: 'failed' as const, ...(failure && { failure }) };
   const outcome = brokenBy(runOf(requests, { result, ...given }));
@@ -39,7 +39,7 @@ const said = (...lines: string[]) => ({ output: lines.map((text) => ({ at: 0, te
 describe('a command that no runner reports on', () => {
   const logged = { result: undefined, ...said('warn: injected by corral', 'expected 1, got 2') };
 
-  it.each<[string, string, Partial<Attempt>]>([
+  it.each<[string, string, Partial<TestRun>]>([
     ['passed-up injected-error', 'Put a !refused', {}],
     ['to-review unexplained', 'Put a !refused', { isHung: true }],
     ['to-review unexplained', 'Put a !answer-lost\nGet a\nPut a -> taken', {}],
@@ -49,7 +49,7 @@ describe('a command that no runner reports on', () => {
 });
 
 describe('in a library that passes errors up', () => {
-  it.each<[string, string, TestFailure | undefined, Partial<Attempt>?]>([
+  it.each<[string, string, TestFailure | undefined, Partial<TestRun>?]>([
     ['passed-up injected-error', 'Put a !answer-lost', reset],
     ['to-review unexplained', 'Put a !refused', { kind: 'error', message: 'TypeError: a is null' }],
     [

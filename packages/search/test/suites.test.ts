@@ -3,8 +3,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { objectOf, renderFindings, verdictOf, withAccepted, writeJunit } from '../src/index.js';
-import type { Findings, Stage } from '../src/index.js';
+import {
+  toReportObject,
+  renderFindings,
+  getVerdict,
+  withAccepted,
+  writeJunit,
+} from '../src/index.js';
+import type { Findings, TestEnvironment } from '../src/index.js';
 import { injected, passingUp, robust, searchPlayed } from './support/played.js';
 import type { PlayedTest } from './support/played.js';
 import { pageOf, runOf } from './support/runs.js';
@@ -170,7 +176,7 @@ it('sets aside the tests that cannot be judged, says why, and searches the other
     'retried retried',
     'skipped skipped',
   ]);
-  expect([verdictOf(found), found.survived]).toEqual(['broken', []]);
+  expect([getVerdict(found), found.survived]).toEqual(['broken', []]);
   expect(renderFindings(found, ['played'])).toContain(
     '    red fails without a fault: it is broken, or depends on other tests (always wrong)\n',
   );
@@ -193,14 +199,14 @@ it('keeps a failure that the retries of a runner did not hide', async () => {
     result: { isRetried: given[0] !== undefined },
   });
 
-  expect(verdictOf((await searchPlayed({ retried })).found)).toBe('broken');
+  expect(getVerdict((await searchPlayed({ retried })).found)).toBe('broken');
 });
 
 it('ranks a fault by its first failure, whatever its repeats show', async () => {
   const wavering: PlayedTest = (fault, run, others) =>
     fault && run > 5 ? passingUp('Txn lock')(fault, run, others) : lock(fault, run, others);
 
-  expect(verdictOf((await searchPlayed({ wavering })).found)).toBe('broken');
+  expect(getVerdict((await searchPlayed({ wavering })).found)).toBe('broken');
 });
 
 it('is no success where most tests were set aside', async () => {
@@ -208,7 +214,7 @@ it('is no success where most tests were set aside', async () => {
 
   const { found } = await searchPlayed({ x: red, y: red, a: robust('Put a\nPut b\nPut c') });
 
-  expect(verdictOf(found)).toBe('untested');
+  expect(getVerdict(found)).toBe('untested');
 });
 
 it('shows why a run died before its fault', async () => {
@@ -219,10 +225,10 @@ it('shows why a run died before its fault', async () => {
 
   const { found } = await searchPlayed({ dying });
 
-  expect(verdictOf(found)).toBe('untested');
+  expect(getVerdict(found)).toBe('untested');
   for (const form of [
     renderFindings(found, ['played']),
-    JSON.stringify(objectOf(found, [])),
+    JSON.stringify(toReportObject(found, [])),
     junitOf(found),
     pageOf(found),
   ]) {
@@ -240,7 +246,7 @@ describe('the three ranks', () => {
     const { found, runs } = await searchPlayed({ a: passingUp('Put a') });
 
     expect(faultsIn(runs)).toHaveLength(1);
-    expect(objectOf(found, [])).toMatchObject({
+    expect(toReportObject(found, [])).toMatchObject({
       verdict: 'passed-up',
       survived: [],
       findings: [],
@@ -257,7 +263,7 @@ describe('the three ranks', () => {
   it.each([{ isStrict: true }, { only: [{ name: 'Put a', count: 1, kind: 'refused' } as const] }])(
     'it is a finding with %j',
     async (wishes) => {
-      expect(verdictOf((await searchPlayed({ a: passingUp('Put a') }, wishes)).found)).toBe(
+      expect(getVerdict((await searchPlayed({ a: passingUp('Put a') }, wishes)).found)).toBe(
         'broken',
       );
     },
@@ -266,10 +272,10 @@ describe('the three ranks', () => {
   it('a run to review gives no verdict until it is accepted', async () => {
     const { found } = await searchPlayed({ a: passingUp('Put a'), puzzling });
 
-    expect([verdictOf(found), verdictOf(withAccepted(found))]).toEqual(['untested', 'passed-up']);
+    expect([getVerdict(found), getVerdict(withAccepted(found))]).toEqual(['untested', 'passed-up']);
     const again = "corral try --test puzzling --only 'Put b#1=answer-lost' -- played";
     expect(renderFindings(found, ['played'])).toContain(again);
-    expect(objectOf(found, ['played'])).toMatchObject({
+    expect(toReportObject(found, ['played'])).toMatchObject({
       toReview: [{ evidence: 'unexplained', again }],
     });
     expect(junitOf(found)).toContain('<error message="To review: odd">');
@@ -283,7 +289,7 @@ describe('the three ranks', () => {
       for (const part of ['locking', 'no lock', 'lock.js:7', 'mistook its own write'])
         expect(form).toContain(part);
     }
-    expect(objectOf(found, [])).toMatchObject({
+    expect(toReportObject(found, [])).toMatchObject({
       findings: [
         {
           test: 'locking',
@@ -368,7 +374,7 @@ describe('jobs', () => {
       { jobs: 2 },
     );
 
-    expect([found.problems.length, found.survived.length, verdictOf(found)]).toEqual([
+    expect([found.problems.length, found.survived.length, getVerdict(found)]).toEqual([
       1,
       7,
       'untested',
@@ -409,7 +415,7 @@ describe('the time', () => {
     expect(renderFindings(found, ['played'])).toMatch(
       /^No fault was tried: time ran out.*A single run takes longer than .* Raise --time/s,
     );
-    expect(verdictOf(found)).toBe('untested');
+    expect(getVerdict(found)).toBe('untested');
   });
 
   it('leaves an account of the tests that it did not reach, which count as unknown', async () => {
@@ -453,7 +459,7 @@ describe('before any request has arrived', () => {
     isWhole = false,
   }: Setting) {
     const state = { hasPort: false, runs: [] as string[], requests: 0, onPort: () => {} };
-    const stage: Stage = {
+    const stage: TestEnvironment = {
       usualPort: {
         number: 2379,
         isFree: () => Promise.resolve(isFree),
@@ -491,7 +497,7 @@ describe('before any request has arrived', () => {
 
       expect(said).toContain('now also listens on localhost:2379');
       expect(said).not.toContain('in parallel');
-      expect(verdictOf(found)).toBe('survived');
+      expect(getVerdict(found)).toBe('survived');
     },
   );
 
@@ -512,7 +518,7 @@ describe('before any request has arrived', () => {
   it('but goes on where the tests reach the cluster in that run', async () => {
     const { found } = await searchOn({ isFree: false, asks: 'by-variable' }).searched;
 
-    expect(verdictOf(found)).toBe('survived');
+    expect(getVerdict(found)).toBe('survived');
   });
 
   it('it names the options when that port does not help', async () => {

@@ -5,10 +5,16 @@ import { join } from 'node:path';
 import type { RequestFault } from '@corral/witness';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { withAccepted } from '../src/findings/accepted.js';
-import { etcdProtocol, objectOf, renderFindings, searchWhole, verdictOf } from '../src/index.js';
+import {
+  etcdProtocol,
+  toReportObject,
+  renderFindings,
+  runSearch,
+  getVerdict,
+} from '../src/index.js';
 import { writeJunit } from '../src/index.js';
 import type { Findings, Protocol, RunOptions } from '../src/index.js';
-import type { WholeSearch } from '../src/whole-search.js';
+import type { SearchOptions } from '../src/whole-search.js';
 import { runOf } from './support/runs.js';
 
 const refused = (key: string): RequestFault => ({ name: `Put ${key}`, count: 1, kind: 'refused' });
@@ -20,7 +26,7 @@ type Command = (options: RunOptions, run: number) => number | 'cut';
 async function searchWith(
   command: Command,
   choice: Partial<ReturnType<Protocol['choose']>>,
-  wishes: Partial<WholeSearch> = {},
+  wishes: Partial<SearchOptions> = {},
 ): Promise<Findings> {
   const off = new AbortController();
   let runs = 0;
@@ -32,7 +38,7 @@ async function searchWith(
     return Promise.resolve(runOf(trace, { failure, code: code === 'cut' ? 143 : code }));
   };
   const chosen = { cases: [], similar: [], races: [], ...choice };
-  return searchWhole({
+  return runSearch({
     protocol: { ...etcdProtocol({ canLoseLeader: true }), choose: () => chosen },
     open: () => Promise.resolve({ run }),
     jobs: 1,
@@ -53,9 +59,9 @@ function formsOf(found: Findings): readonly unknown[] {
   const folder = mkdtempSync(join(tmpdir(), 'corral-try-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeJunit(join(folder, 'junit.xml'), found, ['true']);
-  expect(objectOf(found, ['true'])).toMatchObject({ verdict: verdictOf(found) });
+  expect(toReportObject(found, ['true'])).toMatchObject({ verdict: getVerdict(found) });
   return [
-    verdictOf(found),
+    getVerdict(found),
     renderFindings(found, ['true']).split('\n')[0],
     /tests=.*errors="\d+"/.exec(readFileSync(join(folder, 'junit.xml'), 'utf8'))?.[0],
   ];
@@ -94,7 +100,7 @@ it('finds a failure that breaks the tests in each second run', async () => {
   let tries = 0;
   const command: Command = ({ failure }) => (failure === a ? (tries += 1) % 2 : 0);
 
-  expect(verdictOf(await searchWith(command, { cases: [a, b, c] }))).toBe('broken');
+  expect(getVerdict(await searchWith(command, { cases: [a, b, c] }))).toBe('broken');
 });
 
 it('examines a finding again when the tests fail by themselves once, later in the search', async () => {
@@ -135,7 +141,7 @@ describe('similar requests', () => {
       'Your application survived the 1 fault that was tried (out of 3)',
       'tests="3" failures="0" skipped="2" errors="0"',
     ]);
-    expect(objectOf(found, ['true'])).toMatchObject({
+    expect(toReportObject(found, ['true'])).toMatchObject({
       similar: ['Put b#1=refused', 'Put c#1=refused'],
     });
   });
@@ -173,7 +179,7 @@ describe('a command that fails by itself', () => {
     const found = await searchWith(command, { cases: [a], races: [race] });
 
     expect(found.findings.map(({ outcome }) => outcome.failure)).toEqual([race]);
-    expect(verdictOf(withAccepted(found))).toBe('survived');
+    expect(getVerdict(withAccepted(found))).toBe('survived');
   });
 
   it.each([

@@ -10,14 +10,15 @@ export { learnVocabulary, applyVocabulary } from './requests/vocabulary.js';
 export type { PendingFault } from './injection/pending-faults.js';
 export { outageMs } from './injection/run.js';
 export type { KeyVocabulary } from './requests/vocabulary.js';
-export { haveCommonKeys } from './requests/key-ranges.js';
+export { haveCommonKeys, singleKeyRange } from './requests/key-ranges.js';
+export type { KeyRange } from './requests/key-ranges.js';
 export {
   selectFaults,
   selectRaceFaults,
   selectSimilarFaults,
 } from './etcd/requests/select-faults.js';
 export { conditionUnmet } from './etcd/requests/request-record.js';
-export type { EtcdRequestRecord } from './etcd/requests/request-record.js';
+export type { EtcdRequestRecord, KeyWrite } from './etcd/requests/request-record.js';
 export { getRequestClass, requestFaultKinds, injectedMark } from './requests/types.js';
 export type {
   RequestFault,

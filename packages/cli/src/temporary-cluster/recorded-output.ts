@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 import type { Stdio } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { Said } from '@corral/search';
+import type { OutputLine } from '@corral/search';
 
 /** Lines are truncated, so that output without newlines cannot exhaust memory. */
 const lineLengthMax = 2_000;
@@ -16,7 +16,7 @@ const keepAll: LineFilter = () => true;
 export class RecordedOutput {
   readonly stdio: Stdio;
   readonly #linesMax: number;
-  #lines: Said[] = [];
+  #lines: OutputLine[] = [];
 
   /**
    * Passes the output through to `stdio`, if given. `stdoutFilter` sees each line of stdout as it
@@ -32,7 +32,7 @@ export class RecordedOutput {
   }
 
   /** The last lines, oldest first. */
-  get lines(): readonly Said[] {
+  get lines(): readonly OutputLine[] {
     return this.#lines;
   }
 
@@ -44,7 +44,7 @@ export class RecordedOutput {
 
   #tee(target: Writable | undefined, filter: LineFilter): Writable {
     const decoder = new StringDecoder();
-    let partialLine: Said = { at: 0, text: '' };
+    let partialLine: OutputLine = { at: 0, text: '' };
     return new Writable({
       write: (chunk: Buffer, _encoding, done) => {
         const time = systemClock.wallTime();
@@ -63,7 +63,7 @@ export class RecordedOutput {
     });
   }
 
-  #record({ at: time, text: rawText }: Said, filter: LineFilter): void {
+  #record({ at: time, text: rawText }: OutputLine, filter: LineFilter): void {
     // Keep only what would remain on a screen, because a progress bar rewrites one line many times.
     const text = stripVTControlCharacters(rawText).trimEnd().replace(/^.*\r/s, '');
     if (text === '' || !filter(text)) return;

@@ -5,10 +5,10 @@ import { constants } from 'node:os';
 import { toSpawnableArgs, systemClock, TooLargeError } from '@corral/kit';
 import { outputBytesMax } from '@corral/search';
 import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
-import type { Attempt, Inspector } from '@corral/search';
+import type { TestRun, Inspector } from '@corral/search';
 import { RecordedOutput } from './recorded-output.js';
 
-export type CommandResult = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
+export type CommandResult = Pick<TestRun, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
 /** The failed tests are named near the end of the output, but an operator may log many lines after that. */
 const outputLinesMax = 2_000;

@@ -2,7 +2,7 @@
 // one cluster and runs the test command against it.
 import { delimiter, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import type { Invocation, RunOptions, Stage } from '@corral/search';
+import type { Invocation, RunOptions, TestEnvironment as SearchEnvironment } from '@corral/search';
 import type { Context } from '../context/context.js';
 import type { Environment } from '../context/no-proxy.js';
 import { withUserPath } from '../context/user-path.js';
@@ -21,7 +21,7 @@ export type TestEnvironmentOptions = {
   readonly context: Context;
 };
 
-export interface TestEnvironment extends Stage {
+export interface TestEnvironment extends SearchEnvironment {
   close(): Promise<void>;
 }
 

@@ -1,8 +1,8 @@
 // Faults of etcd in words for people.
 import { conditionUnmet } from '@corral/witness';
 import type { RequestFaultKind, RecordedRequest } from '@corral/witness';
-import { retryOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findRetry } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 import { explainLateStart, momentsOf } from './late-start.js';
 
@@ -132,14 +132,14 @@ function fitted(kind: RequestFaultKind, { sort, name }: RecordedRequest): Partia
     : {};
 }
 
-function explain(shown: Attempt): readonly string[] {
+function explain(shown: TestRun): readonly string[] {
   if (shown.failure?.kind === 'late-start') return explainLateStart(shown);
   const { seen } = shown;
   const hits = seen.filter(({ failure }) => failure !== undefined);
   const [hit] = hits;
   const last = seen.at(-1);
   if (hit === undefined || last === undefined) return [];
-  const second = retryOf(hit, shown);
+  const second = findRetry(hit, shown);
   if (hit.failure === 'answer-lost' && second?.answer === conditionUnmet) {
     return [
       'The condition of the retry failed because the first attempt had already been applied.',
@@ -156,7 +156,7 @@ function explain(shown: Attempt): readonly string[] {
 }
 
 /** A mend mostly changes the condition of a transaction, and keeps its last key. */
-function looseName(name: string, { seen }: Attempt): string {
+function looseName(name: string, { seen }: TestRun): string {
   const [, key] = /^Txn: .* ([^\s*]+)$/.exec(name) ?? [];
   const hit = seen.findIndex(({ failure }) => failure !== undefined);
   if (key === undefined || hit === -1) return name;

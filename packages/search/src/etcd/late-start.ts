@@ -1,10 +1,10 @@
 // Tells what an application did while etcd was not there yet. Refused connections leave no trace at the proxy: the time
 // of the application's end, and of its first request, tell what became of them.
 import { outageMs } from '@corral/witness';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Moment } from '../runs/dialect.js';
 
-export function momentsOf({ lengthMs, isHung, outage }: Attempt): readonly [Moment, Moment] {
+export function momentsOf({ lengthMs, isHung, outage }: TestRun): readonly [Moment, Moment] {
   const { from = 0 } = outage ?? {};
   const refused = { at: from, text: 'etcd refuses connections' };
   const at = from + outageMs;
@@ -13,7 +13,7 @@ export function momentsOf({ lengthMs, isHung, outage }: Attempt): readonly [Mome
   return [refused, { at: lengthMs, text: `the test ${how} before etcd had started` }];
 }
 
-export function explainLateStart({ lengthMs, outage, seen: [first] }: Attempt): readonly string[] {
+export function explainLateStart({ lengthMs, outage, seen: [first] }: TestRun): readonly string[] {
   const { from = 0 } = outage ?? {};
   if (first !== undefined) {
     const after = seconds(first.at - from);

@@ -1,8 +1,8 @@
 // What the requests of a failed run show about a client of etcd.
 import { conditionUnmet, injectedMark, outageMs } from '@corral/witness';
 import type { EtcdRequestRecord, RequestFaultKind } from '@corral/witness';
-import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFaultedRequest, getOutputLines, findRetry } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Signs } from '../runs/protocol.js';
 
 /** A connection that ends carries no text, so clients find their own words for it. */
@@ -45,19 +45,19 @@ const natures: Readonly<Record<RequestFaultKind<'etcd'>, Signs>> = {
   'killed-after': { nature: 'order' },
 };
 
-export function signsOf(shown: Attempt): Signs {
+export function signsOf(shown: TestRun): Signs {
   const kind = shown.failure?.kind as RequestFaultKind<'etcd'>;
   const harm = ownWrite(shown) ?? lostLease(shown);
-  const hasGivenUp = kind === 'leader-killed' && shown.seen.at(-1) === hitOf(shown);
+  const hasGivenUp = kind === 'leader-killed' && shown.seen.at(-1) === findFaultedRequest(shown);
   const excuse = excuseFor(shown, natures[kind].nature);
   return { ...natures[kind], ...(harm && { harm }), ...(excuse && { excuse }), hasGivenUp };
 }
 
-function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined {
+function excuseFor(shown: TestRun, nature: Signs['nature']): string | undefined {
   if (nature === 'order') return undefined;
   if (nature === 'error') {
-    const hit = hitOf(shown);
-    const writes = [hit, hit && retryOf(hit, shown)].filter((one) => one?.wrote?.length);
+    const hit = findFaultedRequest(shown);
+    const writes = [hit, hit && findRetry(hit, shown)].filter((one) => one?.wrote?.length);
     // A conditional write that is applied twice has read its own first result, and so is another write.
     return writes.length === 2 && hit?.name.includes(' if ') !== true
       ? 'the retry applied the same write twice, which is a bug unless the test only counts events or revisions'
@@ -69,19 +69,19 @@ function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined 
     : undefined;
 }
 
-function ownWrite(shown: Attempt): Signs['harm'] {
-  const hit = hitOf(shown);
+function ownWrite(shown: TestRun): Signs['harm'] {
+  const hit = findFaultedRequest(shown);
   if (hit?.failure !== 'answer-lost' || (hit.wrote ?? []).length === 0) return undefined;
   // A key with the client's own lease in its name, as in etcd's lock recipe, cannot be another's.
   if (hit.name.includes('{lease}')) return undefined;
   const retries = shown.seen.filter(({ failure }) => failure !== undefined).slice(1);
-  const retry = retries.at(-1) ?? retryOf(hit, shown);
+  const retry = retries.at(-1) ?? findRetry(hit, shown);
   if (retry?.answer !== conditionUnmet) return undefined;
   const said = 'The application mistook its own write for that of another client.';
   return { evidence: 'own-write', said };
 }
 
-function lostLease(shown: Attempt): Signs['harm'] {
+function lostLease(shown: TestRun): Signs['harm'] {
   const seen: readonly EtcdRequestRecord[] = shown.seen;
   if (shown.failure?.kind !== 'lease-expired') return undefined;
   const late = seen.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
@@ -94,7 +94,7 @@ function lostLease(shown: Attempt): Signs['harm'] {
   // Some tests have such a write refused on purpose.
   const isUsual = shown.baseline?.seen.some(isRefused) === true;
   const refused = isUsual ? undefined : seen.find(isRefused);
-  if (refused === undefined || linesOf(shown).some((line) => leaseError.test(line)))
+  if (refused === undefined || getOutputLines(shown).some((line) => leaseError.test(line)))
     return undefined;
   const said = `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${refused.text}`;
   return { evidence: 'lost-lease', said };

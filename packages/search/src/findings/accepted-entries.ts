@@ -2,10 +2,10 @@
 import { getRequestClass } from '@corral/witness';
 import { formerKinds } from '../etcd/former-kinds.js';
 import { masked } from '../plan/shapes.js';
-import { failedTests } from '../runners/output.js';
-import { hitOf, linesOf } from '../runs/attempt.js';
+import { findFailedTests } from '../runners/output.js';
+import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import { assertionOf } from './assertion.js';
 
 /** An entry of version 2. The request has no count and no numbers: a race shows one bug at another request each time. */
@@ -30,7 +30,7 @@ export function faultOf({ failure, shown }: Outcome): AcceptedFault {
   return {
     test: assertionOf(shown).tests.join(', '),
     request: masked(failure.name),
-    fault: idOf(failure).replace(/^.*=/s, ''),
+    fault: formatFaultId(failure).replace(/^.*=/s, ''),
   };
 }
 
@@ -39,7 +39,7 @@ export function isAcceptedIn(accepted: ReadonlySet<string>, outcome: Outcome): b
   const entries = [...accepted];
   if (entries.some((entry) => hasTestsAndClass(entry, outcome))) return true;
   // Where the file says which tests fail at this request, an id must not accept it in others.
-  const hit = hitOf(outcome.shown);
+  const hit = findFaultedRequest(outcome.shown);
   const namesTests =
     hit !== undefined && entries.some((entry) => entry.endsWith(`: ${getRequestClass(hit)}`));
   if (namesTests && outcome.shown.test !== undefined) return false;
@@ -50,7 +50,7 @@ export function isAcceptedIn(accepted: ReadonlySet<string>, outcome: Outcome): b
 function hasId(entry: string, { failure, shown }: Outcome): boolean {
   const [, name, count, kind = ''] = /^(.*)#(\d+)=([a-z-]+)$/s.exec(entry) ?? [];
   if (name === undefined) return false;
-  const wanted = idOf(failure).replace(/^.*=/s, '');
+  const wanted = formatFaultId(failure).replace(/^.*=/s, '');
   const isKind = kind === wanted || kind === formerKinds[wanted];
   if (shown.test === undefined) {
     return isKind && name === failure.name && Number(count) === failure.count;
@@ -60,10 +60,10 @@ function hasId(entry: string, { failure, shown }: Outcome): boolean {
 
 /** Version 1: `TEST, TEST: CLASS OF THE REQUEST`, with the names in the runner's output, for any kind of fault. */
 function hasTestsAndClass(entry: string, { shown }: Outcome): boolean {
-  const hit = hitOf(shown);
+  const hit = findFaultedRequest(shown);
   const end = hit && `: ${getRequestClass(hit)}`;
   if (end === undefined || !entry.endsWith(end)) return false;
-  const tests = failedTests(linesOf(shown)).toSorted();
+  const tests = findFailedTests(getOutputLines(shown)).toSorted();
   const names = entry.slice(0, -end.length);
   if (tests.length === 0) return false;
   if (shown.test === undefined) return names === tests.join(', ');

@@ -2,7 +2,7 @@
 import { masked } from '../plan/shapes.js';
 import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import { assertionOf, placeOf } from './assertion.js';
 import type { Ranker } from './rank.js';
 
@@ -64,6 +64,6 @@ function assertionIn({ failure, shown }: Outcome): string {
   const { tests, message, line } = assertion;
   // A run that hangs or says nothing has no assertion to compare.
   const isMute = message.length === 0 || (shown.isHung && !shown.result?.failure);
-  const what = isMute ? [idOf(failure)] : line === undefined ? message.map(masked) : [];
+  const what = isMute ? [formatFaultId(failure)] : line === undefined ? message.map(masked) : [];
   return [...tests, placeOf(assertion), ...what].join('\n');
 }

@@ -1,7 +1,7 @@
 // What a failed run says of itself: which test, which assertion, and where.
-import { failedTests, placeIn, reasonIn } from '../runners/output.js';
-import { linesOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFailedTests, findFailureLocation, extractFailureMessage } from '../runners/output.js';
+import { getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 
 const linesMost = 10;
 
@@ -13,14 +13,14 @@ export type Assertion = {
   readonly line?: number | undefined;
 };
 
-export function assertionOf(run: Attempt): Assertion {
-  const lines = linesOf(run);
-  const tests = run.test === undefined ? failedTests(lines).toSorted() : [run.test];
+export function assertionOf(run: TestRun): Assertion {
+  const lines = getOutputLines(run);
+  const tests = run.test === undefined ? findFailedTests(lines).toSorted() : [run.test];
   if (run.code === 0) return { tests, message: [] };
   const failure = run.result?.failure;
   if (failure === undefined) {
-    const place = run.isHung ? undefined : placeIn(lines);
-    return { tests, message: reasonIn(lines, linesMost), ...place };
+    const place = run.isHung ? undefined : findFailureLocation(lines);
+    return { tests, message: extractFailureMessage(lines, linesMost), ...place };
   }
   const message = failure.message.split('\n').filter((line) => line.trim() !== '');
   return { tests, message: message.slice(0, linesMost), file: failure.file, line: failure.line };

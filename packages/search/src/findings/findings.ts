@@ -1,7 +1,7 @@
 // What a whole search has found.
 import type { RequestFault } from '@corral/witness';
 import type { Aside } from '../plan/subject.js';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import { isSilent, isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { isAcceptedIn } from './accepted-entries.js';
@@ -67,7 +67,7 @@ export type Findings = {
   /** Each ended the search on one stage. */
   readonly problems: readonly Error[];
   /** A baseline run, to compare with a run that has none of its own. */
-  readonly plain?: Attempt;
+  readonly plain?: TestRun;
   readonly coverage?: Coverage;
 };
 

@@ -2,8 +2,8 @@
 import { haveCommonKeys } from '@corral/witness';
 import { masked, shapeOf } from '../plan/shapes.js';
 import { hasCrashedOutsideTest } from '../runners/output.js';
-import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFaultedRequest, getOutputLines, findRetry } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Outcome } from '../runs/examine.js';
 import type { Protocol, Signs } from '../runs/protocol.js';
 import { assertionOf, placeOf } from './assertion.js';
@@ -50,7 +50,7 @@ export const strictRanker: Ranker = () => rankingBy('test-failed', '');
 
 /** `all` are the outcomes of the search so far. */
 export function rankerOf(protocol: Protocol, all: readonly Outcome[]): Ranker {
-  const read = (shown: Attempt): Reading | undefined => readingOf(protocol, shown);
+  const read = (shown: TestRun): Reading | undefined => readingOf(protocol, shown);
   const judged = all.filter(({ verdict, isShared }) => verdict !== 'missed' && isShared !== true);
   // A write whose error is ignored, as in a clean-up, promises nothing.
   const atWrites = judged.filter(
@@ -104,7 +104,7 @@ type Reading = Signs & {
 };
 
 /** `promise` says why the application can be expected to survive a fault. */
-function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): Ranking {
+function rankOf(shown: TestRun, reading: Reading, promise: string | undefined): Ranking {
   const { nature, harm, isReported, isLogged, isRetried } = reading;
   const kind = shown.result?.failure?.kind;
   if (harm !== undefined && !isReported) return rankingBy(harm.evidence, harm.said);
@@ -139,7 +139,7 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   }
   if (isHung)
     return rankingBy('hung', 'The application hung without reporting an error to the test.');
-  if (hasCrashedOutsideTest(linesOf(shown)) || (kind === 'crash' && !isUnretried)) {
+  if (hasCrashedOutsideTest(getOutputLines(shown)) || (kind === 'crash' && !isUnretried)) {
     return rankingBy(
       'crashed',
       'The application crashed with an error other than the injected one.',
@@ -164,13 +164,13 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
 const passedUp = rankingBy('injected-error', 'the injected error was propagated to the test');
 
 /** A search ranks its failed runs again after each run. */
-const readings = new WeakMap<Attempt, Reading | undefined>();
+const readings = new WeakMap<TestRun, Reading | undefined>();
 
-function readingOf(protocol: Protocol, shown: Attempt): Reading | undefined {
+function readingOf(protocol: Protocol, shown: TestRun): Reading | undefined {
   if (readings.has(shown)) return readings.get(shown);
   const signs = protocol.signsOf?.(shown);
-  const hit = hitOf(shown);
-  const usual = new Set(shown.baseline && linesOf(shown.baseline).map(masked));
+  const hit = findFaultedRequest(shown);
+  const usual = new Set(shown.baseline && getOutputLines(shown.baseline).map(masked));
   const showsError = (line: string): boolean =>
     signs?.error?.test(line) === true && !usual.has(masked(line));
   const message = shown.result?.failure?.message.split('\n');
@@ -178,14 +178,14 @@ function readingOf(protocol: Protocol, shown: Attempt): Reading | undefined {
   // The last lines of a run that was killed are whatever it logged last.
   const isReported = (message ?? (shown.isHung ? [] : assertion.message)).some(showsError);
   const where = [...assertion.tests, placeOf(assertion) ?? assertion.message.map(masked)].join();
-  const isRetried = hit !== undefined && retryOf(hit, shown) !== undefined;
+  const isRetried = hit !== undefined && findRetry(hit, shown) !== undefined;
   const later = hit === undefined ? [] : shown.seen.slice(shown.seen.indexOf(hit) + 1);
   const reading = signs && {
     ...signs,
     isErrorAtWrite: signs.nature === 'error' && hit?.sort === 'write' && !shown.failure?.times,
     isReported,
     symptom: isReported ? undefined : where,
-    isLogged: linesOf(shown).some(showsError),
+    isLogged: getOutputLines(shown).some(showsError),
     isRetried,
     isWrittenAgain: later.some(({ text, wrote = [] }) => text === hit?.text && wrote.length > 0),
     isFollowedUp: isRetried || later.some(({ keys = [] }) => haveCommonKeys(keys, hit?.keys ?? [])),

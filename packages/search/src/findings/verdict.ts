@@ -8,7 +8,7 @@ import type { Finding, Findings } from './findings.js';
 export type Verdict = 'broken' | 'survived' | 'passed-up' | 'untested';
 
 /** Accepted findings break nothing any more. */
-export function verdictOf(found: Findings): Verdict {
+export function getVerdict(found: Findings): Verdict {
   return judge(found).verdict;
 }
 

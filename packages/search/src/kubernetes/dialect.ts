@@ -1,6 +1,6 @@
 // Faults of a Kubernetes API server in words for people.
 import type { RequestFaultKind } from '@corral/witness';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 
 const reconcileAgain =
@@ -102,7 +102,7 @@ export const kubernetesDialect: Dialect = {
   isRoutine: ({ sort, answer }) => sort === 'read' && (answer === 'found' || answer === 'listed'),
 };
 
-function explain({ seen }: Attempt): readonly string[] {
+function explain({ seen }: TestRun): readonly string[] {
   const at = seen.findIndex(({ failure }) => failure !== undefined);
   const hit = seen[at];
   if (hit?.sort !== 'write' || hit.failure?.startsWith('killed-') === true) return [];

@@ -1,5 +1,5 @@
 // How the objects of a run with a fault differ from those of its baseline runs. What differs among those is masked.
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Difference } from '../runs/examiner.js';
 import { isMinor, longerHistoriesIn } from './minor.js';
 import { objectsAt, unset, wordsIn } from './objects.js';
@@ -32,8 +32,8 @@ export function isIn(found: readonly Difference[], { key, object }: Difference):
 
 /** Undefined where the objects of the runs are not known. */
 export function differencesOf(
-  run: Attempt,
-  all: readonly Attempt[],
+  run: TestRun,
+  all: readonly TestRun[],
 ): readonly ObjectDifference[] | undefined {
   const known = all.filter(({ changes }) => changes !== undefined);
   const usual = known.filter(({ pause }) => pause === undefined);
@@ -48,8 +48,8 @@ export function differencesOf(
 }
 
 function compare(
-  run: Attempt,
-  baselines: readonly Attempt[],
+  run: TestRun,
+  baselines: readonly TestRun[],
   words: ReadonlySet<string>,
 ): readonly ObjectDifference[] {
   const actual = objectsAt(run, checkTimeOf(run), words);
@@ -58,7 +58,7 @@ function compare(
     baselines.some((one) => stepsOf(one) === stepsOf(run)) &&
     checkTimeOf(run) < run.lengthMs &&
     run.result?.failure?.phase === undefined;
-  const timeIn = (one: Attempt): number => (isAtEnd ? checkTimeOf(one) : sameTimeIn(one, run));
+  const timeIn = (one: TestRun): number => (isAtEnd ? checkTimeOf(one) : sameTimeIn(one, run));
   const usual = baselines.map((one) => objectsAt(one, timeIn(one), words));
   // A test that failed midway may have left the operator time for what the baseline did later.
   const whole = baselines.map((one) =>

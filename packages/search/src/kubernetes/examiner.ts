@@ -2,7 +2,7 @@
 // waited. Nor is a passed one: the objects may have ended differently.
 import { isTestRequest } from '@corral/witness/kubernetes';
 import type { Roles } from '@corral/witness/kubernetes';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Assessment, Examiner, Runs } from '../runs/examiner.js';
 import { judgeFailed } from './failed-test.js';
 import { judgePassed } from './passed-test.js';
@@ -10,9 +10,9 @@ import { senderOf } from './sender.js';
 import { seenIn } from './timeline.js';
 
 export function examinerFor(roles: Roles): Examiner {
-  const known = new WeakMap<Attempt, Attempt>();
+  const known = new WeakMap<TestRun, TestRun>();
   // The first baseline runs were made before anybody knew which client is the test's.
-  const withRoles = (run: Attempt): Attempt => {
+  const withRoles = (run: TestRun): TestRun => {
     const marked = known.get(run) ?? {
       ...run,
       seen: seenIn(run).map((one) =>

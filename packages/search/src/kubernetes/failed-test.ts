@@ -3,8 +3,8 @@ import { findWatchesEnd } from '@corral/witness/kubernetes';
 import { assertionOf, placeOf } from '../findings/assertion.js';
 import { masked } from '../plan/shapes.js';
 import { hasCrashedOutsideTest } from '../runners/output.js';
-import { hitOf, linesOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { HarmEvidence, Judgement, NextRun, Runs } from '../runs/examiner.js';
 import { differencesOf, duplicateSaid, isDuplicate } from './differences.js';
 import {
@@ -85,19 +85,20 @@ export function judgeFailed({ faulted, baselines, isStrict }: Runs): Judgement {
 }
 
 /** A clean-up that has no time for the pause says nothing about the checks before it. */
-function failsBy(control: Attempt, failed: Attempt): boolean {
-  const isInCleanUp = ({ result }: Attempt): boolean => result?.failure?.phase === 'clean-up';
+function failsBy(control: TestRun, failed: TestRun): boolean {
+  const isInCleanUp = ({ result }: TestRun): boolean => result?.failure?.phase === 'clean-up';
   return control.code !== 0 && (!isInCleanUp(control) || isInCleanUp(failed));
 }
 
 /** A test that panics in its own code does not count: it may just have met an object that was not ready. */
-export function crashIn(run: Attempt, baselines: readonly Attempt[]): string | undefined {
+export function crashIn(run: TestRun, baselines: readonly TestRun[]): string | undefined {
   if (run.code === 0) return undefined;
-  if (!run.isHung && hasCrashedOutsideTest(linesOf(run))) return 'The operator crashed.';
-  const kind = hitOf(run)?.failure ?? '';
+  if (!run.isHung && hasCrashedOutsideTest(getOutputLines(run))) return 'The operator crashed.';
+  const kind = findFaultedRequest(run)?.failure ?? '';
   // These end its watches, too.
-  if (/^(killed-|watch-|restarted)/.test(kind) || hitOf(run)?.sort === 'watch') return undefined;
-  const hasStopped = (one: Attempt): boolean => {
+  if (/^(killed-|watch-|restarted)/.test(kind) || findFaultedRequest(run)?.sort === 'watch')
+    return undefined;
+  const hasStopped = (one: TestRun): boolean => {
     const failedAt = one.result?.failure?.at;
     const end = failedAt === undefined ? checkTimeOf(one) : failedAt - one.from;
     return end - findWatchesEnd(seenIn(one)) >= stoppedMs;
@@ -108,7 +109,7 @@ export function crashIn(run: Attempt, baselines: readonly Attempt[]): string | u
 }
 
 /** While no request failed and no object changed, the operator logged an error that it also logs without the fault. */
-function meetsProvokedError(run: Attempt, baselines: readonly Attempt[]): boolean {
+function meetsProvokedError(run: TestRun, baselines: readonly TestRun[]): boolean {
   const until = checkTimeOf(run);
   const from = until - quietMsOf(run);
   const errorsIn = (lines: readonly string[]): readonly string[] =>
@@ -120,6 +121,8 @@ function meetsProvokedError(run: Attempt, baselines: readonly Attempt[]): boolea
   const lines = run.output.filter(
     ({ at }) => at - run.from > from + retriesMs && at - run.from < until,
   );
-  const usual = new Set(baselines.flatMap((one) => errorsIn(linesOf(one))));
-  return !hasFailed && errorsIn(linesOf({ output: lines })).some((error) => usual.has(error));
+  const usual = new Set(baselines.flatMap((one) => errorsIn(getOutputLines(one))));
+  return (
+    !hasFailed && errorsIn(getOutputLines({ output: lines })).some((error) => usual.has(error))
+  );
 }

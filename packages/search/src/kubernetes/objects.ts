@@ -1,6 +1,6 @@
 // The objects of a run at one moment, in a form that can be compared with those of another run.
 import type { ObjectChange } from '@corral/witness/kubernetes';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 
 type KubernetesObject = ObjectChange['object'];
 /** By path, as JSON. */
@@ -34,7 +34,7 @@ const word = /[\p{L}\p{N}]+/gu;
 const listKeys = ['type', 'name', 'key'];
 
 /** The words in names of objects that all of these runs have. Others are random. */
-export function wordsIn(baselines: readonly Attempt[]): ReadonlySet<string> {
+export function wordsIn(baselines: readonly TestRun[]): ReadonlySet<string> {
   const [first = [], ...others] = baselines.map((run) =>
     changesIn(run).flatMap(
       ({ object: { metadata } }) => (metadata.generateName ?? metadata.name).match(word) ?? [],
@@ -46,7 +46,7 @@ export function wordsIn(baselines: readonly Attempt[]): ReadonlySet<string> {
 
 /** By `Order tea in shop`. */
 export function objectsAt(
-  run: Attempt,
+  run: TestRun,
   at: number,
   words: ReadonlySet<string>,
 ): ReadonlyMap<string, Family> {
@@ -89,10 +89,10 @@ function familyOf(history: readonly ObjectChange[], steady: (text: string) => st
   };
 }
 
-const changeTimes = new WeakMap<Attempt, readonly number[]>();
+const changeTimes = new WeakMap<TestRun, readonly number[]>();
 
 /** When objects changed in more than their time stamps; without their history, when somebody wrote one. */
-export function changeTimesIn(run: Attempt): readonly number[] {
+export function changeTimesIn(run: TestRun): readonly number[] {
   if (run.changes === undefined)
     return run.seen.flatMap(({ at, wrote = [] }) => (wrote.length > 0 ? at : []));
   const known = changeTimes.get(run);
@@ -109,7 +109,7 @@ export function changeTimesIn(run: Attempt): readonly number[] {
   return times;
 }
 
-function changesIn({ changes = [] }: Attempt): readonly ObjectChange[] {
+function changesIn({ changes = [] }: TestRun): readonly ObjectChange[] {
   return changes.filter(({ object }) => !ignoredKinds.test(object.kind));
 }
 

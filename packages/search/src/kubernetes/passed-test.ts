@@ -1,7 +1,7 @@
 // Harm that no test asserts: differences between the objects of passed runs with a fault and without it.
 import { settledMs } from '@corral/witness/kubernetes';
-import { hitOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFaultedRequest } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Judgement, NextRun, Runs } from '../runs/examiner.js';
 import { differencesOf, duplicateSaid, isDuplicate, isIn } from './differences.js';
 import type { ObjectDifference } from './differences.js';
@@ -24,13 +24,13 @@ const proof = { sightings: 3, missesMost: 1, baselines: 4, baselinesPerMiss: 2 }
 type Sighted = {
   readonly differences: readonly ObjectDifference[];
   /** The runs that show them, the one whose operator had most time first. */
-  readonly runs: readonly Attempt[];
+  readonly runs: readonly TestRun[];
 };
 
 export function judgePassed({ faulted, baselines }: Runs): Judgement {
   const [first] = faulted;
   const harmless = { shown: first, differences: [] };
-  if ((hitOf(first)?.at ?? 0) >= checkTimeOf(first)) return harmless;
+  if ((findFaultedRequest(first)?.at ?? 0) >= checkTimeOf(first)) return harmless;
   // A test that was made to wait may have failed for that.
   const failed = faulted.filter((run) => run.code !== 0 && (!run.pause || crashIn(run, baselines)));
   if (failed[0] !== undefined) {
@@ -103,7 +103,7 @@ export function judgePassed({ faulted, baselines }: Runs): Judgement {
 }
 
 /** Of the differences of the first run, those that no pause has removed, and that come most often. */
-function sightedIn(faulted: readonly Attempt[], baselines: readonly Attempt[]): Sighted {
+function sightedIn(faulted: readonly TestRun[], baselines: readonly TestRun[]): Sighted {
   const all = faulted.map((run) => ({ run, found: differencesOf(run, baselines) ?? [] }));
   const lasting = (all[0]?.found ?? []).filter((one) =>
     all.every(({ run, found }) => run.pause === undefined || one.isSurplus || isIn(found, one)),

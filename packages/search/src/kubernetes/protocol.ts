@@ -10,7 +10,7 @@ import {
   inferRoles,
 } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Protocol } from '../runs/protocol.js';
 import { examinerFor } from './examiner.js';
 import { seenIn } from './timeline.js';
@@ -37,7 +37,7 @@ export function kubernetesProtocol({
 }: {
   readonly operator: string | undefined;
 }): Protocol {
-  const rolesIn = (plain: readonly Attempt[]): Roles => {
+  const rolesIn = (plain: readonly TestRun[]): Roles => {
     const usesDirect = plain.some((run) => run.usesDirect === true);
     return inferRoles(plain.flatMap(seenIn), { usesDirect, word: operator });
   };

@@ -4,8 +4,8 @@ import { injectedMark } from '@corral/witness';
 import { isSenderAmbiguous } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
 import { assertionOf } from '../findings/assertion.js';
-import { hitOf, linesOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Assessment, Runs } from '../runs/examiner.js';
 import { seenIn } from './timeline.js';
 
@@ -21,7 +21,7 @@ const testFile = /\S*(_test\.go|Test\.java|Test\b)/g;
 const lostResponse = /INTERNAL_ERROR; received from peer|socket hang up/;
 
 export function senderOf({ faulted: [first], siblings }: Runs, roles: Roles): Sender {
-  const hit = hitOf(first) as KubernetesRequestRecord | undefined;
+  const hit = findFaultedRequest(first) as KubernetesRequestRecord | undefined;
   if (hit === undefined) return 'application';
   // Code of the operator that a test calls may send from a thread of its own.
   if (hit.sender !== undefined) return senderIn(first) === 'test' ? 'test' : 'application';
@@ -31,11 +31,11 @@ export function senderOf({ faulted: [first], siblings }: Runs, roles: Roles): Se
   return [first, ...siblings].map(senderIn).find((one) => one !== 'unknown') ?? 'unknown';
 }
 
-function senderIn(run: Attempt): Sender {
+function senderIn(run: TestRun): Sender {
   const isLost = run.failure?.kind === 'answer-lost';
   const hasError = (text: string): boolean =>
     text.includes(injectedMark) || (isLost && lostResponse.test(text));
-  const isLogged = linesOf(run).some(
+  const isLogged = getOutputLines(run).some(
     (line) => hasError(line) && logLine.test(line) && ofController.test(line.replace(testFile, '')),
   );
   // A status that the test prints may have it from the operator.

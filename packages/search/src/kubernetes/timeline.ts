@@ -6,19 +6,19 @@ import {
   findWatchesEnd,
 } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord } from '@corral/witness/kubernetes';
-import { hitOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findFaultedRequest } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import { changeTimesIn } from './objects.js';
 
 /** Where no runner tells the phases, the last deletes of a test are its clean-up if the operator ends this soon after. */
 const cleanUpMs = 1_000;
 
-export function seenIn({ seen }: Attempt): readonly KubernetesRequestRecord[] {
+export function seenIn({ seen }: TestRun): readonly KubernetesRequestRecord[] {
   return seen as readonly KubernetesRequestRecord[];
 }
 
 /** The moment at which the objects of a run count: before its clean-up, or where the clean-up failed. */
-export function checkTimeOf(run: Attempt): number {
+export function checkTimeOf(run: TestRun): number {
   const { result, from, lengthMs } = run;
   const seen = seenIn(run);
   const failure = result?.failure;
@@ -43,31 +43,31 @@ export function checkTimeOf(run: Attempt): number {
 }
 
 /** How many writes the test had made by then. */
-export function stepsOf(run: Attempt): number {
+export function stepsOf(run: TestRun): number {
   const time = checkTimeOf(run);
   return findTestWrites(seenIn(run)).filter(({ at }) => at < time).length;
 }
 
 /** The moment in a baseline run at which its test was as far as that of `run`. */
-export function sameTimeIn(baseline: Attempt, run: Attempt): number {
+export function sameTimeIn(baseline: TestRun, run: TestRun): number {
   const writes = findTestWrites(seenIn(baseline));
   if (run.code === 0 || writes.length === 0) return checkTimeOf(baseline);
   return writes[stepsOf(run)]?.at ?? baseline.lengthMs;
 }
 
 /** For how long the operator had left the objects as they were, although it was running and the fault was over. */
-export function quietMsOf(run: Attempt): number {
+export function quietMsOf(run: TestRun): number {
   const seen = seenIn(run);
   const until = Math.min(checkTimeOf(run), operatorEndOf(run));
   const faultEnd = findFaultEnd(seen);
   // A watch that is never resumed is the operator's doing.
-  const healed = faultEnd === Infinity ? (hitOf(run)?.at ?? 0) : faultEnd;
+  const healed = faultEnd === Infinity ? (findFaultedRequest(run)?.at ?? 0) : faultEnd;
   const last = changeTimesIn(run).findLast((at) => at < until) ?? 0;
   return until - Math.max(healed, last);
 }
 
 /** How long after the test had given up the objects were still changing; undefined if they were not. */
-export function lateMsOf(run: Attempt): number | undefined {
+export function lateMsOf(run: TestRun): number | undefined {
   const failedAt = run.result?.failure?.at;
   if (failedAt === undefined) return undefined;
   const [from, until] = [failedAt - run.from, checkTimeOf(run)];
@@ -76,7 +76,7 @@ export function lateMsOf(run: Attempt): number | undefined {
 }
 
 /** Until when the operator is known to have been running. */
-function operatorEndOf(run: Attempt): number {
+function operatorEndOf(run: TestRun): number {
   const seen = seenIn(run);
   const watchesEnd = findWatchesEnd(seen);
   if (findFaultEnd(seen) < Infinity) return watchesEnd;
@@ -85,7 +85,7 @@ function operatorEndOf(run: Attempt): number {
 }
 
 /** Infinity where the runner does not tell. */
-function cleanUpTimeOf({ result, from }: Attempt): number {
+function cleanUpTimeOf({ result, from }: TestRun): number {
   return (result?.phases?.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity) - from;
 }
 

@@ -1,6 +1,6 @@
 // The order of a search: a fault for every test before a second one for any, the most promising first.
 import type { RequestFault, RecordedRequest } from '@corral/witness';
-import { idOf } from '../runs/failure-id.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import { masked } from './shapes.js';
 import { sharedAmong } from './shared-requests.js';
 import type { Planned, Subject } from './subject.js';
@@ -115,8 +115,8 @@ export class Plan {
   }
 
   drop({ subject, planned }: Target): void {
-    const id = idOf(planned.failure);
-    subject.planned = subject.planned.filter(({ failure }) => idOf(failure) !== id);
+    const id = formatFaultId(planned.failure);
+    subject.planned = subject.planned.filter(({ failure }) => formatFaultId(failure) !== id);
   }
 
   /** The fault has had its run. */

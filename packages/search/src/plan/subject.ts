@@ -2,9 +2,9 @@
 import { applyVocabulary } from '@corral/witness';
 import type { RequestFault, RecordedRequest, KeyVocabulary } from '@corral/witness';
 import type { Test } from '../runners/runner.js';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Outcome, PlainRuns } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import type { Choice, Protocol } from '../runs/protocol.js';
 import { shapeOf, vocabularyOf } from './shapes.js';
 
@@ -25,7 +25,7 @@ export type Aside = {
     | 'skipped'
     | 'not-run'
     | 'too-slow';
-  readonly shown: Attempt;
+  readonly shown: TestRun;
 };
 
 /** A fault that is still to try. */
@@ -47,7 +47,7 @@ export type Trial = {
   /** The fault has its name by this one. */
   readonly vocabulary: KeyVocabulary;
   /** Further runs with the fault, which the protocol's examiner has asked for. */
-  readonly repeats: Attempt[];
+  readonly repeats: TestRun[];
   /** It has been repeated for a proof, whatever came of that. */
   isConfirmed?: boolean;
 };
@@ -60,9 +60,9 @@ export class Subject {
   /** Its subtests do not take its place. */
   isUndivided = false;
   /** Those that its faults are planned from, passed or not. */
-  readonly baselines: Attempt[] = [];
+  readonly baselines: TestRun[] = [];
   /** Runs without a fault, to compare others with. */
-  readonly references: Attempt[] = [];
+  readonly references: TestRun[] = [];
   readonly plain: PlainRuns = { tries: 0, failed: 0 };
   readonly trials: Trial[] = [];
   /** Faults that would hit the test's own requests. */
@@ -89,7 +89,7 @@ export class Subject {
     this.#protocol = protocol;
   }
 
-  get passed(): readonly Attempt[] {
+  get passed(): readonly TestRun[] {
     return this.baselines.filter(({ code }) => code === 0);
   }
 
@@ -108,14 +108,14 @@ export class Subject {
     return this.usualMs + patienceMs;
   }
 
-  addBaseline(run: Attempt): void {
+  addBaseline(run: TestRun): void {
     this.baselines.push(run);
     this.plain.tries += 1;
     if (run.code !== 0) this.plain.failed += 1;
     else this.addReference(run);
   }
 
-  addReference(run: Attempt, { isNeeded = false } = {}): void {
+  addReference(run: TestRun, { isNeeded = false } = {}): void {
     if (isNeeded || this.references.length < referencesMost) this.references.push(run);
   }
 
@@ -134,10 +134,12 @@ export class Subject {
           ...choice.similar.map((one, i) => this.toPlanned(one, 'similar', i)),
         ];
     const had = new Set(
-      [...this.trials.map(({ outcome }) => outcome.failure), ...this.ofTest].map(idOf),
+      [...this.trials.map(({ outcome }) => outcome.failure), ...this.ofTest].map(formatFaultId),
     );
     const hasRequests = this.requests.length > 0;
-    this.planned = all.filter((one) => hasRequests && !had.has(idOf(one.failure)) && isWanted(one));
+    this.planned = all.filter(
+      (one) => hasRequests && !had.has(formatFaultId(one.failure)) && isWanted(one),
+    );
   }
 
   /** A search may have named these faults from fewer baseline runs, and so with other stars. */
@@ -150,7 +152,7 @@ export class Subject {
     const { races } = this.#learn(all.findLast(knows) ?? vocabularyOf(this.baselines));
     // The name of a fault does not tell how long a rival takes.
     const asSeen = (one: RequestFault): RequestFault =>
-      races.find((race) => idOf(race) === idOf(one)) ?? one;
+      races.find((race) => formatFaultId(race) === formatFaultId(one)) ?? one;
     // In the order given, whatever a plan would prefer.
     this.planned = only.map((one, i) => ({
       ...this.toPlanned(asSeen(one), 'case', i),

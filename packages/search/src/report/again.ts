@@ -1,7 +1,7 @@
 // The command line that repeats one fault.
 import { shellQuote } from '@corral/kit';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { formatFaultId } from '../runs/fault-id.js';
 
 /** How the search was started. All but `command` are quoted for a shell. */
 export type Origin = {
@@ -19,7 +19,7 @@ export function againWith({ failure, shown }: Outcome, origin: Origin): string {
     'corral try',
     ...(shown.test === undefined ? [] : ['--test', shellQuote(shown.test)]),
     '--only',
-    shellQuote(idOf(failure)),
+    shellQuote(formatFaultId(failure)),
     ...options,
     '--',
     ...command.map(shellQuote),

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import type { RequestFault } from '@corral/witness';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import { dialectOf } from './words.js';
 
 export type AsTest = {
@@ -30,7 +30,7 @@ const languages: readonly Language[] = [
 export function asTest(
   failure: RequestFault,
   command: readonly string[],
-  shown: Attempt,
+  shown: TestRun,
 ): AsTest | undefined {
   const { kind, count, times = 1 } = failure;
   if (failure.name === '' || kind.startsWith('killed-') || times > 1) return undefined;

@@ -4,7 +4,7 @@ import { assertionOf, placeOf } from '../findings/assertion.js';
 import type { Coverage, Findings } from '../findings/findings.js';
 import { clearIn } from '../findings/verdict.js';
 import type { Aside } from '../plan/subject.js';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 
 /** After the name of the test. */
 export const asideWords: Readonly<Record<Aside['reason'], string>> = {
@@ -20,7 +20,7 @@ export const asideWords: Readonly<Record<Aside['reason'], string>> = {
 const messageMost = 160;
 
 /** Why a run failed, in one line. */
-export function briefly(run: Attempt): string {
+export function briefly(run: TestRun): string {
   const assertion = assertionOf(run);
   if (run.isHung && run.result?.failure === undefined) return 'it hung and was killed';
   const text = assertion.message.map((line) => line.trim()).join(' ');

@@ -1,7 +1,7 @@
 // One finding for people: what the test lost, how that came, and how to see it again.
 import { assertionOf, placeOf } from '../findings/assertion.js';
 import type { Finding } from '../findings/findings.js';
-import type { Attempt } from '../runs/attempt.js';
+import type { TestRun } from '../runs/test-run.js';
 import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { adviceOn } from './advice.js';
@@ -48,7 +48,7 @@ export function renderToReview({ outcome, alike, ranking }: Finding, origin: Ori
 }
 
 /** What was lost or doubled, as the test says it. */
-function endOf(shown: Attempt): string {
+function endOf(shown: TestRun): string {
   const assertion = assertionOf(shown);
   const place = placeOf(assertion);
   const lines = [

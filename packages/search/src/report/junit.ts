@@ -4,7 +4,7 @@ import { assertionOf, placeOf } from '../findings/assertion.js';
 import { outcomesOf } from '../findings/findings.js';
 import type { Finding, Findings, Untried } from '../findings/findings.js';
 import { isFresh, judge } from '../findings/verdict.js';
-import { linesOf } from '../runs/attempt.js';
+import { getOutputLines } from '../runs/test-run.js';
 import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { againWith } from './again.js';
@@ -99,7 +99,7 @@ function evidenceOf(outcome: Outcome, { ranking }: Finding, origin: Origin): str
     placeOf(assertion) ?? '',
     ...diffOf(outcome.differences ?? []),
     again,
-    ...linesOf(outcome.shown),
+    ...getOutputLines(outcome.shown),
   ];
   return lines.filter((line) => line !== '').join('\n');
 }

@@ -1,16 +1,16 @@
 // Findings as one object for programs, which -o json and -o yaml print.
 import { assertionOf } from '../findings/assertion.js';
 import type { Coverage, Finding, Findings, Untried } from '../findings/findings.js';
-import { verdictOf } from '../findings/verdict.js';
-import { linesOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { getVerdict } from '../findings/verdict.js';
+import { getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf, requestsOf } from '../runs/failure-id.js';
+import { formatFaultId, listRequestIds } from '../runs/fault-id.js';
 import { againWith } from './again.js';
 import { whyMissed } from './words.js';
 
 /** See `Origin` for the last three. */
-export function objectOf(
+export function toReportObject(
   found: Findings,
   command: readonly string[],
   options: readonly string[] = [],
@@ -35,7 +35,7 @@ export function objectOf(
   });
   return {
     command,
-    verdict: verdictOf(found),
+    verdict: getVerdict(found),
     findings: found.findings.map(ranked),
     toReview: found.toReview.map(ranked),
     passedUp: found.passedUp.map((one) => ({ ...short(one), assertion: assertionIn(one.shown) })),
@@ -43,9 +43,9 @@ export function objectOf(
     unattributed: found.unattributed.map(short),
     unclear: found.unclear.map((one) => ({ ...short(one), ...whole(one) })),
     missed: found.missed.map((one) => ({ ...short(one), why: whyMissed(one) })),
-    untried: found.untried.map(idOf),
-    similar: found.similar.map(idOf),
-    ofTest: requestsOf(found.ofTest),
+    untried: found.untried.map(formatFaultId),
+    similar: found.similar.map(formatFaultId),
+    ofTest: listRequestIds(found.ofTest),
     problems: found.problems.map(({ message }) => message),
     coverage: found.coverage && coverageIn(found.coverage, found.untried),
   };
@@ -53,7 +53,7 @@ export function objectOf(
 
 function short({ failure, shown, failed, tries, plainFailed, plainTries }: Outcome): object {
   return {
-    id: idOf(failure),
+    id: formatFaultId(failure),
     test: shown.test,
     ...failure,
     failed,
@@ -64,10 +64,10 @@ function short({ failure, shown, failed, tries, plainFailed, plainTries }: Outco
 }
 
 function whole({ shown }: Outcome): object {
-  return { output: linesOf(shown), requests: shown.seen };
+  return { output: getOutputLines(shown), requests: shown.seen };
 }
 
-function assertionIn(run: Attempt): object {
+function assertionIn(run: TestRun): object {
   const { tests, message, file, line } = assertionOf(run);
   return { tests, message: message.join('\n'), file, line };
 }
@@ -85,7 +85,7 @@ function coverageIn(coverage: Coverage, untried: readonly Untried[]): object {
       reason,
       assertion: shown.code === 0 ? undefined : assertionIn(shown),
     })),
-    untried: untried.map((one) => ({ test: one.test ?? null, id: idOf(one) })),
+    untried: untried.map((one) => ({ test: one.test ?? null, id: formatFaultId(one) })),
     spentMs: Math.round(spentMs),
     completeMs: Math.round(completeMs),
   };

@@ -5,7 +5,7 @@ import type { Finding, Findings } from '../findings/findings.js';
 import { isFresh, judge } from '../findings/verdict.js';
 import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { requestsOf } from '../runs/failure-id.js';
+import { listRequestIds } from '../runs/fault-id.js';
 import {
   lineOfAside,
   sentenceOnCounts,
@@ -87,7 +87,7 @@ function accountOf(found: Findings): readonly string[] {
       absent.filter(isRace),
     ),
     ...(isNothing ? missed.slice(0, 1).flatMap(sentInstead) : []),
-    ...listOf(`- ${ofTestSaid}`, requestsOf(found.ofTest), String),
+    ...listOf(`- ${ofTestSaid}`, listRequestIds(found.ofTest), String),
     ...listOf(`- ${unattributedSaid}`, found.unattributed, titleOf),
     ...listOf('- accepted in corral-try.json', accepted.flatMap(outcomesOf), titleOf),
     ...listOf(

@@ -1,8 +1,8 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
 import type { RecordedRequest } from '@corral/witness';
-import { cameFirst } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findCompetingWrite } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import { dialectOf, retryAfterError, saidOf } from './words.js';
 
 const before = 3;
@@ -13,11 +13,11 @@ type Row = { readonly first: RecordedRequest; last: RecordedRequest; times: numb
 
 type Line = { readonly at: number; readonly text: string };
 
-export function traceOf(shown: Attempt): string {
+export function traceOf(shown: TestRun): string {
   const { seen, failure } = shown;
   const hit = seen.find((one) => one.failure !== undefined);
   const isHeld = failure?.kind === 'overtaken';
-  const second = hit && (isHeld ? cameFirst : retryAfterError)(hit, shown);
+  const second = hit && (isHeld ? findCompetingWrite : retryAfterError)(hit, shown);
   const secondMark = isHeld ? '  <- concurrent request' : '  <- retry';
   const dialect = dialectOf(shown);
   const cleanUpAt = marksOf(shown).find(({ text }) => text === '[clean-up]')?.at ?? Infinity;
@@ -46,7 +46,7 @@ export function traceOf(shown: Attempt): string {
 }
 
 /** The phases of the test and its failure, where its runner tells their times. */
-function marksOf({ result, from }: Attempt): readonly Line[] {
+function marksOf({ result, from }: TestRun): readonly Line[] {
   const phases = (result?.phases ?? []).map(({ phase, at }) => ({ at, text: `[${phase}]` }));
   const failedAt = result?.failure?.at;
   const failure = failedAt === undefined ? [] : [{ at: failedAt, text: 'the test fails' }];
@@ -54,7 +54,7 @@ function marksOf({ result, from }: Attempt): readonly Line[] {
 }
 
 /** Explains the parts of a trace that do not explain themselves. */
-export function legendOf({ seen }: Attempt): readonly string[] {
+export function legendOf({ seen }: TestRun): readonly string[] {
   const senders = new Set(seen.map(senderOf));
   const hasLetters = senders.size > 1 && [...senders].some((one) => /^[A-Z]/.test(one));
   const hit = seen.find(({ failure }) => failure !== undefined);

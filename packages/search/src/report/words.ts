@@ -5,12 +5,12 @@ import { etcdDialect } from '../etcd/dialect.js';
 import type { Findings, Untried } from '../findings/findings.js';
 import { kubernetesDialect } from '../kubernetes/dialect.js';
 import { userAgentAdvice } from '../kubernetes/user-agent.js';
-import { retryOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { findRetry } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import { briefly } from './coverage.js';
 import { briefDiffOf } from './differences.js';
 
@@ -22,7 +22,7 @@ const dialects: Readonly<Record<ProtocolName, Dialect>> = {
 export const ofTestSaid = 'skipped, because the request seems to come from the test code';
 export const unattributedSaid = 'not counted, because the request may come from the test code';
 
-export function dialectOf({ protocol }: Attempt): Dialect {
+export function dialectOf({ protocol }: TestRun): Dialect {
   return dialects[protocol];
 }
 
@@ -62,12 +62,12 @@ export function responseOf({ answer }: RecordedRequest): string | undefined {
 }
 
 /** Some faults let the request succeed. The same request after that is new work, not a retry. */
-export function retryAfterError(hit: RecordedRequest, run: Attempt): RecordedRequest | undefined {
+export function retryAfterError(hit: RecordedRequest, run: TestRun): RecordedRequest | undefined {
   const { failure, answer, sort } = hit;
   const { go, back } = (failure && dialectOf(run).wordsOf(failure, hit)?.arrows) ?? {};
   const isError = answer === undefined || /^(refused: |[45]\d\d )/.test(answer);
   const hasFailed = isError || go === 'broken' || back === 'broken';
-  return hasFailed && sort !== 'event' ? retryOf(hit, run) : undefined;
+  return hasFailed && sort !== 'event' ? findRetry(hit, run) : undefined;
 }
 
 export function saidOf(request: RecordedRequest, dialect: Dialect): string {
@@ -79,7 +79,7 @@ export function saidOf(request: RecordedRequest, dialect: Dialect): string {
 /** `TestLock: Put a#1=refused`; without a test for the whole command. */
 export function labelOf(one: Outcome | Untried): string {
   const [test, failure] = 'shown' in one ? [one.shown.test, one.failure] : [one.test, one];
-  return test === undefined ? idOf(failure) : `${test}: ${idOf(failure)}`;
+  return test === undefined ? formatFaultId(failure) : `${test}: ${formatFaultId(failure)}`;
 }
 
 /** As `labelOf`, but for people: JUnit's test names have to stay the same. */
@@ -89,7 +89,7 @@ export function titleOf(one: Outcome | Untried): string {
 
 /** The ID that `--only` accepts, with an explanation if it names no request. */
 export function describeFault(failure: RequestFault): string {
-  return idOf(failure) + noteOn(failure);
+  return formatFaultId(failure) + noteOn(failure);
 }
 
 function noteOn({ kind }: RequestFault): string {
@@ -101,7 +101,7 @@ export function occurrenceOf({ count, times }: RequestFault): string {
 }
 
 /** After "Your test". */
-export function howItEnded({ code, isHung, lengthMs }: Attempt): string {
+export function howItEnded({ code, isHung, lengthMs }: TestRun): string {
   if (code === 0) return 'passed, but the objects ended up in a different state';
   return isHung
     ? `hung and was killed after ${(lengthMs / 1000).toFixed(1)} s (--run-timeout allows more time)`

@@ -21,7 +21,7 @@ const goFailure = /^\s*--- FAIL: /;
 const widthMax = 100;
 const colours = /\u001b\[[\d;]*m/g;
 
-export function failedTests(lines: readonly string[]): readonly string[] {
+export function findFailedTests(lines: readonly string[]): readonly string[] {
   const names = lines.flatMap((line) => {
     const plain = line.replace(colours, '');
     const found = patterns
@@ -36,7 +36,10 @@ export function failedTests(lines: readonly string[]): readonly string[] {
  * The last lines say why a test failed. TAP (`node --test`) ends with numbers, and has the reason before them; so has a
  * program in JavaScript that ends by an error, with the places of its code behind it, and unittest in Python. Go has it below the name of the test.
  */
-export function reasonIn(lines: readonly string[], linesMax: number): readonly string[] {
+export function extractFailureMessage(
+  lines: readonly string[],
+  linesMax: number,
+): readonly string[] {
   if (/^Node\.js v\d/.test(lines.at(-1) ?? '')) {
     const error = lines.findLastIndex((line) => /^[\w$.[]*(?:Error|Exception)\b/.test(line));
     const said = lines.slice(Math.max(0, error)).filter((line) => !/^\s+at /.test(line));
@@ -105,7 +108,7 @@ function placesIn(lines: readonly string[]): readonly Place[] {
 }
 
 /** Where a test failed, for output that no adapter reads. Undefined where it does not say. */
-export function placeIn(lines: readonly string[]): Place | undefined {
+export function findFailureLocation(lines: readonly string[]): Place | undefined {
   const inGinkgo = lines.findLast((line) => /^\s*In \[\w+\] at: /.test(line));
   if (inGinkgo !== undefined) return placesIn([inGinkgo])[0];
   const inTests = (some: readonly string[]): readonly Place[] =>

@@ -1,5 +1,11 @@
 // What a search needs from a test runner: its tests, a command for each, and what became of one.
 
+/**
+ * The environment variable that names the hold file of a run. While that file exists, a runner
+ * plug-in waits between the body of the test and its cleanup.
+ */
+export const holdFileVariable = 'CORRAL_TRY_HOLD';
+
 /** A process to start. Every one runs with the variables of the cluster. */
 export type Invocation = {
   readonly words: readonly string[];
@@ -19,7 +25,7 @@ export type Exit = {
   readonly lines: readonly string[];
 };
 
-export type Workbench = {
+export type RunnerContext = {
   /** The directory of the user's command. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -35,9 +41,9 @@ export type Runner = {
   /** For people: `go test`. */
   readonly name: string;
   /** By the command line and small files alone: it starts nothing. */
-  recognizes(command: readonly string[], where: Pick<Workbench, 'cwd' | 'env'>): boolean;
-  /** The tests that the command would run, with its filters applied, in the runner's order. Throws CannotList. */
-  list(command: readonly string[], bench: Workbench): Promise<readonly Test[]>;
+  recognizes(command: readonly string[], where: Pick<RunnerContext, 'cwd' | 'env'>): boolean;
+  /** The tests that the command would run, with its filters applied, in the runner's order. Throws TestListingError. */
+  list(command: readonly string[], bench: RunnerContext): Promise<readonly Test[]>;
 };
 
 export type Test = {
@@ -48,13 +54,18 @@ export type Test = {
   /** This test with those that it may depend on. A search takes that where this one fails alone. */
   readonly parent?: Test | undefined;
   /** One run of this test alone. Several may be under way at once, so each has its own result file. */
-  start(): TestRun;
+  start(): PreparedRun;
 };
 
-export type TestRun = {
+export type PreparedRun = {
   readonly invocation: Invocation;
   /** The process may have crashed or been killed. Throws only for a report above the size limit. */
   read(exit: Exit): TestResult;
+  /**
+   * Polled while the process runs. True once the runner has reported its final result and has run
+   * all cleanup, so that only leftover threads or handles can keep the process alive.
+   */
+  hasFinished?(): boolean;
   /** Where the running process can be asked what its test is doing. */
   readonly inspector?: Inspector;
 };
@@ -100,6 +111,17 @@ export type TestFailure = {
   readonly kind: 'assertion' | 'error' | 'timeout' | 'crash';
   /** With the messages of its causes, without stack frames. */
   readonly message: string;
+  /**
+   * Whose code raised the error or panicked, judged by the innermost stack frame that belongs to
+   * neither the test framework nor an assertion library. A returned error that the test reports
+   * comes from the `application`. Undefined for assertions, and if the runner cannot tell.
+   */
+  readonly origin?: 'test' | 'application';
+  /**
+   * Whether the test may have discarded an error before it failed. Only set for Go, where a test
+   * can ignore an error by accident.
+   */
+  readonly mayIgnoreErrors?: boolean;
   /** The assertion, or else the innermost place in the test's own file. Relative to the user's directory if below it. */
   readonly file?: string;
   readonly line?: number;
@@ -110,4 +132,4 @@ export type TestFailure = {
 };
 
 /** Why the tests of a command cannot be run one at a time. The search says so, and runs the whole command. */
-export class CannotList extends Error {}
+export class TestListingError extends Error {}

@@ -2,8 +2,8 @@
 import { mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { errorMessage, readLimited } from '@corral/kit';
-import { CannotList } from './runner.js';
-import type { Runner, Test, Workbench } from './runner.js';
+import { TestListingError } from './runner.js';
+import type { Runner, Test, RunnerContext } from './runner.js';
 
 const listBytesMax = 16 * 1024 * 1024;
 const testsMax = 100_000;
@@ -27,26 +27,28 @@ export function templateRunner(listCommand: string): Runner {
   };
 }
 
-async function listNames(listCommand: string, bench: Workbench): Promise<readonly string[]> {
+async function listNames(listCommand: string, bench: RunnerContext): Promise<readonly string[]> {
   const stdoutFile = join(mkdtempSync(join(bench.scratch, 'list-')), 'tests.txt');
   const { code, lines } = await bench.exec({ words: ['sh', '-c', listCommand], stdoutFile });
   const subject = `the --list command (${listCommand})`;
   if (code !== 0) {
-    throw new CannotList([`${subject} exited with ${code}`, ...lines.slice(-10)].join('\n'));
+    throw new TestListingError([`${subject} exited with ${code}`, ...lines.slice(-10)].join('\n'));
   }
   const text = await readLimited(stdoutFile, listBytesMax).then(String, (error: unknown) => {
-    throw new CannotList(`cannot read the output of ${subject}: ${errorMessage(error)}`);
+    throw new TestListingError(`cannot read the output of ${subject}: ${errorMessage(error)}`);
   });
   if (text.includes('\0')) {
-    throw new CannotList(`${subject} printed NUL bytes; it must print one test per line, in UTF-8`);
+    throw new TestListingError(
+      `${subject} printed NUL bytes; it must print one test per line, in UTF-8`,
+    );
   }
   // trim() also removes a carriage return and a byte order mark.
   const names = new Set(text.split('\n').map((line) => line.trim()));
   names.delete('');
-  if (names.size === 0) throw new CannotList(`${subject} printed no tests on stdout`);
+  if (names.size === 0) throw new TestListingError(`${subject} printed no tests on stdout`);
   if (names.size > testsMax) {
     const limit = testsMax.toLocaleString('en-US');
-    throw new CannotList(`${subject} printed more than the limit of ${limit} tests`);
+    throw new TestListingError(`${subject} printed more than the limit of ${limit} tests`);
   }
   return [...names];
 }
@@ -63,7 +65,7 @@ function testOf(name: string, words: readonly string[]): Test {
   };
 }
 
-/** Throws CannotList. */
+/** Throws TestListingError. */
 function templateOf(command: readonly string[]): (name: string) => readonly string[] {
   const parts = command.map((word, at) => {
     if (!word.includes(testPlaceholder) || !isScript(command, at)) {
@@ -92,7 +94,7 @@ function isScript(command: readonly string[], at: number): boolean {
 /** Each placeholder becomes a quoted reference to the variable, whose value a shell does not parse. */
 function withVariable(script: string): string {
   if (indirection.test(script.slice(0, script.lastIndexOf(testPlaceholder)))) {
-    throw new CannotList(
+    throw new TestListingError(
       `${testPlaceholder} cannot be quoted safely in this shell script: write "$${testVariable}" instead`,
     );
   }

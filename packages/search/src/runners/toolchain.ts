@@ -1,15 +1,15 @@
 // What the runners of compiled languages share: a failed step as a reason, and a place in the source.
 import { isAbsolute, relative, sep } from 'node:path';
-import { CannotList } from './runner.js';
+import { TestListingError } from './runner.js';
 import type { Exit } from './runner.js';
 
 export type Place = { readonly file?: string; readonly line?: number };
 
 const linesAtEachEnd = 15;
 
-/** Throws CannotList with the step's output, such as a compiler's errors. */
+/** Throws TestListingError with the step's output, such as a compiler's errors. */
 export function requireSuccess(step: string, exit: Exit): void {
-  if (exit.code !== 0) throw new CannotList(failureOf(step, exit));
+  if (exit.code !== 0) throw new TestListingError(failureOf(step, exit));
 }
 
 export function failureOf(step: string, { code, lines }: Exit): string {

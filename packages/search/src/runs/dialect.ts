@@ -1,6 +1,6 @@
 // How reports speak of a protocol and its faults.
 import type { RequestFaultKind, RecordedRequest } from '@corral/witness';
-import type { Attempt } from './attempt.js';
+import type { TestRun } from './test-run.js';
 
 export type FailureWords = {
   /** For lists and traces. */
@@ -36,11 +36,11 @@ export interface Dialect {
   /** `hit` is the request that the fault hit. */
   wordsOf(kind: RequestFaultKind, hit?: RecordedRequest): FailureWords | undefined;
   /** Why the run failed, only where its trace proves that. */
-  explain(shown: Attempt): readonly string[];
+  explain(shown: TestRun): readonly string[];
   /** For a test: with stars for what a fix is likely to change, as far as it still names the request that failed. */
-  looseName(name: string, shown: Attempt): string;
+  looseName(name: string, shown: TestRun): string;
   /** A trace has room for such a request only where nothing else happened. */
   isRoutine?(request: RecordedRequest): boolean;
   /** The first one is the fault. */
-  momentsOf(shown: Attempt): readonly Moment[];
+  momentsOf(shown: TestRun): readonly Moment[];
 }

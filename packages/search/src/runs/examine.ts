@@ -1,8 +1,8 @@
 // Whether a program survives a failure: one that fails with it is tried again, with and without, until it is clear
 // whether the failure is the cause.
 import type { RequestFault } from '@corral/witness';
-import { isReached } from './attempt.js';
-import type { Attempt } from './attempt.js';
+import { wasFaultInjected } from './test-run.js';
+import type { TestRun } from './test-run.js';
 import type { Assessment } from './examiner.js';
 
 export type Outcome = {
@@ -15,7 +15,7 @@ export type Outcome = {
   /** With the runs that the search has begun with. */
   readonly plainTries: number;
   /** The run by which it is ranked: the first one, unless an examiner prefers another. */
-  readonly shown: Attempt;
+  readonly shown: TestRun;
   /** The request belongs to the set-up or clean-up that the tests share. */
   readonly isShared?: boolean;
 } & Partial<Pick<Assessment, 'sender' | 'differences' | 'harm'>>;
@@ -35,14 +35,14 @@ export type PlainRuns = {
   tries: number;
   failed: number;
   /** The last one that passed, to compare with. Its requests have the names of those with a failure. */
-  shown?: Attempt;
+  shown?: TestRun;
   /** The last one that failed while a fault was repeated. */
-  failing?: Attempt;
+  failing?: TestRun;
 };
 
 /** The outcome of the first run with a fault. A failure is `unclear` until `confirm` has repeated it. */
-export function outcomeOf(failure: RequestFault, shown: Attempt, plain: PlainRuns): Outcome {
-  const tries = isReached(shown) ? 1 : 0;
+export function outcomeOf(failure: RequestFault, shown: TestRun, plain: PlainRuns): Outcome {
+  const tries = wasFaultInjected(shown) ? 1 : 0;
   const failed = shown.code === 0 ? 0 : tries;
   const verdict = tries === 0 ? 'missed' : failed === 0 ? 'survived' : 'unclear';
   return { failure, verdict, failed, tries, shown, ...baselineCounts(plain) };
@@ -54,7 +54,7 @@ export function outcomeOf(failure: RequestFault, shown: Attempt, plain: PlainRun
  */
 export async function confirm(
   before: Outcome,
-  run: (failure?: RequestFault) => Promise<Attempt | undefined>,
+  run: (failure?: RequestFault) => Promise<TestRun | undefined>,
   plain: PlainRuns,
 ): Promise<Outcome> {
   let { failed, tries } = before;
@@ -84,7 +84,7 @@ export async function confirm(
       }
       if (failing === 0) plain.shown = attempt;
       else plain.failing = attempt;
-    } else if (isReached(attempt)) {
+    } else if (wasFaultInjected(attempt)) {
       tries += 1;
       failed += failing;
     } else missed += 1;

@@ -1,6 +1,6 @@
 // For a protocol that judges a fault by more than the result of the test: who got it, and what became of the data.
 import type { Pause } from '@corral/witness/kubernetes';
-import type { Attempt } from './attempt.js';
+import type { TestRun } from './test-run.js';
 
 export interface Examiner {
   assess(runs: Runs): Assessment;
@@ -9,11 +9,11 @@ export interface Examiner {
 /** All that is known about one fault in one test. */
 export type Runs = {
   /** Those that got the fault, in order. */
-  readonly faulted: readonly [Attempt, ...Attempt[]];
+  readonly faulted: readonly [TestRun, ...TestRun[]];
   /** Without a fault: those that passed, and those in which the test was made to wait. */
-  readonly baselines: readonly Attempt[];
+  readonly baselines: readonly TestRun[];
   /** The first run of each other fault at the same request. */
-  readonly siblings: readonly Attempt[];
+  readonly siblings: readonly TestRun[];
   /** The user has asked for this very fault, whoever sends its request. */
   readonly isNamed: boolean;
   /** Each failed test is a finding. */
@@ -27,7 +27,7 @@ export type Assessment = Judgement & {
 
 export type Judgement = {
   /** The run that shows the harm best. */
-  readonly shown: Attempt;
+  readonly shown: TestRun;
   /** How its data differs from that of the baseline runs. */
   readonly differences: readonly Difference[];
   /** Undefined where there is no harm. */

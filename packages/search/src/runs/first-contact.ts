@@ -1,7 +1,7 @@
 // The runs of a search before any request has arrived: the tests may be looking for their server somewhere else.
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Protocol } from './protocol.js';
-import type { Ran, RunOptions, Stage } from './stage.js';
+import type { RunResult, RunOptions, TestEnvironment } from './test-environment.js';
 
 /** Tests that wait for their server get the usual port after this time, and their user advice after twice as long. */
 export const silenceMs = 8_000;
@@ -15,8 +15,8 @@ type Options = {
 };
 
 /** The first stage of a search. Once a request has arrived, it only passes runs on. */
-export class FirstContact implements Stage {
-  readonly #stage: Stage;
+export class FirstContact implements TestEnvironment {
+  readonly #stage: TestEnvironment;
   readonly #options: Options;
   #isMade = false;
   #silentMs = 0;
@@ -26,7 +26,7 @@ export class FirstContact implements Stage {
   /** The output of a build that failed, until the command has passed nevertheless. */
   #buildErrors: readonly string[] | undefined;
 
-  constructor(stage: Stage, options: Options) {
+  constructor(stage: TestEnvironment, options: Options) {
     this.#stage = stage;
     this.#options = options;
   }
@@ -47,7 +47,7 @@ export class FirstContact implements Stage {
   }
 
   /** Throws ClusterError E_FAILED when no request arrives, and somebody else has the usual port. */
-  async run(options: RunOptions): Promise<Ran> {
+  async run(options: RunOptions): Promise<RunResult> {
     if (this.#isMade) return this.#stage.run(options);
     const isOver = (): boolean => options.signal?.aborted === true;
     if (options.invocation !== undefined && (await this.#isPortForeign())) {
@@ -68,7 +68,7 @@ export class FirstContact implements Stage {
   }
 
   /** For a listing, which needs no server unless it waits for one. */
-  readonly forListing: Stage = { run: (options) => this.#listen(options) };
+  readonly forListing: TestEnvironment = { run: (options) => this.#listen(options) };
 
   noteFailedBuild(lines: readonly string[]): void {
     this.#buildErrors = lines;
@@ -98,7 +98,7 @@ export class FirstContact implements Stage {
     say(`no request has reached the cluster yet. ${said}\n${lines}`);
   }
 
-  async #listen(options: RunOptions, onRequest?: () => void): Promise<Ran> {
+  async #listen(options: RunOptions, onRequest?: () => void): Promise<RunResult> {
     if (this.#isMade) return this.#stage.run(options);
     let last = systemClock.now();
     const look = (): void => {

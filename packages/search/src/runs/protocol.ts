@@ -1,7 +1,8 @@
 // A search and its reports know the protocol of a program by these interfaces.
 import type { Remedy } from '@corral/kit';
 import type { RequestFault, ProtocolName, RecordedRequest, KeyVocabulary } from '@corral/witness';
-import type { Attempt } from './attempt.js';
+import type { TestRun } from './test-run.js';
+import type { TestRequestFilter } from './test-environment.js';
 import type { Examiner } from './examiner.js';
 
 export interface Protocol {
@@ -9,9 +10,9 @@ export interface Protocol {
   /** Runs a command that speaks it, without failures. */
   readonly run: `corral run${'' | ` ${string}`}`;
   /** The failures that are worth a run, from runs without any. */
-  choose(plain: readonly Attempt[], vocabulary: KeyVocabulary): Choice;
+  choose(plain: readonly TestRun[], vocabulary: KeyVocabulary): Choice;
   /** For a command that passed, and sent nothing that could fail. */
-  unasked(plain: readonly Attempt[]): Error;
+  unasked(plain: readonly TestRun[]): Error;
   /** What to do when no request arrives at all; undefined where `unasked` says it. */
   readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
   /** How long tests may run without a request before they are taken to look elsewhere; default: as for etcd. */
@@ -21,7 +22,7 @@ export interface Protocol {
   /** The same for like requests of all tests. Default: by the beginnings of their keys. */
   shapeOf?(request: RecordedRequest): string;
   /** Without it and without an examiner, every failed run is a finding. */
-  signsOf?(shown: Attempt): Signs;
+  signsOf?(shown: TestRun): Signs;
 }
 
 /** What the requests of a failed run show. */
@@ -50,11 +51,8 @@ export type Choice = {
   readonly races: readonly RequestFault[];
   /** Lines for people, before the search. */
   readonly said?: readonly string[];
-  readonly spares?: Spares;
+  readonly spares?: TestRequestFilter;
   /** From 0 for the faults that find most bugs, to about 10. Without it, the order of `cases` counts. */
   readonly tierOf?: (failure: RequestFault, request: RecordedRequest | undefined) => number;
   readonly examiner?: Examiner;
 };
-
-/** Whether a request is the test's own, by what its protocol notes of it. */
-export type Spares = (request: object) => boolean;

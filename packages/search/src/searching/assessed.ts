@@ -3,10 +3,10 @@ import type { Subject, Trial } from '../plan/subject.js';
 import { judgedAnew } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import type { Assessment } from '../runs/examiner.js';
-import { requestOf } from '../runs/failure-id.js';
-import type { WholeSearch } from './wishes.js';
+import { formatRequestId } from '../runs/fault-id.js';
+import type { SearchOptions } from './wishes.js';
 
-type Wishes = Pick<WholeSearch, 'only' | 'isStrict'>;
+type Wishes = Pick<SearchOptions, 'only' | 'isStrict'>;
 
 /** A search looks at all its outcomes after each run. */
 const known = new WeakMap<Trial, { readonly runs: number; readonly assessment: Assessment }>();
@@ -20,7 +20,10 @@ export function assessmentOf(
   const { outcome, repeats } = trial;
   if (examiner === undefined || outcome.verdict === 'missed') return undefined;
   const siblings = subject.trials
-    .filter((one) => one !== trial && requestOf(one.outcome.failure) === requestOf(outcome.failure))
+    .filter(
+      (one) =>
+        one !== trial && formatRequestId(one.outcome.failure) === formatRequestId(outcome.failure),
+    )
     .map((one) => one.outcome.shown);
   const baselines = subject.references;
   const runs = repeats.length + siblings.length + baselines.length;

@@ -4,8 +4,8 @@ import type { RecordedRequest } from '@corral/witness';
 import { vocabularyOf } from '../plan/shapes.js';
 import { Subject } from '../plan/subject.js';
 import type { Aside } from '../plan/subject.js';
-import type { Attempt } from '../runs/attempt.js';
-import type { Stage } from '../runs/stage.js';
+import type { TestRun } from '../runs/test-run.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
 import { named } from './listing.js';
 import { unlessReuseHarms } from './server-reuse.js';
 import type { Session } from './session.js';
@@ -20,7 +20,7 @@ const baselineLimit = { leastMs: 60_000, part: 1 / 5 };
 /** Runs the test without a fault, and plans its faults or sets it aside. False if the search was over before. */
 export async function takeBaselines(
   session: Session,
-  stage: Stage,
+  stage: TestEnvironment,
   subject: Subject,
 ): Promise<boolean> {
   do {
@@ -57,7 +57,7 @@ export function planFaults({ wishes, plan, share }: Session, subject: Subject): 
 }
 
 /** The first run of a whole command may have compiled: the next one that passes tells for how long. */
-export function creditCompiling({ deadline }: Session, subject: Subject, run: Attempt): void {
+export function creditCompiling({ deadline }: Session, subject: Subject, run: TestRun): void {
   const [first] = subject.baselines;
   if (subject.test !== undefined || first === undefined || first === run || run.code !== 0) return;
   if (subject.isCompiled) return;
@@ -73,7 +73,7 @@ function limitOf({ wishes, plan, deadline }: Session, subject: Subject): number 
   return Math.max(baselineLimit.leastMs, deadline.timeMs * baselineLimit.part);
 }
 
-function splitIntoSubtests({ wishes, plan }: Session, subject: Subject, run: Attempt): boolean {
+function splitIntoSubtests({ wishes, plan }: Session, subject: Subject, run: TestRun): boolean {
   const { test } = subject;
   const wanted = wishes.suite?.test;
   const subtests = (run.result?.subtests ?? []).filter(({ id }) => id !== test?.id);
@@ -97,11 +97,11 @@ function restoreParent({ wishes, plan }: Session, { parent, test: own }: Subject
   } else plan.add([Object.assign(new Subject(parent, wishes.protocol), { isUndivided: true })]);
 }
 
-function isPassed({ code, result }: Attempt): boolean {
+function isPassed({ code, result }: TestRun): boolean {
   return code === 0 && result?.status === 'passed';
 }
 
-function unfitBy({ result, code, isHung, test }: Attempt): Aside['reason'] | undefined {
+function unfitBy({ result, code, isHung, test }: TestRun): Aside['reason'] | undefined {
   if (result?.isRetried === true) return 'retried';
   if (isHung && test !== undefined) return 'too-slow';
   if (code !== 0 || result === undefined) return undefined;

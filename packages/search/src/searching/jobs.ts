@@ -3,7 +3,7 @@ import { errorMessage, systemClock } from '@corral/kit';
 import { assertionOf } from '../findings/assertion.js';
 import type { Subject } from '../plan/subject.js';
 import type { FirstContact } from '../runs/first-contact.js';
-import type { Stage } from '../runs/stage.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
 import { mortalIn, takeBaselines } from './baselines.js';
 import { lineOfBaseline, lineOfTrial } from './progress.js';
 import { nameOf } from './session.js';
@@ -21,7 +21,7 @@ export class Jobs {
   readonly #known = new Set<Subject>();
   readonly #busy = new Map<Step, Promise<unknown>>();
   readonly #said = new Set<string>();
-  #stages: Stage[];
+  #stages: TestEnvironment[];
   #isWidened = false;
   #hasNamedVictims = false;
   #provingMs = 0;
@@ -69,7 +69,7 @@ export class Jobs {
   }
 
   /** False if the stage has broken down. */
-  async #take(step: Step, stage: Stage): Promise<boolean> {
+  async #take(step: Step, stage: TestEnvironment): Promise<boolean> {
     const session = this.#session;
     const { subject } = step;
     const { say } = session.wishes;
@@ -129,7 +129,7 @@ export class Jobs {
   }
 
   /** Runs one test on all stages at once, where it meets itself at any fixed port or file. Gives the stages to use. */
-  async #widen(): Promise<Stage[]> {
+  async #widen(): Promise<TestEnvironment[]> {
     this.#isWidened = true;
     const session = this.#session;
     const { jobs, open, say } = session.wishes;

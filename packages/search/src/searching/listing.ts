@@ -2,14 +2,14 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, pluralize, nearestName } from '@corral/kit';
-import { runnerOf } from './recognize.js';
-import { CannotList } from '../runners/runner.js';
+import { detectRunner } from '../runners/detect-runner.js';
+import { TestListingError } from '../runners/runner.js';
 import type { Exit, Invocation, Test } from '../runners/runner.js';
-import { linesOf } from '../runs/attempt.js';
+import { getOutputLines } from '../runs/test-run.js';
 import type { Deadline } from '../runs/deadline.js';
 import type { FirstContact } from '../runs/first-contact.js';
-import type { Stage } from '../runs/stage.js';
-import type { WholeSearch } from './wishes.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
+import type { SearchOptions } from './wishes.js';
 
 export type Listing = {
   /** Undefined where the whole command is the unit. */
@@ -18,7 +18,7 @@ export type Listing = {
 };
 
 type Place = {
-  readonly stage: Stage;
+  readonly stage: TestEnvironment;
   readonly contact: FirstContact;
   readonly deadline: Deadline;
   readonly scratch: string;
@@ -27,15 +27,16 @@ type Place = {
 const wholeCommand: Listing = { runner: undefined, tests: [undefined] };
 
 /** Throws ClusterError E_USAGE where the user relies on a list, and there is none. */
-export async function listTests(wishes: WholeSearch, place: Place): Promise<Listing> {
+export async function listTests(wishes: SearchOptions, place: Place): Promise<Listing> {
   const { suite, only, say } = wishes;
   if (suite === undefined) return wholeCommand;
   const isAskedFor = suite.test !== undefined || suite.runner !== undefined;
   if (!isAskedFor && only.length > 0) return wholeCommand;
   const { command, cwd, env } = suite;
-  const runner = suite.runner ?? runnerOf(command, suite);
+  const runner = suite.runner ?? detectRunner(command, suite);
   try {
-    if (runner === undefined) throw new CannotList('the command is not a supported test runner');
+    if (runner === undefined)
+      throw new TestListingError('the command is not a supported test runner');
     const { contact, scratch } = place;
     const { hasFailed, ...executors } = executorsOf(wishes, place);
     const list = (): Promise<readonly Test[]> =>
@@ -51,13 +52,13 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
       if (mayHelp && (await contact.takePort())) return list();
       throw error;
     });
-    if (tests.length === 0) throw new CannotList(`${runner.name} found no tests`);
+    if (tests.length === 0) throw new TestListingError(`${runner.name} found no tests`);
     if (suite.test !== undefined) return { runner: runner.name, tests: named(suite.test, tests) };
     say(`${runner.name}: ${pluralize(tests.length, 'test')} found, running one at a time\n`);
     return { runner: runner.name, tests };
   } catch (error) {
     if (place.deadline.isOver) return wholeCommand;
-    if (!(error instanceof CannotList)) throw error;
+    if (!(error instanceof TestListingError)) throw error;
     if (isAskedFor) {
       throw new ClusterError('E_USAGE', `cannot list the tests: ${error.message}`);
     }
@@ -66,10 +67,14 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
   }
 }
 
-function executorsOf({ signal, say }: WholeSearch, { stage, contact, deadline }: Place) {
-  const exec = async (on: Stage, invocation: Invocation, end: AbortSignal): Promise<Exit> => {
+function executorsOf({ signal, say }: SearchOptions, { stage, contact, deadline }: Place) {
+  const exec = async (
+    on: TestEnvironment,
+    invocation: Invocation,
+    end: AbortSignal,
+  ): Promise<Exit> => {
     const ran = await on.run({ invocation, limitMs: Infinity, signal: end });
-    return { code: ran.code, lines: linesOf(ran) };
+    return { code: ran.code, lines: getOutputLines(ran) };
   };
   let hasSaid = false;
   let hasFailed = false;

@@ -1,7 +1,7 @@
 // Finds out whether a test can do with a server that earlier runs have used.
 import type { Subject } from '../plan/subject.js';
-import type { Attempt } from '../runs/attempt.js';
-import type { Stage } from '../runs/stage.js';
+import type { TestRun } from '../runs/test-run.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
 import { nameOf } from './session.js';
 import type { Order, Session } from './session.js';
 
@@ -11,11 +11,11 @@ import type { Order, Session } from './session.js';
  */
 export async function unlessReuseHarms(
   session: Session,
-  stage: Stage,
+  stage: TestEnvironment,
   subject: Subject,
-  failed: Attempt,
+  failed: TestRun,
   order: Order,
-): Promise<Attempt> {
+): Promise<TestRun> {
   if (failed.hasReusedServer !== true || subject.plain.failed > 0) return failed;
   const again = failed.isHung ? failed : await session.run(stage, subject, order);
   if (again === undefined) return failed;

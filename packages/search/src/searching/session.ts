@@ -7,14 +7,14 @@ import { Plan } from '../plan/plan.js';
 import type { Share } from '../plan/shard.js';
 import type { Subject } from '../plan/subject.js';
 import type { TestResult } from '../runners/runner.js';
-import { linesOf } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { Deadline } from '../runs/deadline.js';
 import type { Outcome } from '../runs/examine.js';
-import type { Ran, Stage } from '../runs/stage.js';
+import type { RunResult, TestEnvironment } from '../runs/test-environment.js';
 import { Turns } from '../runs/turns.js';
 import { assessedOutcome } from './assessed.js';
-import type { WholeSearch } from './wishes.js';
+import type { SearchOptions } from './wishes.js';
 
 export type Order = {
   readonly failure?: RequestFault | undefined;
@@ -35,15 +35,15 @@ const overtimeMs = 6_000;
 const newServersLeast = 2;
 
 export class Session {
-  readonly wishes: WholeSearch;
+  readonly wishes: SearchOptions;
   readonly deadline: Deadline;
   readonly plan = new Plan();
   readonly share: Share;
   readonly #turns = new Turns();
-  readonly #inCompany = new WeakSet<Attempt>();
+  readonly #inCompany = new WeakSet<TestRun>();
   #isSerial = false;
 
-  constructor(wishes: WholeSearch, deadline: Deadline, share: Share) {
+  constructor(wishes: SearchOptions, deadline: Deadline, share: Share) {
     this.wishes = wishes;
     this.deadline = deadline;
     this.share = share;
@@ -55,8 +55,12 @@ export class Session {
   }
 
   /** Undefined when the search is over: a run that was cut says nothing. */
-  async run(stage: Stage, subject: Subject, order: Order = {}): Promise<Attempt | undefined> {
-    const work = (): Promise<Attempt | undefined> => this.#runNow(stage, subject, order);
+  async run(
+    stage: TestEnvironment,
+    subject: Subject,
+    order: Order = {},
+  ): Promise<TestRun | undefined> {
+    const work = (): Promise<TestRun | undefined> => this.#runNow(stage, subject, order);
     if (order.isAlone === true || subject.runsAlone || this.#isSerial)
       return this.#turns.alone(work);
     const { result, hadCompany } = await this.#turns.share(work);
@@ -75,11 +79,11 @@ export class Session {
    * that helps, the test runs alone from then on.
    */
   async runFairly(
-    stage: Stage,
+    stage: TestEnvironment,
     subject: Subject,
     order: Order,
-    isOdd: (run: Attempt) => boolean,
-  ): Promise<Attempt | undefined> {
+    isOdd: (run: TestRun) => boolean,
+  ): Promise<TestRun | undefined> {
     const first = await this.run(stage, subject, order);
     if (first === undefined || !isOdd(first) || !this.#inCompany.has(first)) return first;
     const second = await this.run(stage, subject, { ...order, isAlone: true });
@@ -120,7 +124,11 @@ export class Session {
       );
   }
 
-  async #runNow(stage: Stage, subject: Subject, order: Order): Promise<Attempt | undefined> {
+  async #runNow(
+    stage: TestEnvironment,
+    subject: Subject,
+    order: Order,
+  ): Promise<TestRun | undefined> {
     const { deadline } = this;
     const { failure, pause, limitMs = this.wishes.limitMs ?? subject.limitMs } = order;
     const isCommon =
@@ -142,7 +150,7 @@ export class Session {
     });
     if (deadline.signal.aborted) return undefined;
     if (ran.isToRepeat === true) return this.#runNow(stage, subject, order);
-    const read = started?.read({ code: ran.code, lines: linesOf(ran) });
+    const read = started?.read({ code: ran.code, lines: getOutputLines(ran) });
     // A runner takes the signal that ends a hung run for a crash.
     const isStopped = ran.isHung && read?.failure?.kind === 'crash';
     const result = isStopped ? { status: read.status } : read;
@@ -159,7 +167,7 @@ export class Session {
 }
 
 /** Some runners are told to ignore failed tests, and some exit with an error when all tests are skipped. */
-function codeOf({ code, isHung }: Ran, result: TestResult | undefined): number {
+function codeOf({ code, isHung }: RunResult, result: TestResult | undefined): number {
   if (result?.status === 'skipped' && !isHung) return 0;
   return code === 0 && result?.status === 'failed' ? 1 : code;
 }

@@ -4,12 +4,12 @@ import { rankingBy } from '../findings/rank.js';
 import { pairOf } from '../plan/pairs.js';
 import type { Target } from '../plan/plan.js';
 import type { Subject, Trial } from '../plan/subject.js';
-import { isReached, isUntouched } from '../runs/attempt.js';
-import type { Attempt } from '../runs/attempt.js';
+import { wasFaultInjected, isFaultFree } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 import { confirm, outcomeOf } from '../runs/examine.js';
 import type { NextRun } from '../runs/examiner.js';
-import { requestOf } from '../runs/failure-id.js';
-import type { Stage } from '../runs/stage.js';
+import { formatRequestId } from '../runs/fault-id.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
 import { assessedOutcome, assessmentOf } from './assessed.js';
 import { creditCompiling, planFaults } from './baselines.js';
 import type { Order, Session } from './session.js';
@@ -24,16 +24,16 @@ const wastedMost = 4;
 /** Undefined where the fault has no outcome: the search is over, or the test's faults were planned anew. */
 export async function tryFault(
   session: Session,
-  stage: Stage,
+  stage: TestEnvironment,
   target: Target,
 ): Promise<Trial | undefined> {
   const { subject, planned } = target;
   const { failure } = planned;
   const { vocabulary } = subject;
-  const run = (): Promise<Attempt | undefined> =>
+  const run = (): Promise<TestRun | undefined> =>
     session.runFairly(stage, subject, { failure }, hasDied);
   let shown = await run();
-  for (let i = 1; i < racyTries && subject.isRacy && shown && !isReached(shown); i += 1) {
+  for (let i = 1; i < racyTries && subject.isRacy && shown && !wasFaultInjected(shown); i += 1) {
     shown = await run();
   }
   if (shown === undefined) return undefined;
@@ -43,7 +43,7 @@ export async function tryFault(
     return undefined;
   }
   creditCompiling(session, subject, shown);
-  if (isUntouched(shown) && hasLearnedFrom(session, subject, shown)) return undefined;
+  if (isFaultFree(shown) && hasLearnedFrom(session, subject, shown)) return undefined;
   const outcome = outcomeOf(failure, shown, subject.plain);
   const trial: Trial = { outcome, planned, vocabulary, repeats: [] };
   subject.trials.push(trial);
@@ -63,7 +63,7 @@ export async function tryFault(
 /** Alone, so that neither another job's port nor its load is taken for the effect of the fault. */
 export async function confirmTrial(
   session: Session,
-  stage: Stage,
+  stage: TestEnvironment,
   subject: Subject,
   trial: Trial,
 ): Promise<void> {
@@ -99,7 +99,7 @@ export async function confirmTrial(
 /** Makes the runs that the protocol's examiner asks for, while they are `isWanted`. */
 async function examine(
   session: Session,
-  stage: Stage,
+  stage: TestEnvironment,
   { subject, trial, isAlone = false }: { subject: Subject; trial: Trial; isAlone?: boolean },
   isWanted: (next: NextRun) => boolean,
 ): Promise<void> {
@@ -117,7 +117,7 @@ async function examine(
     const run = await session.run(stage, subject, order);
     if (run === undefined) return;
     // A test that is made to wait may miss a passing state, and fail for that.
-    if (hasFault ? !isReached(run) : run.code !== 0 && pause === undefined) wasted += 1;
+    if (hasFault ? !wasFaultInjected(run) : run.code !== 0 && pause === undefined) wasted += 1;
     else if (hasFault) trial.repeats.push(run);
     else {
       subject.addReference(run, { isNeeded: true });
@@ -129,7 +129,7 @@ async function examine(
 /** Its other faults would hit the test, too. */
 function leaveToTest(subject: Subject, { outcome }: Trial): void {
   const isAtIt = ({ failure }: Subject['planned'][number]): boolean =>
-    requestOf(failure) === requestOf(outcome.failure);
+    formatRequestId(failure) === formatRequestId(outcome.failure);
   subject.ofTest.push(...subject.planned.filter(isAtIt).map(({ failure }) => failure));
   subject.planned = subject.planned.filter((one) => !isAtIt(one));
 }
@@ -143,12 +143,12 @@ export function setAsideIfFlaky({ plan }: Session, subject: Subject): boolean {
   return true;
 }
 
-function hasDied(run: Attempt): boolean {
-  return run.code !== 0 && isUntouched(run);
+function hasDied(run: TestRun): boolean {
+  return run.code !== 0 && isFaultFree(run);
 }
 
 /** A run that its fault missed is one more baseline. True if that shows a key to be random, and so renames its faults. */
-function hasLearnedFrom(session: Session, subject: Subject, run: Attempt): boolean {
+function hasLearnedFrom(session: Session, subject: Subject, run: TestRun): boolean {
   if (run.code !== 0 || subject.hasSettledNames) return false;
   if ((run.result?.status ?? 'passed') !== 'passed') return false;
   const before = subject.vocabulary;

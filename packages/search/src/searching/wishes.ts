@@ -1,12 +1,12 @@
 // What somebody asks of a search.
 import type { RequestFault } from '@corral/witness';
 import type { Shard } from '../plan/shard.js';
-import type { Runner, Workbench } from '../runners/runner.js';
+import type { Runner, RunnerContext } from '../runners/runner.js';
 import type { Protocol } from '../runs/protocol.js';
-import type { Stage } from '../runs/stage.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
 
 /** The command that the stages run. */
-export type Suite = Pick<Workbench, 'cwd' | 'env'> & {
+export type Suite = Pick<RunnerContext, 'cwd' | 'env'> & {
   readonly command: readonly string[];
   /** Default: the one that the command is recognized as. */
   readonly runner?: Runner | undefined;
@@ -14,10 +14,10 @@ export type Suite = Pick<Workbench, 'cwd' | 'env'> & {
   readonly test?: string | undefined;
 };
 
-export type WholeSearch = {
+export type SearchOptions = {
   readonly protocol: Protocol;
   /** Gives one more stage. The caller closes them. */
-  readonly open: () => Promise<Stage>;
+  readonly open: () => Promise<TestEnvironment>;
   /** Without it, the whole command is the unit. */
   readonly suite?: Suite | undefined;
   /** So many stages at most. */

@@ -1,6 +1,6 @@
 // Harm that no test asserts: the objects of a run that has passed, beside those of its baseline runs.
 import { describe, expect, it } from 'vitest';
-import { objectOf, renderFindings, verdictOf } from '../../src/index.js';
+import { toReportObject, renderFindings, getVerdict } from '../../src/index.js';
 import { pageOf } from '../support/runs.js';
 import { ranksOf, searchOperator } from './played.js';
 import type { Play } from './played.js';
@@ -56,7 +56,7 @@ it('shows a field that ends differently as a diff, in every form, after repeatin
     expected: '(not set)',
     actual: '"<503>"',
   };
-  expect(objectOf(found, [])).toMatchObject({
+  expect(toReportObject(found, [])).toMatchObject({
     verdict: 'broken',
     findings: [{ differences: [difference] }],
   });
@@ -147,7 +147,7 @@ describe('objects', () => {
       });
     });
 
-    expect(JSON.stringify(objectOf(found, [])) + renderFindings(found, [])).not.toMatch(
+    expect(JSON.stringify(toReportObject(found, [])) + renderFindings(found, [])).not.toMatch(
       /b3RoZXI|c2VjcmV0/,
     );
     expect(renderFindings(found, [])).toContain('+ data.password: (another secret)');
@@ -210,7 +210,7 @@ it.each<[string, (play: Play, isHit: boolean) => void]>([
 ])('is survived: %s', async (_, after) => {
   const { found } = await searchWith(after);
 
-  expect([verdictOf(found), found.survived.length]).toEqual(['survived', 1]);
+  expect([getVerdict(found), found.survived.length]).toEqual(['survived', 1]);
 });
 
 const phase = (play: Play, name: string): void =>

@@ -1,12 +1,12 @@
 // Whole searches of a played operator: a function from the fault and the pause of a run to what happens in it.
 import { applyVocabulary } from '@corral/witness';
 import type { KubernetesRequestRecord, ObjectChange } from '@corral/witness/kubernetes';
-import { searchWhole } from '../../src/index.js';
-import type { Attempt, Findings, RunOptions } from '../../src/index.js';
+import { runSearch } from '../../src/index.js';
+import type { TestRun, Findings, RunOptions } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
 import type { Phase, Runner, TestFailure, TestResult } from '../../src/runners/runner.js';
-import { idOf } from '../../src/runs/failure-id.js';
-import type { WholeSearch } from '../../src/whole-search.js';
+import { formatFaultId } from '../../src/runs/fault-id.js';
+import type { SearchOptions } from '../../src/whole-search.js';
 
 type Verb = 'create' | 'update' | 'delete';
 type Body = { readonly metadata?: object } & Readonly<Record<string, unknown>>;
@@ -27,7 +27,7 @@ export class Play {
   logAt = 0;
   now = 0;
   failure: TestFailure | undefined;
-  extra: Partial<Attempt> = {};
+  extra: Partial<TestRun> = {};
 
   constructor(options: RunOptions, number: number) {
     this.options = options;
@@ -155,15 +155,15 @@ export async function searchOperator(
     kinds = ['refused'],
     tests = ['orders'],
     ...wishes
-  }: Partial<WholeSearch> & { kinds?: readonly string[]; tests?: readonly string[] } = {},
+  }: Partial<SearchOptions> & { kinds?: readonly string[]; tests?: readonly string[] } = {},
 ): Promise<Searched> {
   const runs: string[] = [];
   const results = new Map<string, TestResult>();
   let said = '';
-  const run = (options: RunOptions): Promise<Attempt> => {
+  const run = (options: RunOptions): Promise<TestRun> => {
     const { failure: fault, pause, invocation } = options;
     runs.push(
-      `${fault === undefined ? 'baseline' : idOf(fault)}${pause ? `, ${pause.quietMs} ms` : ''}`,
+      `${fault === undefined ? 'baseline' : formatFaultId(fault)}${pause ? `, ${pause.quietMs} ms` : ''}`,
     );
     const play = new Play(options, runs.length);
     script(play);
@@ -194,7 +194,7 @@ export async function searchOperator(
     list: () => Promise.resolve(tests.map((id) => ({ id, group: '', start }))),
   };
   const protocol = kubernetesProtocol({ operator: undefined });
-  const found = await searchWhole({
+  const found = await runSearch({
     protocol: {
       ...protocol,
       choose(plain, vocabulary) {

@@ -1,6 +1,6 @@
 // Whose request it is, where test and operator share one client and the test's process cannot be asked.
 import { expect, it } from 'vitest';
-import { objectOf, renderFindings, verdictOf } from '../../src/index.js';
+import { toReportObject, renderFindings, getVerdict } from '../../src/index.js';
 import { ranksOf, searchOperator } from './played.js';
 import type { Play } from './played.js';
 
@@ -33,7 +33,7 @@ it.each([
     retry(play);
   });
 
-  expect([verdictOf(found), found.survived.length]).toEqual(['survived', 1]);
+  expect([getVerdict(found), found.survived.length]).toEqual(['survived', 1]);
 });
 
 it.each<[string, (play: Play) => void]>([
@@ -55,7 +55,7 @@ it.each<[string, (play: Play) => void]>([
 ])('is not survived, and counts as unknown: %s', async (_, onError) => {
   const { found } = await searchWith(onError);
 
-  expect(objectOf(found, [])).toMatchObject({
+  expect(toReportObject(found, [])).toMatchObject({
     verdict: 'untested',
     survived: [],
     unattributed: [{ id: 'create pod web#1=refused' }],
@@ -95,7 +95,7 @@ it('is the test, which fails with the error: one run shows that, and the rest co
   expect(runs.filter((one) => one.startsWith('create order'))).toEqual([
     'create order tea#1=refused',
   ]);
-  expect(objectOf(found, [])).toMatchObject({
+  expect(toReportObject(found, [])).toMatchObject({
     findings: [],
     toReview: [],
     ofTest: ['create order tea#1'],

@@ -1,7 +1,7 @@
 // What a search finds out by itself about a suite: whether its runs can share an API server and a machine, and where its
 // time is best spent.
 import { expect, it } from 'vitest';
-import { verdictOf } from '../../src/index.js';
+import { getVerdict } from '../../src/index.js';
 import { searchOperator } from './played.js';
 import type { Play } from './played.js';
 
@@ -23,7 +23,7 @@ it.each([
   });
 
   expect(said).toContain('orders fails on a reused server');
-  expect([verdictOf(found), found.survived.length, found.coverage?.setAside]).toEqual([
+  expect([getVerdict(found), found.survived.length, found.coverage?.setAside]).toEqual([
     'survived',
     3,
     [],
@@ -90,7 +90,7 @@ it('has no clear result for a difference that was seen once when the time ended'
 
   const { found } = await searchOperator(script, { signal: off.signal });
 
-  expect([found.toReview.length, found.unclear.length, verdictOf(found)]).toEqual([
+  expect([found.toReview.length, found.unclear.length, getVerdict(found)]).toEqual([
     0,
     1,
     'untested',

@@ -1,6 +1,6 @@
 // A test that fails with a fault is a finding only if more time would not have helped its operator.
 import { expect, it } from 'vitest';
-import { renderFindings, verdictOf } from '../../src/index.js';
+import { renderFindings, getVerdict } from '../../src/index.js';
 import { ranksOf, searchOperator } from './played.js';
 import type { Play } from './played.js';
 
@@ -44,7 +44,7 @@ it('is to review when the test passes once it is made to wait', async () => {
 
   expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
   expect(renderFindings(found, [])).toContain('the test finished before the operator could react');
-  expect(verdictOf(found)).toBe('untested');
+  expect(getVerdict(found)).toBe('untested');
 });
 
 it('is to review when the operator finishes after the test has given up', async () => {

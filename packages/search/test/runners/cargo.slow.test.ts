@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { cargoRunner } from '../../src/runners/cargo/runner.js';
-import { CannotList } from '../../src/runners/runner.js';
-import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
+import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 const version = spawnSync('cargo', ['--version', '--verbose'], { encoding: 'utf8' });
@@ -16,7 +16,7 @@ if (!hasCargo)
 
 const manifest = (name: string, more = ''): string =>
   `[package]\nname = "${name}"\nversion = "0.1.0"\nedition = "2021"\n${more}`;
-const list = (command: string, bench: Workbench): Promise<readonly Test[]> =>
+const list = (command: string, bench: RunnerContext): Promise<readonly Test[]> =>
   cargoRunner.list(command.split(' '), bench);
 const idsOf = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
 
@@ -146,7 +146,7 @@ mod tests {
 
     const listing = list('cargo test', bench);
 
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/cannot find function `missing`[^]*src\/lib.rs:1/);
   });
 

@@ -16,8 +16,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { findGinkgo } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Activity, Exit, Test, TestResult, Workbench } from '../../src/runners/runner.js';
-import { runnerOf } from '../../src/searching/recognize.js';
+import type { Activity, Exit, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
+import { detectRunner } from '../../src/runners/detect-runner.js';
 import { entrySource, specsSource, suiteFiles } from './ginkgo-suite.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
@@ -30,8 +30,8 @@ const lineOf = (part: string, source = specsSource): number =>
   source.split('\n').findIndex((line) => line.includes(part)) + 1;
 const at = (part: string): object => ({ file: 'specs_test.go', line: lineOf(part) });
 
-async function list(words: readonly string[], bench: Workbench): Promise<readonly Test[]> {
-  const runner = runnerOf(words, bench);
+async function list(words: readonly string[], bench: RunnerContext): Promise<readonly Test[]> {
+  const runner = detectRunner(words, bench);
   if (runner === undefined) throw new Error(`no runner recognizes ${words.join(' ')}`);
   return runner.list(words, bench);
 }
@@ -55,7 +55,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   afterAll(() => rmSync(built, { recursive: true, force: true }));
 
   /** In the directory of the source, where paths are relative. */
-  function benchWith(env: Workbench['env'] = {}): Workbench {
+  function benchWith(env: RunnerContext['env'] = {}): RunnerContext {
     const bench = workbenchIn({}, env);
     return {
       ...bench,
@@ -72,7 +72,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   /** Runs a test with its inspector, and calls `onPause` wherever the suite waits for a byte on stdin. */
   async function drive(
     id: string,
-    env: Workbench['env'],
+    env: RunnerContext['env'],
     onPause: (
       line: string,
       look: () => Promise<Activity | undefined>,
@@ -357,7 +357,7 @@ var shop = flag.String("shop", "none", "")
 func TestIt(t *testing.T) { RunSpecs(t, "Suite") }
 func say() { fmt.Println("\\nran", *shop) }
 ${specs}`;
-  const project = (): Workbench =>
+  const project = (): RunnerContext =>
     workbenchIn(
       {
         'a/a_test.go': suiteWith('var _ = It("one", say)\nvar _ = It("two", Label("slow"), say)'),

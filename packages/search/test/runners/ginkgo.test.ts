@@ -10,8 +10,8 @@ import { goroutinesOfTest } from '../../src/runners/ginkgo/progress.js';
 import { ginkgoRunner } from '../../src/runners/go-commands/ginkgo.js';
 import { keyOf, textOf } from '../../src/runners/ginkgo/specs.js';
 import type { Spec } from '../../src/runners/ginkgo/specs.js';
-import { CannotList } from '../../src/runners/runner.js';
-import { runnerOf } from '../../src/searching/recognize.js';
+import { TestListingError } from '../../src/runners/runner.js';
+import { detectRunner } from '../../src/runners/detect-runner.js';
 import { workbenchIn } from './workbench.js';
 
 describe('the ginkgo command', () => {
@@ -25,7 +25,7 @@ describe('the ginkgo command', () => {
     ['go run github.com/onsi/ginkgo/ginkgo', undefined],
     ['go run . ginkgo', undefined],
   ])('%s is run by %s', (command, name) => {
-    expect(runnerOf(command.split(' '), { cwd: '/', env: {} })?.name).toBe(name);
+    expect(detectRunner(command.split(' '), { cwd: '/', env: {} })?.name).toBe(name);
   });
 
   it('sorts its flags into those of the build and those of the suites', () => {
@@ -55,7 +55,7 @@ describe('the ginkgo command', () => {
     const bench = workbenchIn({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
 
     await expect(ginkgoRunner.list(command.split(' '), bench)).rejects.toEqual(
-      new CannotList(reason),
+      new TestListingError(reason),
     );
   });
 });
@@ -73,7 +73,7 @@ describe("a binary's flags", () => {
   });
 
   it('must run specs', () => {
-    expect(() => parseSuiteFlags(['-ginkgo.dry-run'])).toThrow(CannotList);
+    expect(() => parseSuiteFlags(['-ginkgo.dry-run'])).toThrow(TestListingError);
   });
 });
 

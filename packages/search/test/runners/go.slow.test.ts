@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
-import { CannotList } from '../../src/runners/runner.js';
-import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
+import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 const version = spawnSync('go', ['version'], { encoding: 'utf8' });
@@ -30,12 +30,12 @@ const source = (imports: string, body: string): string =>
 const lineOf = (text: string, part: string): number =>
   text.split('\n').findIndex((line) => line.includes(part)) + 1;
 const idsOf = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
-const list = (command: string, bench: Workbench): Promise<readonly Test[]> =>
+const list = (command: string, bench: RunnerContext): Promise<readonly Test[]> =>
   goRunner.list(command.split(' '), bench);
 
 async function resultsOf(
   tests: readonly Test[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};
   for (const test of tests) {
@@ -310,7 +310,7 @@ func Example() {
 
     const listing = list('go test -json', bench);
 
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/a_test.go:3:\d+: undefined: missing/);
   });
 });

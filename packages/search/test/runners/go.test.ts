@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { parseFilter } from '../../src/runners/go/filter.js';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
-import { CannotList } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
 import { workbenchIn } from './workbench.js';
 
 it.each([
@@ -40,5 +40,5 @@ it('keeps the levels of a filter that lie below a subtest', () => {
 });
 
 it.each(['[[:upper:]]', '\\pL', '('])('refuses the filter %s', (run) => {
-  expect(() => parseFilter({ run, skip: '' })).toThrow(CannotList);
+  expect(() => parseFilter({ run, skip: '' })).toThrow(TestListingError);
 });

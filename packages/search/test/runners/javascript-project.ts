@@ -1,12 +1,15 @@
 // A JavaScript project that has this repository's test runners installed.
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import type { Runner, Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import type { Runner, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 const modules = join(import.meta.dirname, '../../../../node_modules');
 
-export function projectWith(files: Record<string, string>, env: Workbench['env'] = {}): Workbench {
+export function projectWith(
+  files: Record<string, string>,
+  env: RunnerContext['env'] = {},
+): RunnerContext {
   // As in a user's shell, which npm has not changed.
   const directories = (process.env['PATH'] ?? '').split(delimiter);
   const PATH = directories.filter((one) => !one.endsWith('node_modules/.bin')).join(delimiter);
@@ -19,7 +22,7 @@ export function projectWith(files: Record<string, string>, env: Workbench['env']
 export const note = (text: string): string =>
   `process.getBuiltinModule('fs').appendFileSync('notes', ${JSON.stringify(`${text}\n`)})`;
 
-export function notesOf(bench: Workbench): readonly string[] {
+export function notesOf(bench: RunnerContext): readonly string[] {
   const path = join(bench.cwd, 'notes');
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [];
 }
@@ -30,7 +33,7 @@ export const idsOf = (tests: readonly Test[]): readonly string[] => tests.map(({
 export async function resultsOf(
   runner: Runner,
   command: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};
   for (const test of await runner.list(command, bench)) {

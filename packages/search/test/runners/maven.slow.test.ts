@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { mavenRunner } from '../../src/runners/maven/runner.js';
-import { CannotList } from '../../src/runners/runner.js';
-import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
+import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 const repository = '/usr/share/maven-repo';
@@ -54,7 +54,7 @@ const junit4 = (more = ''): string =>
 const junit5 = (): string =>
   `<dependencies>${dependency('org.junit.jupiter', 'junit-jupiter')}</dependencies>`;
 // Debian's Surefire waits for ten seconds after a JVM that it has forked.
-const list = (args: string, bench: Workbench): Promise<readonly Test[]> =>
+const list = (args: string, bench: RunnerContext): Promise<readonly Test[]> =>
   mavenRunner.list(
     `mvn -q -o -Dmaven.repo.local=${repository} -DforkCount=0 ${args}`.split(' '),
     bench,
@@ -62,7 +62,11 @@ const list = (args: string, bench: Workbench): Promise<readonly Test[]> =>
 const idsOf = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
 const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1' };
 
-async function resultOf(id: string, tests: readonly Test[], bench: Workbench): Promise<TestResult> {
+async function resultOf(
+  id: string,
+  tests: readonly Test[],
+  bench: RunnerContext,
+): Promise<TestResult> {
   return (
     await runAlone(
       tests.find((test) => test.id === id)!,
@@ -202,7 +206,7 @@ public class ATest {
 
     const listing = list('test', bench);
 
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/ATest.java:\[1,\d+\] cannot find symbol/);
   });
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Execution } from '../../src/runners/maven/build.js';
 import { selectionOf } from '../../src/runners/maven/patterns.js';
 import { mavenRunner } from '../../src/runners/maven/runner.js';
-import { CannotList } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
 
 it.each([
   ['mvn test', true],
@@ -47,5 +47,7 @@ it.each<[Partial<Execution>, string]>([
 });
 
 it('refuses a regular expression', () => {
-  expect(() => selectionOf(executionWith({ test: ['%regex[.*]'] }), 'A', 'A')).toThrow(CannotList);
+  expect(() => selectionOf(executionWith({ test: ['%regex[.*]'] }), 'A', 'A')).toThrow(
+    TestListingError,
+  );
 });

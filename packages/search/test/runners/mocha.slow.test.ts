@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { mocha } from '../../src/runners/javascript/mocha.js';
-import { CannotList } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
 import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
@@ -104,7 +104,7 @@ describe('mocha', () => {
   it('says why it cannot list a suite that does not load', async () => {
     const listing = mocha.list(command, projectWith({ 'test/a.js': 'throw new Error("broken")' }));
 
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/broken/);
   });
 });

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { behindPackageScript } from '../../src/runners/javascript/package-scripts.js';
 import { javascriptRunners } from '../../src/runners/javascript/runners.js';
-import { CannotList } from '../../src/runners/runner.js';
-import type { Workbench } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
+import type { RunnerContext } from '../../src/runners/runner.js';
 import { idsOf, notesOf, projectWith } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
@@ -14,7 +14,7 @@ const spec = `it('shows variables', () => {
 });
 it('is another', () => {});`;
 
-function packageWith(scripts: Record<string, string>, more: object = {}): Workbench {
+function packageWith(scripts: Record<string, string>, more: object = {}): RunnerContext {
   return projectWith({
     'package.json': JSON.stringify({ name: 'shop', scripts, ...more }),
     'src/a.js': spec,
@@ -98,7 +98,7 @@ describe('a runner behind a package script', () => {
 
     const listing = runner.list(['npm', 'test'], bench);
 
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
 });

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { CannotList } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
 import { debianPython, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
@@ -135,7 +135,7 @@ def call():
   ])('says why it cannot list %j', async (command, reason) => {
     const bench = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, env);
     const listing = listOf(command, bench);
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
 });

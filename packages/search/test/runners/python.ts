@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { reportNotTested } from '@corral/kit/testing';
 import { pythonRunners } from '../../src/runners/python/runners.js';
-import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone } from './workbench.js';
 
 export const debianPython = '/usr/bin/python3';
@@ -18,21 +18,21 @@ export function hasModules(python: string, modules: readonly string[], subject: 
 
 export async function listOf(
   command: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<readonly Test[]> {
   const runner = pythonRunners.find((one) => one.recognizes(command, bench));
   if (runner === undefined) throw new Error(`no runner recognizes ${command.join(' ')}`);
   return await runner.list(command, bench);
 }
 
-export async function idsOf(command: readonly string[], bench: Workbench): Promise<string[]> {
+export async function idsOf(command: readonly string[], bench: RunnerContext): Promise<string[]> {
   return (await listOf(command, bench)).map(({ id }) => id);
 }
 
 /** Runs each test alone. The keys are the ids without `prefix`. */
 export async function resultsOf(
   command: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
   prefix = '',
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};

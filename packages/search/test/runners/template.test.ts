@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { CannotList } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
 import { templateRunner } from '../../src/runners/template.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
@@ -50,7 +50,7 @@ describe('a list command and a template', () => {
     ['echo a', 'echo "$(run {test})"', /write "\$CORRAL_TEST"/],
   ])('refuses the list `%s` with the script `%s`', async (list, script, reason) => {
     const listing = templateRunner(list).list(['sh', '-c', script], workbenchIn({}));
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
 });

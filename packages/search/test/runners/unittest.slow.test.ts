@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { CannotList } from '../../src/runners/runner.js';
+import { TestListingError } from '../../src/runners/runner.js';
 import { debianPython, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
@@ -200,7 +200,7 @@ def load_tests(loader, tests, pattern):
     [['-k', 'nothing'], /found no tests/],
   ])('says why it cannot list %j', async (args, reason) => {
     const listing = listOf([...unittest, ...args], workbenchIn(project));
-    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
 });

@@ -1,4 +1,4 @@
-// A temporary project, and a Workbench that starts real processes in it.
+// A temporary project, and a RunnerContext that starts real processes in it.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -15,13 +15,22 @@ import { constants, tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { onTestFinished } from 'vitest';
-import type { Exit, Invocation, Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import type {
+  Exit,
+  Invocation,
+  Test,
+  TestResult,
+  RunnerContext,
+} from '../../src/runners/runner.js';
 
 /**
  * Writes the files into a new directory, which is removed after the test. Those that begin with `#!` are executable.
  * `env` goes on top of this process's environment.
  */
-export function workbenchIn(files: Record<string, string>, env: Workbench['env'] = {}): Workbench {
+export function workbenchIn(
+  files: Record<string, string>,
+  env: RunnerContext['env'] = {},
+): RunnerContext {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'corral-runner-')));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const cwd = join(root, 'project');
@@ -41,7 +50,7 @@ export function workbenchIn(files: Record<string, string>, env: Workbench['env']
 
 export async function runAlone(
   test: Test,
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<{ exit: Exit; result: TestResult }> {
   const started = test.start();
   const exit = await bench.exec(started.invocation);
@@ -50,7 +59,7 @@ export async function runAlone(
 
 async function run(
   { words: [program = '', ...args], cwd = '.', env: own, prepend = {}, stdoutFile }: Invocation,
-  where: Pick<Workbench, 'cwd' | 'env'>,
+  where: Pick<RunnerContext, 'cwd' | 'env'>,
   outputFile: string,
 ): Promise<Exit> {
   const env = { ...where.env, ...own };

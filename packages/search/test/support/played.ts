@@ -1,11 +1,11 @@
 // Whole searches of played suites: a test is a function from its fault to its requests and its result.
 import { once } from 'node:events';
 import type { RequestFault, RecordedRequest } from '@corral/witness';
-import { etcdProtocol, searchWhole } from '../../src/index.js';
-import type { Findings, RunOptions, Stage } from '../../src/index.js';
+import { etcdProtocol, runSearch } from '../../src/index.js';
+import type { Findings, RunOptions, TestEnvironment } from '../../src/index.js';
 import type { Runner, Test, TestFailure, TestResult } from '../../src/runners/runner.js';
-import { idOf } from '../../src/runs/failure-id.js';
-import type { WholeSearch } from '../../src/whole-search.js';
+import { formatFaultId } from '../../src/runs/fault-id.js';
+import type { SearchOptions } from '../../src/whole-search.js';
 import { runOf } from './runs.js';
 
 export type Play = {
@@ -54,15 +54,15 @@ export async function searchPlayed(
     kinds = ['answer-lost'],
     test,
     ...wishes
-  }: Partial<WholeSearch> & { kinds?: readonly string[]; test?: string } = {},
+  }: Partial<SearchOptions> & { kinds?: readonly string[]; test?: string } = {},
 ): Promise<Played> {
   const runs: string[] = [];
   const counts = new Map<string, number>();
   const underWay = { now: 0, most: 0 };
   let said = '';
-  const run: Stage['run'] = async (options) => {
+  const run: TestEnvironment['run'] = async (options) => {
     const [id = ''] = options.invocation?.words ?? [];
-    runs.push(options.failure === undefined ? id : `${id}: ${idOf(options.failure)}`);
+    runs.push(options.failure === undefined ? id : `${id}: ${formatFaultId(options.failure)}`);
     counts.set(id, (counts.get(id) ?? 0) + 1);
     underWay.most = Math.max(underWay.most, (underWay.now += 1));
     const count = counts.get(id) ?? 0;
@@ -76,7 +76,7 @@ export async function searchPlayed(
   };
   const protocol = etcdProtocol({ canLoseLeader: true });
   const isWanted = ({ kind }: RequestFault): boolean => kinds.includes(kind);
-  const found = await searchWhole({
+  const found = await runSearch({
     protocol: {
       ...protocol,
       choose(plain, vocabulary) {

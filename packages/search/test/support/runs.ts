@@ -13,7 +13,7 @@ import type {
 import type { Findings } from '../../src/findings/findings.js';
 import { findingsOf } from '../../src/findings/findings.js';
 import { writeFindingsPage } from '../../src/report/page/page.js';
-import type { Attempt } from '../../src/runs/attempt.js';
+import type { TestRun } from '../../src/runs/test-run.js';
 import type { Outcome } from '../../src/runs/examine.js';
 
 const sorts: Readonly<Record<string, RequestType>> = {
@@ -25,9 +25,9 @@ const sorts: Readonly<Record<string, RequestType>> = {
 /** Each line is a request: `A: Put stock -> taken !answer-lost`. A millisecond lies between two of them. */
 export function runOf(
   text: string,
-  given: Partial<Attempt> = {},
+  given: Partial<TestRun> = {},
   vocabulary?: KeyVocabulary,
-): Attempt {
+): TestRun {
   const counts = new Map<string, number>();
   const lines = text.split('\n').filter((line) => line.trim() !== '');
   const seen = lines.map((line, at): RecordedRequest & { readonly client?: string } => {
@@ -69,7 +69,7 @@ export function runOf(
 }
 
 /** The run fails by the failure in it. */
-export function brokenBy(shown: Attempt): Outcome {
+export function brokenBy(shown: TestRun): Outcome {
   const hit = shown.seen.find((one) => one.failure !== undefined);
   const { name = '', count = 1, failure: kind = 'late-start' } = hit ?? {};
   const failure: RequestFault = { name, count, kind };
@@ -77,7 +77,7 @@ export function brokenBy(shown: Attempt): Outcome {
   return { failure, verdict: 'broken', ...counts, shown: { ...shown, failure, code: 1 } };
 }
 
-export function findingsIn(runs: readonly Attempt[], plain?: Attempt): Findings {
+export function findingsIn(runs: readonly TestRun[], plain?: TestRun): Findings {
   return findingsOf(runs.map(brokenBy), [], new Set(), plain === undefined ? {} : { plain });
 }
 

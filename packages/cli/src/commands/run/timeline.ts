@@ -2,13 +2,13 @@
 // around that time.
 import type { ClusterEvent } from '@corral/cluster';
 import { eventEndTime, formatEventTitle } from '@corral/cluster/words';
-import type { Said } from '@corral/search';
+import type { OutputLine } from '@corral/search';
 
 export type RunRecord = {
   /** Milliseconds since the epoch. */
   readonly startWallTime: number;
   readonly events: readonly ClusterEvent[];
-  readonly output: readonly Said[];
+  readonly output: readonly OutputLine[];
 };
 
 /** Output lines to show before and after each event. The full output is already printed above the timeline. */
@@ -39,7 +39,7 @@ export function renderTimeline({ startWallTime, events, output }: RunRecord): st
     .join('');
 }
 
-function findLinesNear(time: number, lines: readonly Said[]): readonly Said[] {
+function findLinesNear(time: number, lines: readonly OutputLine[]): readonly OutputLine[] {
   const next = lines.findLastIndex(({ at }) => at < time) + 1;
   return lines
     .slice(Math.max(0, next - contextLines), next + contextLines)

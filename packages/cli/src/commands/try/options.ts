@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { readAccepted, readId } from '@corral/search';
+import { readAccepted, parseFaultId } from '@corral/search';
 import type { Shard } from '@corral/search';
 import { requestFaultKinds } from '@corral/witness';
 import type { RequestFault, RequestFaultKind } from '@corral/witness';
@@ -127,7 +127,7 @@ function prepareReportPath(
 }
 
 function parseOnlyOption(text: string, kinds: readonly RequestFaultKind[]): RequestFault {
-  const fault = readId(text, kinds);
+  const fault = parseFaultId(text, kinds);
   if (fault !== undefined) return fault;
   throw new UsageError(
     `--only '${text}': expected REQUEST#COUNT=FAULT, as printed in a finding. FAULT is one of ${kinds.join(', ')}. Append -twice, as in refused-twice, to fail the retry as well`,

@@ -2,9 +2,9 @@
 import { resolve } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import {
-  objectOf,
+  toReportObject,
   renderFindings,
-  verdictOf,
+  getVerdict,
   withAccepted,
   writeAccepted,
   writeFindingsPage,
@@ -56,7 +56,7 @@ export async function reportFindings(
   if (htmlPath !== undefined) writeFindingsPage(htmlPath, findings, ...invocation);
   // Print the raw findings, so that the user sees what `--accept` is accepting.
   if (format === 'table') printOut(context, renderFindings(rawFindings, ...invocation));
-  else await printObject(context, format, objectOf(findings, ...invocation));
+  else await printObject(context, format, toReportObject(findings, ...invocation));
   const outputFiles = [
     flags.accept === true ? acceptedFileName : undefined,
     flags.junit,
@@ -64,5 +64,5 @@ export async function reportFindings(
   ];
   const names = outputFiles.filter((name) => name !== undefined);
   if (names.length > 0 && flags.quiet !== true) printErr(context, `wrote ${names.join(', ')}\n`);
-  return verdictOf(findings);
+  return getVerdict(findings);
 }

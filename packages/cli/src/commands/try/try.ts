@@ -1,7 +1,7 @@
 // Implements `corral try`, which reruns a project's tests with one fault at a time, to find the
 // faults that the project does not survive.
 import { exitCodes } from '@corral/kit';
-import { searchWhole, templateRunner } from '@corral/search';
+import { runSearch, templateRunner } from '@corral/search';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { withUserPath } from '../../context/user-path.js';
@@ -44,7 +44,7 @@ export async function runTry(
       runner: flags.list === undefined ? undefined : templateRunner(flags.list),
       test: flags.test,
     };
-    const findings = await searchWhole({
+    const findings = await runSearch({
       ...tryOptions,
       suite,
       jobs,

@@ -3,7 +3,7 @@
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { Attempt, RunOptions, UsualPort } from '@corral/search';
+import type { TestRun, RunOptions, DefaultPort } from '@corral/search';
 import { PassThroughProxy, FaultProxy } from '@corral/witness';
 import { hasAddress } from '../../options/env-templates.js';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
@@ -42,7 +42,7 @@ type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
 };
 
 export class EtcdTestEnvironment implements TestEnvironment {
-  readonly usualPort: UsualPort;
+  readonly usualPort: DefaultPort;
   readonly #options: EtcdTestEnvironmentOptions;
   readonly #addresses: Addresses;
   /** Kept apart from `#resources`, so that the ports stay bound when the cluster is replaced. */
@@ -91,7 +91,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     }
   }
 
-  async run(options: RunOptions = {}): Promise<Attempt> {
+  async run(options: RunOptions = {}): Promise<TestRun> {
     const { failure: fault, vocabulary } = options;
     this.#isPreparing = true;
     await this.#reset();

@@ -2,7 +2,7 @@
 // tests run against it repeatedly, and its objects are cleared between runs.
 import type { Cluster } from '@corral/cluster';
 import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
-import type { Attempt, RunOptions } from '@corral/search';
+import type { TestRun, RunOptions } from '@corral/search';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/test-environment.js';
 import type {
@@ -40,14 +40,14 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     }
   }
 
-  async run(runOptions: RunOptions = {}): Promise<Attempt> {
+  async run(runOptions: RunOptions = {}): Promise<TestRun> {
     await this.#testbed.witness.begin({ isNoted: false });
     if (this.#isUsed) await this.#testbed.reset();
     this.#isUsed = true;
     return this.#testbed.record(runOptions, () => this.#runOnce(runOptions));
   }
 
-  async #runOnce(runOptions: RunOptions): Promise<Attempt> {
+  async #runOnce(runOptions: RunOptions): Promise<TestRun> {
     const { failure: fault, vocabulary, spares, pause, inspector } = runOptions;
     const { witness: faultProxy, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };

@@ -1,6 +1,6 @@
 // A line of the picture: a request with its answer, and what the command printed then.
 import { escapeHtml } from '@corral/checker';
-import type { Said } from '../../runs/attempt.js';
+import type { OutputLine } from '../../runs/test-run.js';
 import { drawArrow } from './arrow-symbols.js';
 import type { Output } from './output.js';
 import type { Step } from './steps.js';
@@ -66,7 +66,7 @@ function drawRequest(text: string): string {
   return `<details><summary><code>${first}…</code></summary><code>…${rest}</code></details>`;
 }
 
-export function drawOutput(lines: readonly Said[] = []): string {
+export function drawOutput(lines: readonly OutputLine[] = []): string {
   const [first] = lines;
   if (first === undefined) return '';
   const more = lines.length === 1 ? '' : ` (${lines.length} lines)`;

@@ -2,7 +2,7 @@
 import { escapeHtml } from '@corral/checker';
 import { assertionOf, placeOf } from '../../findings/assertion.js';
 import type { Finding } from '../../findings/findings.js';
-import type { Attempt } from '../../runs/attempt.js';
+import type { TestRun } from '../../runs/test-run.js';
 import type { Outcome } from '../../runs/examine.js';
 import { adviceOn } from '../advice.js';
 import { againWith } from '../again.js';
@@ -17,7 +17,7 @@ export type Told = Origin & {
   /** Of its part of the page. */
   readonly id: string;
   /** For a run that has no baseline of its own. */
-  readonly plain: Attempt | undefined;
+  readonly plain: TestRun | undefined;
 };
 
 export function renderFinding(finding: Finding, told: Told): string {

@@ -2,7 +2,7 @@
 // in the order of reading; the arrows repeat them, and are hidden from screen readers.
 import { escapeHtml } from '@corral/checker';
 import { pluralize } from '@corral/kit';
-import type { Attempt } from '../../runs/attempt.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { dialectOf } from '../words.js';
 import { drawOutput, drawSteps } from './drawn-steps.js';
 import type { Side } from './drawn-steps.js';
@@ -22,14 +22,14 @@ const fewLanes = 3;
 const foldedMost = 50;
 
 /** `id` is given to the first difference. */
-export function drawRuns(shown: Attempt, plain: Attempt | undefined, id: string): string {
+export function drawRuns(shown: TestRun, plain: TestRun | undefined, id: string): string {
   const steps = { shown: stepsOf(shown), plain: plain === undefined ? [] : stepsOf(plain) };
   const rows = sideBySide(steps.shown, steps.plain);
   const { parts, difference } = outlineOf(rows, plain !== undefined);
   const clients = clientsIn([...steps.shown, ...steps.plain]);
   const lanes = clients.length < 2 ? ['Client'] : clients.slice(0, lanesMost);
   const different = difference?.row.shown ?? difference?.row.plain;
-  const draw = (which: keyof Row, name: string, run: Attempt): string => {
+  const draw = (which: keyof Row, name: string, run: TestRun): string => {
     const output = outputBeside(run, steps[which]);
     const side: Side = { clients, lanes: lanes.length, output, different, id };
     const heads =

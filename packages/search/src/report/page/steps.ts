@@ -1,7 +1,7 @@
 // A run as the steps that its picture has, from top to bottom.
 import type { RecordedRequest } from '@corral/witness';
-import { cameFirst } from '../../runs/attempt.js';
-import type { Attempt } from '../../runs/attempt.js';
+import { findCompetingWrite } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
 import type { Arrows, Dialect } from '../../runs/dialect.js';
 import { dialectOf, responseOf, retryAfterError, saidOf } from '../words.js';
 import { arrowsOf } from './arrows.js';
@@ -26,7 +26,7 @@ export type Step = {
 };
 
 /** Its end is the last step. */
-export function stepsOf(run: Attempt): readonly Step[] {
+export function stepsOf(run: TestRun): readonly Step[] {
   const { lengthMs } = run;
   const moments = dialectOf(run).momentsOf(run);
   const told = moments.map((one, i): Step => {
@@ -42,18 +42,20 @@ const plainly = { said: '', arrows: {}, isHit: false, isRoutine: false };
 const notThere: Arrows = { cross: 'store' };
 const marks = { hit: 'injected fault', again: 'retry', rival: 'applied first' };
 
-function endOf({ code, isHung }: Attempt): string {
+function endOf({ code, isHung }: TestRun): string {
   return isHung ? 'the command hung and was killed' : `the command exited with ${code}`;
 }
 
-function requestsOf(run: Attempt): readonly Step[] {
+function requestsOf(run: TestRun): readonly Step[] {
   const { seen } = run;
   const stepOf = (one: RecordedRequest): Step => stepIn(one, dialectOf(run));
   const place = seen.findIndex(({ failure }) => failure !== undefined);
   const hit = seen[place];
   if (hit === undefined) return seen.map(stepOf);
   const isHeld = hit.failure === 'overtaken';
-  const second = seen.indexOf((isHeld ? cameFirst : retryAfterError)(hit, run) as RecordedRequest);
+  const second = seen.indexOf(
+    (isHeld ? findCompetingWrite : retryAfterError)(hit, run) as RecordedRequest,
+  );
   const steps = seen.map((one, i): Step => {
     if (i === place) return { ...stepOf(one), mark: marks.hit };
     return i === second

@@ -4,8 +4,8 @@
 import { existsSync, mkdtempSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { readOutput, readProjectFile } from '../files.js';
-import { CannotList } from '../runner.js';
-import type { Invocation, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import type { Command } from './command.js';
 
@@ -40,7 +40,7 @@ const recordStart = [
 ].join('; ');
 const setByShell = ['_', 'SHLVL', 'OLDPWD'];
 
-export async function buildBinaries(command: Command, bench: Workbench): Promise<TestBinary[]> {
+export async function buildBinaries(command: Command, bench: RunnerContext): Promise<TestBinary[]> {
   const starts = mkdtempSync(join(bench.scratch, 'cargo-'));
   const stdoutFile = join(starts, 'messages');
   const cargo = [
@@ -71,7 +71,9 @@ export async function buildBinaries(command: Command, bench: Workbench): Promise
     binaries.push(readStart(join(starts, String(n)), artifacts, before));
   }
   if (binaries.length === 0 && artifacts.some(({ profile }) => profile.test)) {
-    throw new CannotList('Cargo is configured with a runner, so another program starts the tests');
+    throw new TestListingError(
+      'Cargo is configured with a runner, so another program starts the tests',
+    );
   }
   return binaries;
 }
@@ -85,10 +87,10 @@ function readStart(
   const after = environmentIn(`${record}.env`);
   const artifact = artifacts.find(({ executable }) => executable === path);
   if (artifact === undefined)
-    throw new CannotList(`Cargo did not report which target ${path} belongs to`);
+    throw new TestListingError(`Cargo did not report which target ${path} belongs to`);
   const root = dirname(artifact.manifest_path);
   const name = `${after.get('CARGO_PKG_NAME') ?? ''}/${relative(root, artifact.target.src_path)}`;
-  if (hasOwnHarness(artifact)) throw new CannotList(`${name} uses a custom test harness`);
+  if (hasOwnHarness(artifact)) throw new TestListingError(`${name} uses a custom test harness`);
 
   const env: Record<string, string> = {};
   const prepend: Record<string, string> = {};

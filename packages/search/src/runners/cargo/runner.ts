@@ -2,8 +2,8 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput } from '../files.js';
-import { CannotList } from '../runner.js';
-import type { Runner, Test, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Runner, Test, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import { buildBinaries } from './build.js';
 import type { TestBinary } from './build.js';
@@ -15,7 +15,7 @@ export const cargoRunner: Runner = {
   recognizes: (command) => parseCommand(command) !== undefined,
   async list(command, bench) {
     const parsed = parseCommand(command);
-    if (parsed === undefined) throw new CannotList('the command is not a plain `cargo test`');
+    if (parsed === undefined) throw new TestListingError('the command is not a plain `cargo test`');
     const tests: Test[] = [];
     for (const binary of await buildBinaries(parsed, bench)) {
       tests.push(...(await testsOf(binary, bench)));
@@ -24,7 +24,7 @@ export const cargoRunner: Runner = {
   },
 };
 
-async function testsOf(binary: TestBinary, bench: Workbench): Promise<Test[]> {
+async function testsOf(binary: TestBinary, bench: RunnerContext): Promise<Test[]> {
   const { filters, kept } = parseHarnessArgs(binary.args);
   const names = await namesIn(binary, [...kept, ...filters], bench);
   // The list has the ignored tests, too, even where they would not run.
@@ -48,7 +48,7 @@ async function testsOf(binary: TestBinary, bench: Workbench): Promise<Test[]> {
 async function namesIn(
   binary: TestBinary,
   args: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<string[]> {
   const stdoutFile = join(mkdtempSync(join(bench.scratch, 'cargo-')), 'list');
   const words = [binary.path, '--list', ...args];

@@ -1,6 +1,6 @@
 // A command line of the `ginkgo` program: which suites it runs, how it builds them, and what it passes to them.
 import { basename } from 'node:path';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 
 export type Command = {
   /** The `go` to build with. */
@@ -79,14 +79,17 @@ export function parseCommand(command: readonly string[]): Command {
     const [, name = '', attached] = /^--?([^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? '') ?? [];
     const flag = flags.get(name);
     if (flag === undefined) {
-      throw new CannotList(`ginkgo's flag --${name} cannot be used when running a single spec`);
+      throw new TestListingError(
+        `ginkgo's flag --${name} cannot be used when running a single spec`,
+      );
     }
     const value = attached ?? (flag.takesValue ? rest.shift() : 'true');
-    if (value === undefined) throw new CannotList(`ginkgo's flag --${name} needs a value`);
+    if (value === undefined) throw new TestListingError(`ginkgo's flag --${name} needs a value`);
     given.push({ use: flag.use, name, value });
   }
   const late = rest.find((word) => word.startsWith('-'));
-  if (late !== undefined) throw new CannotList(`ginkgo accepts ${late} only before the packages`);
+  if (late !== undefined)
+    throw new TestListingError(`ginkgo accepts ${late} only before the packages`);
 
   const wordsFor = (use: Use, prefix: string): string[] =>
     given.filter((flag) => flag.use === use).map(({ name, value }) => `${prefix}${name}=${value}`);

@@ -1,5 +1,5 @@
 // Ginkgo's flags among the arguments of a test binary: what a listing keeps of them, and what a run of one test keeps.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 
 export type SuiteFlags = {
   /** Ginkgo runs what any of these matches, so a run of one test has its own in their place. */
@@ -24,7 +24,7 @@ export function parseSuiteFlags(args: readonly string[]): SuiteFlags {
     const [, name = '', attached] = /^--?ginkgo\.([\w.-]+)(?:=(.*))?$/s.exec(word) ?? [];
     const takeValue = (): string => attached ?? rest.shift() ?? '';
     if (/^dry-?run$/i.test(name) && attached !== 'false') {
-      throw new CannotList("with Ginkgo's dry-run flag, the command runs no specs");
+      throw new TestListingError("with Ginkgo's dry-run flag, the command runs no specs");
     }
     if (word === '--') kept.push(word, ...rest.splice(0));
     else if (focusing.includes(name)) focus.push(`-ginkgo.${name}=${takeValue()}`);

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { readProjectFile } from '../files.js';
 import { isTestBinary } from '../go/prebuilt.js';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Command } from './command.js';
 
 export type Package = { readonly directory: string; readonly binary?: string };
@@ -14,7 +14,7 @@ export function packagesOf(command: Command, cwd: string): Package[] {
     const path = resolve(cwd, isPattern ? target.slice(0, -3) : target);
     if (isTestBinary([path], cwd)) return [{ directory: dirname(path), binary: path }];
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) {
-      throw new CannotList(`${target} is neither a directory nor a test binary`);
+      throw new TestListingError(`${target} is neither a directory nor a test binary`);
     }
     return withTests(path, isPattern || command.isRecursive).map((directory) => ({ directory }));
   });

@@ -3,8 +3,8 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestBinary } from '../go/build.js';
 import type { Filter } from '../go/filter.js';
-import { CannotList } from '../runner.js';
-import type { Exit, Invocation, Test, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Exit, Invocation, Test, RunnerContext } from '../runner.js';
 import { failureOf } from '../toolchain.js';
 import { candidatesOf, hasRaceDetector } from './entry.js';
 import { parseSuiteFlags } from './flags.js';
@@ -33,7 +33,7 @@ export type Suite = {
 };
 
 /** The suite cannot be listed, but the Go test that runs it can still be run as a whole. */
-export class CannotListSuite extends CannotList {}
+export class CannotListSuite extends TestListingError {}
 
 /** A focus that no spec has. */
 const nothing = '^$';
@@ -41,7 +41,7 @@ const nothing = '^$';
 /** Undefined if none of the selected Go tests runs a suite. */
 export async function findSuite(
   options: SuiteOptions,
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<Suite | undefined> {
   const { names, isFromSource } = await candidatesOf(options.binary);
   for (const entry of names.filter((name) => options.filter.selects(name))) {
@@ -110,11 +110,11 @@ class Launcher {
   readonly flags: SuiteFlags;
   readonly source: { readonly directory: string; readonly cwd: string };
   readonly #options: SuiteOptions;
-  readonly #bench: Workbench;
+  readonly #bench: RunnerContext;
   readonly #reports: string;
   #runs = 0;
 
-  constructor(entry: string, options: SuiteOptions, bench: Workbench) {
+  constructor(entry: string, options: SuiteOptions, bench: RunnerContext) {
     this.entry = entry;
     this.flags = parseSuiteFlags(options.args);
     this.source = { directory: options.binary.directory, cwd: bench.cwd };
@@ -152,12 +152,12 @@ class Launcher {
   }
 }
 
-function refusal(entry: string, exit: Exit): CannotList {
+function refusal(entry: string, exit: Exit): TestListingError {
   if (exit.code !== 0) {
     const message = failureOf(`Ginkgo's dry run of ${entry}`, exit);
     // A mistake on the command line fails every suite, however it is run.
     const isUsage = exit.lines.some((line) => line.includes('Syntax Error Parsing Label Filter'));
-    return isUsage ? new CannotList(message) : new CannotListSuite(message);
+    return isUsage ? new TestListingError(message) : new CannotListSuite(message);
   }
   return new CannotListSuite(
     `${entry} calls RunSpecs with a configuration that overrides -ginkgo.focus or -ginkgo.json-report`,

@@ -6,8 +6,8 @@ import { buildBinaries } from '../go/build.js';
 import type { TestBinary } from '../go/build.js';
 import { listBinary } from '../go/prebuilt.js';
 import { testsOfAll } from './go-test.js';
-import { CannotList } from '../runner.js';
-import type { Runner, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Runner, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import { isGinkgoRun, parseCommand } from '../ginkgo/command.js';
 import type { Command } from '../ginkgo/command.js';
@@ -28,7 +28,7 @@ export const ginkgoRunner: Runner = {
         continue;
       }
       if (imports(directory, /\/onsi\/ginkgo"/)) {
-        throw new CannotList(`${dotted(bench.cwd, directory)} uses Ginkgo 1`);
+        throw new TestListingError(`${dotted(bench.cwd, directory)} uses Ginkgo 1`);
       }
       const root = moduleOf(directory) ?? bench.cwd;
       modules.set(root, [...(modules.get(root) ?? []), directory]);
@@ -44,10 +44,10 @@ async function precompiled(
   path: string,
   directory: string,
   { suiteArgs }: Command,
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<TestBinary> {
   const name = relative(bench.cwd, path);
-  if (!(await hasGinkgo(path))) throw new CannotList(`${name} contains no Ginkgo 2 suite`);
+  if (!(await hasGinkgo(path))) throw new TestListingError(`${name} contains no Ginkgo 2 suite`);
   const binary = await listBinary([path, ...suiteArgs], within(directory, bench));
   return { ...binary, name, directory, start: { cwd: directory, env: { PWD: directory } } };
 }
@@ -56,7 +56,7 @@ async function build(
   root: string,
   directories: readonly string[],
   { go, buildFlags, suiteArgs }: Command,
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<TestBinary[]> {
   const there = within(root, bench);
   // Ginkgo skips a package whose files the build tags exclude. `go test` would fail.
@@ -85,7 +85,7 @@ function imports(directory: string, path: RegExp): boolean {
   return testSourcesIn(directory).some((source) => path.test(source));
 }
 
-function within(cwd: string, bench: Workbench): Workbench {
+function within(cwd: string, bench: RunnerContext): RunnerContext {
   return {
     ...bench,
     exec: (invocation) => bench.exec({ ...invocation, cwd }),

@@ -1,7 +1,7 @@
 // `go test` and its prebuilt binaries: each test is one run of its package's binary.
 import { CannotListSuite, findSuite } from '../ginkgo/suite.js';
-import { CannotList } from '../runner.js';
-import type { Runner, Test, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Runner, Test, RunnerContext } from '../runner.js';
 import { buildBinaries, isGoTest } from '../go/build.js';
 import type { TestBinary } from '../go/build.js';
 import { parseFilter } from '../go/filter.js';
@@ -15,7 +15,7 @@ export const goRunner: Runner = {
   recognizes: (command, { cwd }) => isGoTest(command) || isTestBinary(command, cwd),
   async list(command, bench) {
     if (/(?:^|\s)--?exec=/.test(bench.env['GOFLAGS'] ?? '')) {
-      throw new CannotList('GOFLAGS contains -exec, so another program starts the tests');
+      throw new TestListingError('GOFLAGS contains -exec, so another program starts the tests');
     }
     const binaries = isGoTest(command)
       ? await buildBinaries(command, bench)
@@ -26,7 +26,7 @@ export const goRunner: Runner = {
 
 export async function testsOfAll(
   binaries: readonly TestBinary[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<Test[]> {
   const tests: Test[] = [];
   for (const binary of binaries) {
@@ -42,7 +42,7 @@ export async function testsOfAll(
 async function testsOf(
   binary: TestBinary,
   isOneOfMany: boolean,
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<Test[]> {
   const { cwd } = bench;
   const { run, skip, kept } = parseFlags(binary.args);

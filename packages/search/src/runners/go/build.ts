@@ -4,8 +4,8 @@
 import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { readOutput, readProjectFile } from '../files.js';
-import { CannotList } from '../runner.js';
-import type { Invocation, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 
 export type TestBinary = {
@@ -37,10 +37,10 @@ export function isGoTest(command: readonly string[]): boolean {
 
 export async function buildBinaries(
   command: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<TestBinary[]> {
   const parts = split(command);
-  if (parts === undefined) throw new CannotList('the command is not `go test`');
+  if (parts === undefined) throw new TestListingError('the command is not `go test`');
   const kept = mkdtempSync(join(bench.scratch, 'go-'));
   const exit = await bench.compile({
     words: [

@@ -1,5 +1,5 @@
 // Go's -run and -skip: alternatives, each with one regular expression for each level of a test's name.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 
 export type Filter = {
   /** Whether the command runs this top-level test. */
@@ -65,7 +65,7 @@ function alternativesOf(filter: string): Level[][] {
 
 /** Refuses the syntax that JavaScript would read differently. */
 function levelOf(source: string): Level {
-  const refusal = new CannotList(
+  const refusal = new TestListingError(
     `the filter ${source} is invalid, or uses Go-specific regular expression syntax`,
   );
   if (/\\[pPQ]|\\x\{|\[:\^?\w+:\]/.test(source)) throw refusal;

@@ -1,5 +1,5 @@
 // The arguments of a test binary: its filters, and what a run of one test keeps.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 
 export type Flags = {
   readonly run: string;
@@ -34,7 +34,7 @@ export function parseFlags(args: readonly string[]): Flags {
   }
   const mode = otherModes.find((name) => values.get(name));
   if (mode !== undefined)
-    throw new CannotList(`with -${mode}, the command is not a plain test run`);
+    throw new TestListingError(`with -${mode}, the command is not a plain test run`);
   const skip = values.get('skip') ?? '';
   // Each value of -cpu is another run of every test.
   const [cpu = ''] = (values.get('cpu') ?? '').split(',');

@@ -2,7 +2,7 @@
 import { closeSync, mkdtempSync, openSync, readSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readOutput } from '../files.js';
-import type { Workbench } from '../runner.js';
+import type { RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import type { TestBinary } from './build.js';
 import { parseFlags } from './flags.js';
@@ -28,7 +28,7 @@ export function isTestBinary([program = '']: readonly string[], cwd: string): bo
 
 export async function listBinary(
   [program = '', ...args]: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<TestBinary> {
   const path = resolve(bench.cwd, program);
   const stdoutFile = join(mkdtempSync(join(bench.scratch, 'go-')), 'list');

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readProjectFile } from '../files.js';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import { parseProgram } from './command-line.js';
 import { findPackage } from './package-managers.js';
 
@@ -40,7 +40,9 @@ function requiredBy(path: string): readonly string[] {
   try {
     return required(JSON.parse(text));
   } catch {
-    throw new CannotList(`cannot read the modules that nyc preloads, because ${path} is not JSON`);
+    throw new TestListingError(
+      `cannot read the modules that nyc preloads, because ${path} is not JSON`,
+    );
   }
 }
 

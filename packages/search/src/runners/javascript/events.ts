@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
-import type { TestFailure, Workbench } from '../runner.js';
+import type { TestFailure, RunnerContext } from '../runner.js';
 
 export type Listed = {
   readonly type: 'test';
@@ -42,7 +42,7 @@ export type Channel = {
 };
 
 /** For one process. Without a `selected` test the plugin lists. */
-export function openChannel(bench: Workbench, selected?: Listed, more: object = {}): Channel {
+export function openChannel(bench: RunnerContext, selected?: Listed, more: object = {}): Channel {
   const path = join(bench.scratch, `events-${randomUUID()}.jsonl`);
   return {
     env: { CORRAL_TEST_REQUEST: JSON.stringify({ path, selected, ...more }) },
@@ -51,7 +51,7 @@ export function openChannel(bench: Workbench, selected?: Listed, more: object = 
 }
 
 /** Returns the path. The source is CommonJS, and can use what the prelude defines. */
-export function writePlugin(bench: Workbench, name: string, source: string): string {
+export function writePlugin(bench: RunnerContext, name: string, source: string): string {
   const path = join(bench.scratch, `corral-${name}.cjs`);
   writeFileSync(path, `${prelude}\n${source}`);
   return path;

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { readOutput, readProjectFile, rethrowIfTooLarge } from '../files.js';
-import { CannotList } from '../runner.js';
-import type { Runner, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Runner, RunnerContext } from '../runner.js';
 import { parseProgram, withFlags, withoutFlags } from './command-line.js';
 import { writePlugin } from './events.js';
 import { jestFilter, jestPlugin } from './jest-plugin.js';
@@ -43,7 +43,9 @@ export const jest: Runner = {
     const listed = byFile(listedIn(events));
     const files = major < 29 ? [...new Set(listed.map(({ file }) => file))] : [];
     if (files.some((file) => /\b(it|test)\.concurrent\b/.test(readProjectFile(file).toString()))) {
-      throw new CannotList(`jest ${major} starts concurrent tests even if they are not selected`);
+      throw new TestListingError(
+        `jest ${major} starts concurrent tests even if they are not selected`,
+      );
     }
 
     const filter = writePlugin(bench, 'jest-filter', jestFilter(major));
@@ -58,7 +60,7 @@ type ShownConfig = { version: string; configs: { testRunner: string }[] };
 
 async function configurationOf(
   words: readonly string[],
-  bench: Workbench,
+  bench: RunnerContext,
 ): Promise<{ major: number; circus: string }> {
   const stdoutFile = join(bench.scratch, `jest-config-${randomUUID()}.json`);
   const exit = await bench.exec({ words, stdoutFile });
@@ -74,7 +76,7 @@ async function configurationOf(
   const other = shown.configs.find(({ testRunner }) => !testRunner.includes('jest-circus'));
   const circus = shown.configs[0]?.testRunner;
   if (other !== undefined || circus === undefined) {
-    throw new CannotList(
+    throw new TestListingError(
       `jest's testRunner is ${other?.testRunner}, and only jest-circus is supported`,
     );
   }

@@ -1,6 +1,6 @@
 // From the events of a listing to tests that can be run.
-import { CannotList } from '../runner.js';
-import type { Exit, Test, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Exit, Test, RunnerContext } from '../runner.js';
 import { openChannel } from './events.js';
 import type { Event, Listed } from './events.js';
 import { relativePath } from './paths.js';
@@ -8,16 +8,16 @@ import { resultOf } from './results.js';
 
 export type Listing = { readonly events: readonly Event[]; readonly exit: Exit };
 
-export async function runListing(words: readonly string[], bench: Workbench): Promise<Listing> {
+export async function runListing(words: readonly string[], bench: RunnerContext): Promise<Listing> {
   const channel = openChannel(bench);
   const exit = await bench.exec({ words, env: channel.env });
   return { events: channel.events(), exit };
 }
 
-export function listingFailed(runner: string, { code, lines }: Exit): CannotList {
+export function listingFailed(runner: string, { code, lines }: Exit): TestListingError {
   const said = lines.filter((line) => !/^\s+at /.test(line)).slice(-8);
   const reason = `${runner} exited with ${code} and did not list its tests`;
-  return new CannotList(said.length === 0 ? reason : `${reason}:\n${said.join('\n')}`);
+  return new TestListingError(said.length === 0 ? reason : `${reason}:\n${said.join('\n')}`);
 }
 
 export function listedIn(events: readonly Event[]): readonly Listed[] {
@@ -38,7 +38,7 @@ export type Recipe = {
   complete?(events: readonly Event[], exit: Exit): readonly Event[];
 };
 
-export function testsOf(listed: readonly Listed[], bench: Workbench, recipe: Recipe): Test[] {
+export function testsOf(listed: readonly Listed[], bench: RunnerContext, recipe: Recipe): Test[] {
   const ids = new Set<string>();
   return listed.map((test) => {
     const path = relativePath(test.file, bench.cwd);

@@ -1,6 +1,6 @@
 // mocha, from version 3 on. A run loads every spec file, as `--grep` does: they share one process, and rely on each
 // other's root hooks, globals and chai plugins.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { parseProgram, withFlags, withoutFlags } from './command-line.js';
 import { writePlugin } from './events.js';
@@ -27,7 +27,9 @@ export const mocha: Runner = {
     const { major, modes = [] } = runner;
     const flags = modes.map((mode) => `--no-${mode}`);
     if (modes.includes('watch') && major < 6) {
-      throw new CannotList(`mocha.opts contains --watch, which mocha ${major} cannot turn off`);
+      throw new TestListingError(
+        `mocha.opts contains --watch, which mocha ${major} cannot turn off`,
+      );
     }
     if (flags.length > 0) listing = await runListing(words(flags), bench);
     if (listing.events.at(-1)?.type !== 'ended') throw listingFailed('mocha', listing.exit);

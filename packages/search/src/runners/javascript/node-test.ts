@@ -1,6 +1,6 @@
 // `node --test`. Subtests made by `t.test` run inside their parent's body and share its state, so the unit is a test
 // at the top of a file or of a `describe`. A file that defines no test, or fails to load, is one unit.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Exit, Runner } from '../runner.js';
 import { parseNode } from './command-line.js';
 import { writePlugin } from './events.js';
@@ -18,7 +18,7 @@ export const nodeTest: Runner = {
   async list(command, bench) {
     const { node = '', flags: given = [], rest = [] } = parseNode(command) ?? {};
     if (given.some((flag) => /^--(experimental-)?test-isolation=none$/.test(flag.join('=')))) {
-      throw new CannotList('with --test-isolation=none the test files depend on each other');
+      throw new TestListingError('with --test-isolation=none the test files depend on each other');
     }
     const plugin = writePlugin(bench, 'node-test', nodeTestPlugin);
     const flags = [['--require', plugin], ...given.filter(([flag = '']) => !unwanted.test(flag))];
@@ -26,10 +26,10 @@ export const nodeTest: Runner = {
     const { events, exit } = await runListing([node, ...flags.flat(), ...rest], bench);
     const runner = events.findLast((event) => event.type === 'runner');
     if (runner === undefined && exit.code === 0)
-      throw new CannotList('node --test found no test files');
+      throw new TestListingError('node --test found no test files');
     if (runner === undefined) throw listingFailed('node --test', exit);
     if (runner.modes?.includes('unknown') === true) {
-      throw new CannotList(`the test runner of Node ${runner.major} is not supported`);
+      throw new TestListingError(`the test runner of Node ${runner.major} is not supported`);
     }
 
     const ofRun = flags.filter(([flag = '']) => !flag.startsWith('--test-shard')).flat();

@@ -5,8 +5,8 @@ import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
-import { CannotList } from '../runner.js';
-import type { Invocation, Runner, Test, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Invocation, Runner, Test, RunnerContext } from '../runner.js';
 import { shownPath } from './paths.js';
 import { stepsOf } from './script-steps.js';
 import type { Step } from './script-steps.js';
@@ -15,7 +15,7 @@ import { needsShell, unquote, variablesIn } from './shell-script.js';
 export function behindPackageScript(runners: readonly Runner[]): Runner {
   const resolveSteps = (
     command: readonly string[],
-    where: Pick<Workbench, 'cwd' | 'env'>,
+    where: Pick<RunnerContext, 'cwd' | 'env'>,
   ): Step[] =>
     stepsOf(
       command.map(shellQuote),
@@ -30,7 +30,7 @@ export function behindPackageScript(runners: readonly Runner[]): Runner {
         return resolveSteps(command, where).some((step) => step.isRunner);
       } catch (error) {
         // There is a runner in it, and `list` says what is in the way.
-        if (error instanceof CannotList) return true;
+        if (error instanceof TestListingError) return true;
         throw error;
       }
     },
@@ -44,23 +44,24 @@ export function behindPackageScript(runners: readonly Runner[]): Runner {
       const inner = benchOf(step, bench);
       const runner = runners.find((one) => one.recognizes(words, inner));
       if (runner === undefined)
-        throw new CannotList(`"${words.join(' ')}" is not a supported test runner`);
+        throw new TestListingError(`"${words.join(' ')}" is not a supported test runner`);
       return (await runner.list(words, inner)).map((test) => testIn(step, test, bench.cwd));
     },
   };
 }
 
-function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
+function onlyRunnerIn(steps: readonly Step[], bench: RunnerContext): Step {
   const [step, second] = steps.filter((one) => one.isRunner);
-  if (step === undefined) throw new CannotList('the script does not start a supported test runner');
+  if (step === undefined)
+    throw new TestListingError('the script does not start a supported test runner');
   const text = step.words.join(' ');
   if (second !== undefined) {
-    throw new CannotList(
+    throw new TestListingError(
       `the script starts two test runners: "${text}" and "${second.words.join(' ')}"`,
     );
   }
   if (step.obscuredBy !== undefined) {
-    throw new CannotList(
+    throw new TestListingError(
       `the script changes the state of its shell with "${step.obscuredBy}" before the tests`,
     );
   }
@@ -69,7 +70,7 @@ function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
     .flatMap(variablesIn)
     .find((name) => !/^(npm_\w+|INIT_CWD|PWD|HOME)$/.test(name));
   if (variable !== undefined) {
-    throw new CannotList(
+    throw new TestListingError(
       `the arguments of "${text}" depend on $${variable}, which may differ from run to run`,
     );
   }
@@ -77,7 +78,7 @@ function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
   const directories = [...step.bins, ...(bench.env['PATH'] ?? '').split(delimiter)];
   const mayBeBuilt = program.includes('/') || steps[0] !== step;
   if (!mayBeBuilt && !directories.some((one) => existsSync(resolve(step.cwd, one, program)))) {
-    throw new CannotList(`${program} is neither in node_modules/.bin nor on PATH`);
+    throw new TestListingError(`${program} is neither in node_modules/.bin nor on PATH`);
   }
   return step;
 }
@@ -85,7 +86,7 @@ function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
 async function build(
   step: Step,
   script: string,
-  bench: Workbench,
+  bench: RunnerContext,
   stdoutFile?: string,
 ): Promise<void> {
   const invocation = {
@@ -96,18 +97,18 @@ async function build(
   const { code, lines } = await bench.compile(plain, { mayWaitForServer: true });
   if (code === 0) return;
   const reason = `"${script}", which runs before the tests, exited with ${code}`;
-  throw new CannotList([reason, ...lines.slice(-8)].join('\n'));
+  throw new TestListingError([reason, ...lines.slice(-8)].join('\n'));
 }
 
 /** After the build, since a glob may match what that has made. */
-async function expand(step: Step, bench: Workbench): Promise<readonly string[]> {
+async function expand(step: Step, bench: RunnerContext): Promise<readonly string[]> {
   if (!step.words.some(needsShell)) return step.words.map(unquote);
   const file = join(bench.scratch, `words-${randomUUID()}`);
   await build(step, `printf '%s\\0' ${step.words.join(' ')}`, bench, file);
   return readOutput(file).split('\0').slice(0, -1);
 }
 
-function benchOf(step: Step, bench: Workbench): Workbench {
+function benchOf(step: Step, bench: RunnerContext): RunnerContext {
   return {
     cwd: step.cwd,
     env: {

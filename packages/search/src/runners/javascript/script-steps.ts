@@ -1,7 +1,7 @@
 // The commands that a package script comes down to, with nested scripts resolved and launchers taken off.
 import { basename, resolve } from 'node:path';
 import { shellQuote } from '@corral/kit';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import { isCoverageTool, preloadsOf } from './coverage-tools.js';
 import { binDirectories, parseManager, scriptVariables } from './package-managers.js';
 import type { ManagerCall } from './package-managers.js';
@@ -31,7 +31,7 @@ export type IsRunner = (words: readonly string[], cwd: string) => boolean;
 
 const assignment = /^[A-Za-z_]\w*=/;
 
-/** Throws CannotList only where a runner is involved. Other steps are left to the shell. */
+/** Throws TestListingError only where a runner is involved. Other steps are left to the shell. */
 export function stepsOf(words: readonly string[], context: Context, isRunner: IsRunner): Step[] {
   const plain = words.map(unquote);
   const [first = '', ...rest] = words;
@@ -69,7 +69,7 @@ function stepsBehindLauncher(
           isRunner,
         );
   if (call.unknownFlag !== undefined && steps.some((step) => step.isRunner)) {
-    throw new CannotList(
+    throw new TestListingError(
       `${plain[0]} is called with ${call.unknownFlag}, which may change what it runs`,
     );
   }
@@ -112,7 +112,8 @@ function stepsOfCall(
     const script = scripts[name];
     if (script === undefined) return [];
     const key = `${root} ${name}`;
-    if (outer.scripts.includes(key)) throw new CannotList(`the script "${name}" calls itself`);
+    if (outer.scripts.includes(key))
+      throw new TestListingError(`the script "${name}" calls itself`);
     const context = {
       ...outer,
       cwd: root,

@@ -1,6 +1,6 @@
 // Splits a script of package.json into its commands, if it is no more than commands joined by `&&`.
 // Words stay as they are written: expanding them is left to the shell.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 
 const quoted = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]`;
 const substitution = String.raw`\$\((?:${quoted}|[^()'"\\])*\)|\x60[^\x60]*\x60`;
@@ -19,12 +19,14 @@ const constructs: Readonly<Record<string, string>> = {
   '(': 'a subshell',
 };
 
-/** Throws CannotList, whose message starts with `owner`. */
+/** Throws TestListingError, whose message starts with `owner`. */
 export function splitScript(script: string, owner: string): readonly (readonly string[])[] {
   const commands: string[][] = [[]];
   for (const [, , and, text, other] of script.trim().matchAll(token)) {
     if (other !== undefined) {
-      throw new CannotList(`${owner} contains ${constructs[other] ?? `an unmatched ${other}`}`);
+      throw new TestListingError(
+        `${owner} contains ${constructs[other] ?? `an unmatched ${other}`}`,
+      );
     }
     if (text?.startsWith('#') === true) break;
     if (and !== undefined) commands.push([]);

@@ -1,7 +1,7 @@
 // vitest, from version 2 on. A file that fails to load is one unit.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { parseProgram, withFlags, withoutFlags } from './command-line.js';
 import { writePlugin } from './events.js';
@@ -40,8 +40,9 @@ export const vitest: Runner = {
       modes = [],
       reporters = [],
     } = events.find((event) => event.type === 'runner') ?? {};
-    if (modes.includes('browser')) throw new CannotList('vitest runs these tests in a browser');
-    if (major === 1) throw new CannotList('vitest 1 is not supported');
+    if (modes.includes('browser'))
+      throw new TestListingError('vitest runs these tests in a browser');
+    if (major === 1) throw new TestListingError('vitest 1 is not supported');
     const listed = byFile(listedIn(events));
     if (listed.length === 0 && exit.code !== 0) throw listingFailed('vitest', exit);
 

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { readOutput } from '../files.js';
-import { CannotList } from '../runner.js';
-import type { Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import { defines, wordsWith } from './command.js';
 import type { Command } from './command.js';
@@ -43,7 +43,7 @@ const groups = ['groups', 'excludedGroups', 'includeJUnit5Engines', 'excludeJUni
 const heading =
   /^\[INFO\] --- (?:maven-)?surefire(?:-plugin)?:((\d+)\.(\d+)\S*):test \((.+)\) @ (\S+) ---/;
 
-export async function build(command: Command, bench: Workbench): Promise<Build> {
+export async function build(command: Command, bench: RunnerContext): Promise<Build> {
   const directory = mkdtempSync(join(bench.scratch, 'corral-'));
   const name = basename(directory);
   const stdoutFile = join(directory, 'log');
@@ -56,7 +56,8 @@ export async function build(command: Command, bench: Workbench): Promise<Build> 
   requireSuccess(command.program, { ...exit, lines: [...errors, ...exit.lines] });
 
   const sections = log.split(/^(?=\[INFO\] --- )/m).filter((section) => heading.test(section));
-  if (sections.length === 0) throw new CannotList("Maven's log shows no execution of Surefire");
+  if (sections.length === 0)
+    throw new TestListingError("Maven's log shows no execution of Surefire");
   const hasModules = log.includes('[INFO] Reactor Build Order:');
   let runs = 0;
   return {
@@ -90,7 +91,7 @@ function executionIn(
       .map((entry) => entry.trim())
       .filter(Boolean);
   const refuse = (reason: string): never => {
-    throw new CannotList(`in ${module}, ${reason}`);
+    throw new TestListingError(`in ${module}, ${reason}`);
   };
 
   if (!isSet('testClassesDirectory')) refuse("Maven's log does not show Surefire's configuration");

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readProjectFile } from '../files.js';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 
 export type Member = { readonly name: string; readonly annotations: readonly string[] };
 
@@ -63,7 +63,7 @@ function parseClassFile(bytes: Buffer): ClassFile {
     if (tag === utf8Tag) texts.set(index, take(u2()).toString());
     else if (tag === classTag) classes.set(index, u2());
     else if (size === undefined)
-      throw new CannotList(`a class file contains the unknown constant pool tag ${tag}`);
+      throw new TestListingError(`a class file contains the unknown constant pool tag ${tag}`);
     else index += take(size).length === 8 ? 1 : 0;
   }
   const text = (index = u2()): string => texts.get(index) ?? '';

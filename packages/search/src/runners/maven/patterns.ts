@@ -1,5 +1,5 @@
 // Surefire's patterns of classes and methods, as in -Dtest, includes and excludes.
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Execution } from './build.js';
 
 export type Selection = {
@@ -57,7 +57,7 @@ function patternsOf({
 
 function parsePattern(text: string): Pattern {
   if (text.includes('%regex['))
-    throw new CannotList(`Surefire's pattern ${text} is a regular expression`);
+    throw new TestListingError(`Surefire's pattern ${text} is a regular expression`);
   const [classes = '', methods = ''] = text.split('#').map((part) => part.trim());
   const path = classes.replace(/\.(?:java|class|\*)$/, '').replaceAll('.', '/') || '*';
   return {

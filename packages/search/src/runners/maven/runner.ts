@@ -1,6 +1,6 @@
 // `mvn test` with Surefire: each test method is one run of Surefire's goal, on classes that were compiled once.
-import { CannotList } from '../runner.js';
-import type { Runner, Test, Workbench } from '../runner.js';
+import { TestListingError } from '../runner.js';
+import type { Runner, Test, RunnerContext } from '../runner.js';
 import { build } from './build.js';
 import type { Build, Execution } from './build.js';
 import { classesIn } from './class-file.js';
@@ -15,7 +15,7 @@ export const mavenRunner: Runner = {
   recognizes: (command) => parseCommand(command) !== undefined,
   async list(words, bench) {
     const command = parseCommand(words);
-    if (command === undefined) throw new CannotList('the command is not a plain `mvn test`');
+    if (command === undefined) throw new TestListingError('the command is not a plain `mvn test`');
     const built = await build(command, bench);
     const tests = built.executions.flatMap((execution) =>
       testsOf(execution, built, command, bench),
@@ -23,14 +23,19 @@ export const mavenRunner: Runner = {
     const ids = new Set<string>();
     for (const { id } of tests) {
       if (ids.has(id))
-        throw new CannotList(`${id} runs in more than one module or execution of Surefire`);
+        throw new TestListingError(`${id} runs in more than one module or execution of Surefire`);
       ids.add(id);
     }
     return tests;
   },
 };
 
-function testsOf(execution: Execution, built: Build, command: Command, bench: Workbench): Test[] {
+function testsOf(
+  execution: Execution,
+  built: Build,
+  command: Command,
+  bench: RunnerContext,
+): Test[] {
   const classes = classesIn(execution.testClassesDirectory);
   // Maven's own JVM lives for seconds, too short for the optimizing compiler to pay off.
   const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${bench.env['MAVEN_OPTS'] ?? ''}`.trim() };

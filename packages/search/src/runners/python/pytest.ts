@@ -1,7 +1,7 @@
 // pytest, as a program or as `python -m pytest`.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { moduleCommand, programIndex } from './command.js';
 import { pytestPlugin } from './pytest-plugin.js';
@@ -15,9 +15,9 @@ export const pytest: Runner = {
   recognizes: (command) => argumentsIndex(command) !== undefined,
   async list(command, bench) {
     const at = argumentsIndex(command);
-    if (at === undefined) throw new CannotList('the command is not pytest');
+    if (at === undefined) throw new TestListingError('the command is not pytest');
     if (moduleCommand(command)?.ignoresEnvironment === true) {
-      throw new CannotList(
+      throw new TestListingError(
         "with -I or -E, Python ignores PYTHONPATH and cannot load Corral's plugin",
       );
     }

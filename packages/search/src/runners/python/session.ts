@@ -2,7 +2,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Exit, TestFailure } from '../runner.js';
 
 export type Listed = {
@@ -46,17 +46,17 @@ function readEvents(file: string): readonly Event[] {
   }
 }
 
-/** Throws CannotList. */
+/** Throws TestListingError. */
 export function listedIn(events: readonly Event[], exit: Exit, runner: string): readonly Listed[] {
   const refused = events.find((one) => one.event === 'refused');
-  if (refused !== undefined) throw new CannotList(refused.reason);
+  if (refused !== undefined) throw new TestListingError(refused.reason);
   const listed = events.find((one) => one.event === 'listed');
   if (listed === undefined) {
     const output = exit.lines.slice(-10).join('\n');
-    throw new CannotList(
+    throw new TestListingError(
       `${runner} exited with ${exit.code} before it listed its tests:\n${output}`,
     );
   }
-  if (listed.tests.length === 0) throw new CannotList(`${runner} found no tests`);
+  if (listed.tests.length === 0) throw new TestListingError(`${runner} found no tests`);
   return listed.tests;
 }

@@ -1,12 +1,12 @@
 // Lists and runs tests through a command that has the driver or the plugin in it.
-import type { Invocation, Test, Workbench } from '../runner.js';
+import type { Invocation, Test, RunnerContext } from '../runner.js';
 import { resultOf, withStableIds } from './results.js';
 import { listedIn, newSession } from './session.js';
 
-/** Throws CannotList. */
+/** Throws TestListingError. */
 export async function listThrough(
   invocation: Omit<Invocation, 'env'>,
-  bench: Workbench,
+  bench: RunnerContext,
   runner: string,
 ): Promise<readonly Test[]> {
   const listing = newSession(bench.scratch);

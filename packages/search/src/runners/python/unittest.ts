@@ -1,7 +1,7 @@
 // `python -m unittest`.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CannotList } from '../runner.js';
+import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { moduleCommand } from './command.js';
 import { listThrough } from './suite.js';
@@ -12,7 +12,7 @@ export const unittest: Runner = {
   recognizes: (command) => moduleCommand(command)?.module === 'unittest',
   async list(command, bench) {
     const parsed = moduleCommand(command);
-    if (parsed === undefined) throw new CannotList('the command is not `python -m unittest`');
+    if (parsed === undefined) throw new TestListingError('the command is not `python -m unittest`');
     // Clients are named after their script, and `--kill` spares runners by name: both must see `unittest`.
     const driver = join(mkdtempSync(join(bench.scratch, 'driver-')), 'unittest');
     writeFileSync(driver, unittestDriver);

@@ -1,4 +1,5 @@
 // The etcd-specific fields of a recorded request.
+import type { KeyRange } from '../../requests/key-ranges.js';
 import type { RecordedRequest } from '../../requests/types.js';
 
 /** The response summary for a request whose condition was not met. */
@@ -16,4 +17,35 @@ export type EtcdRequestRecord = RecordedRequest & {
   readonly connection?: number;
   /** Whether the request used the v2 API, whose events cannot be compacted. */
   readonly isV2?: boolean;
+  /** When the member's response arrived at the proxy, in milliseconds since the start of the run. */
+  readonly respondedAt?: number;
+  /**
+   * The store's revision (in the v2 API, its index) in the response. For a write, this is the
+   * revision that it created, and for an event, the revision of the change.
+   */
+  readonly revision?: number;
+  /** The hexadecimal ID of the lease that the request granted, renewed, revoked or queried. */
+  readonly lease?: string;
+  /** What a write changed, in the same order as `wrote`. */
+  readonly writes?: readonly KeyWrite[];
+  /** Numbers the watches of a run, starting at 1. Set on a watch request and on its events. */
+  readonly watch?: number;
+  /** The revision from which a watch asked for events. Undefined if it started at the current one. */
+  readonly startRevision?: number;
+  /** When a watch ended, in milliseconds since the start of the run. */
+  readonly endedAt?: number;
+  /** Whether a fault or the server ended a watch. Not set if the client did, or after a v2 event. */
+  readonly isInterrupted?: boolean;
+  /** The key that an event is about. */
+  readonly eventKey?: KeyRange;
+};
+
+/** A put or a delete that etcd has applied. */
+export type KeyWrite = {
+  readonly keys: KeyRange;
+  readonly isDelete: boolean;
+  /** The hexadecimal ID of the lease that a put attached to the key. */
+  readonly lease?: string;
+  /** A hash of the value that a put wrote. */
+  readonly digest?: string;
 };

@@ -1,0 +1,26 @@
+// Which runner a command is.
+import { cargoRunner } from './cargo/runner.js';
+import { ginkgoRunner } from './go-commands/ginkgo.js';
+import { goRunner } from './go-commands/go-test.js';
+import { behindPackageScript } from './javascript/package-scripts.js';
+import { javascriptRunners } from './javascript/runners.js';
+import { mavenRunner } from './maven/runner.js';
+import { pythonRunners } from './python/runners.js';
+import type { Runner, RunnerContext } from './runner.js';
+
+const direct = [
+  goRunner,
+  ginkgoRunner,
+  ...pythonRunners,
+  ...javascriptRunners,
+  cargoRunner,
+  mavenRunner,
+];
+const runners: readonly Runner[] = [...direct, behindPackageScript(direct)];
+
+export function detectRunner(
+  command: readonly string[],
+  where: Pick<RunnerContext, 'cwd' | 'env'>,
+): Runner | undefined {
+  return runners.find((runner) => runner.recognizes(command, where));
+}
