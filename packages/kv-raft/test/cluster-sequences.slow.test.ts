@@ -14,7 +14,8 @@ import { differsFromEtcd, parseSequences, withResponses } from './sequences/sequ
 import type { Sequence } from './sequences/sequence.js';
 import { createMemberConfigs } from './support/etcd2.js';
 import type { MemberConfig } from './support/etcd2.js';
-import { sendRawRequest, get, listMembers } from './support/api/exchange.js';
+import { get, listMembers } from './support/api/exchange.js';
+import { sendAndSettle } from './support/api/membership.js';
 import { startOptions, temporaryDirectory } from './support/member.js';
 import { cleanEnvironment, stopChild, hasEtcd } from './support/programs.js';
 
@@ -111,7 +112,7 @@ async function listProbeMembers(url: string): Promise<readonly string[]> {
  */
 async function isReady(urls: readonly string[]): Promise<true | undefined> {
   const remove = async (id: string): Promise<boolean> => {
-    const removed = await sendRawRequest(urls[0]!, { method: 'DELETE', path: `/v2/members/${id}` });
+    const removed = await sendAndSettle(urls[0]!, { method: 'DELETE', path: `/v2/members/${id}` });
     return removed.status === 204;
   };
   for (const id of await listProbeMembers(urls[0]!)) await remove(id);
@@ -119,7 +120,7 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
   const headers = { 'Content-Type': 'application/json' };
   const body = JSON.stringify({ peerURLs: [probeUrl] });
   const request = { method: 'POST', path: '/v2/members', headers, body };
-  const added = await sendRawRequest(urls[0]!, request);
+  const added = await sendAndSettle(urls[0]!, request);
   if (added.status !== 201) return undefined;
   const { id } = JSON.parse(added.body) as { readonly id: string };
   if (!(await remove(id))) return undefined;

@@ -1,27 +1,38 @@
 // Follows a learner from its addition to its promotion, as clients see it. The same scenario runs
 // against Corral and, if it is installed, against etcd 3.4.
-import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
-import { get } from '../support/api/exchange.js';
+import { get, listMembers } from '../support/api/exchange.js';
+import { changeMembership } from '../support/api/membership.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
+import { hasEtcd, reportLogOnFailure, spawnRealEtcd, stopChild } from '../support/programs.js';
 import { V3Client } from '../support/api/v3-client.js';
 import type { CallFailure } from '../support/api/v3-client.js';
 
-type StartServer = (args: readonly string[]) => void;
+type StartServer = (args: readonly string[]) => ChildProcess;
 
-function startCorral(args: readonly string[]): void {
-  const server = spawnEtcd2([...args, '--enable-v3']);
-  onTestFinished(() => server[Symbol.asyncDispose]());
+const startCorral: StartServer = (args) => spawnEtcd2([...args, '--enable-v3']).child;
+const startRealEtcd: StartServer = (args) => spawnRealEtcd([...args, '--enable-v2']);
+
+const notInSync = 'can only promote a learner member which is in sync with leader';
+
+function waitFor<T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> {
+  return poll(attempt, { what, timeoutMs: 30_000, clock: systemClock });
 }
 
-function startRealEtcd(args: readonly string[]): void {
-  const options = { stdio: 'ignore', env: cleanEnvironment() } as const;
-  const child = spawn('etcd', [...args, '--enable-v2'], options);
-  onTestFinished(() => stopChild(child, 'SIGKILL'));
+/** Awaits `request`, whose result must be defined. If it hangs, fails with the name of the step. */
+function runStep<T>(step: string, request: Promise<T>): Promise<T> {
+  return waitFor(step, () => request);
+}
+
+function describeOutcome(request: Promise<unknown>): Promise<string> {
+  return request.then(
+    () => 'done',
+    (error: unknown) => (error as Error).message.replace('etcdserver: ', ''),
+  );
 }
 
 function connectClient({ url }: MemberConfig): V3Client {
@@ -39,64 +50,79 @@ async function runScenario(start: StartServer): Promise<Readonly<Record<string, 
     MemberConfig,
   ];
   const outcomes: Record<string, unknown> = {};
-  const record = async (step: string, request: Promise<unknown>): Promise<void> => {
-    outcomes[step] = await request.then(
-      () => 'done',
-      (error: unknown) => (error as Error).message.replace('etcdserver: ', ''),
-    );
+  const recordValue = async (step: string, request: Promise<unknown>): Promise<void> => {
+    outcomes[step] = await runStep(step, request);
   };
-  start([...a.args, '-initial-cluster', `a=${a.peerUrl}`]);
-  await waitForStartup(a.url);
-  const voter = connectClient(a);
-  await voter.call('put', { key: 'k', value: 'v' });
+  const record = (step: string, request: Promise<unknown>): Promise<void> =>
+    recordValue(step, describeOutcome(request));
+  const startMember = async (member: MemberConfig, ...args: string[]): Promise<V3Client> => {
+    const child = start([...member.args, ...args]);
+    reportLogOnFailure(child);
+    onTestFinished(() => stopChild(child, 'SIGKILL'));
+    await waitForStartup(member.url);
+    return connectClient(member);
+  };
+  const voter = await startMember(a, '-initial-cluster', `a=${a.peerUrl}`);
+  await runStep('first write', voter.call('put', { key: 'k', value: 'v' }));
 
-  const added = await voter.call('memberAdd', { peerUrls: [b.peerUrl], isLearner: true });
+  const addLearner = (peerUrl: string) =>
+    changeMembership(voter, 'memberAdd', { peerUrls: [peerUrl], isLearner: true });
+  const added = await runStep('added', addLearner(b.peerUrl));
   const id = added.member!.id;
+  const promote = () => changeMembership(voter, 'memberPromote', { id });
   outcomes['added'] = added.members.map(({ name, isLearner }) => [name, isLearner]).sort();
-  await record('promoted before catching up', voter.call('memberPromote', { id }));
-  await record(
-    'second learner',
-    voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }),
-  );
-  start([...b.args, '-initial-cluster-state', 'existing']);
-  await waitForStartup(b.url);
-  const learner = connectClient(b);
-  const checkNamesPublished = async (): Promise<true | undefined> => {
-    const { members } = await voter.call('memberList', {});
-    return members.every(({ name }) => name !== '') ? true : undefined;
-  };
-  await poll(checkNamesPublished, {
-    what: 'the name of the learner',
-    timeoutMs: 30_000,
-    clock: systemClock,
-  });
+  await record('promoted before catching up', promote());
+  await record('second learner', addLearner('http://c:1'));
+  const learner = await startMember(b, '-initial-cluster-state', 'existing');
+  // The learner's name follows the key in the log, so a member that lists it also has the key.
+  for (const { name, url } of [a, b]) {
+    await waitFor(`the name of the learner on ${name}`, async () =>
+      (await listMembers(url)).find((member) => member.name === b.name),
+    );
+  }
 
   await record('linearizable read on learner', learner.call('range', { key: 'k' }));
-  const { kvs } = await learner.call('range', { key: 'k', serializable: true });
-  outcomes['serializable read on learner'] = kvs.map(({ value }) => value);
+  await recordValue(
+    'serializable read on learner',
+    learner
+      .call('range', { key: 'k', serializable: true })
+      .then(({ kvs }) => kvs.map(({ value }) => value)),
+  );
   await record('write on learner', learner.call('put', { key: 'k', value: 'w' }));
-  outcomes['gRPC code on learner'] = await learner
-    .call('put', { key: 'k' })
-    .catch((error: unknown) => (error as CallFailure).code);
+  await recordValue(
+    'gRPC code on learner',
+    learner.call('put', { key: 'k' }).catch((error: unknown) => (error as CallFailure).code),
+  );
   await record('member list on learner', learner.call('memberList', {}));
   await record('promote on learner', learner.call('memberPromote', { id }));
-  outcomes['status on learner'] = (await learner.call('status', {})).isLearner;
-  outcomes['health on learner'] = (await get(b.url, '/health')).status;
-  outcomes['v2 members mention learners'] = (await get(b.url, '/v2/members')).body.includes(
-    'earner',
+  await recordValue(
+    'status on learner',
+    learner.call('status', {}).then(({ isLearner }) => isLearner),
+  );
+  // etcd reports a member as unhealthy whenever a quorum read takes more than a second.
+  outcomes['health on learner'] = await waitFor('health on learner', async () => {
+    const { status } = await get(b.url, '/health');
+    return status === 503 ? undefined : status;
+  });
+  await recordValue(
+    'v2 members mention learners',
+    get(b.url, '/v2/members').then(({ body }) => body.includes('earner')),
   );
   await record('leadership transfer to learner', voter.call('moveLeader', { targetId: id }));
 
-  await record('promoted', voter.call('memberPromote', { id }));
-  await record('promoted again', voter.call('memberPromote', { id }));
-  const { members } = await voter.call('memberList', {});
+  // etcd first checks that the member has acknowledged 90% of the log, even if it is a voter. In a
+  // log this short, one entry in flight is too much, and only the rejection reveals that state.
+  for (const step of ['promoted', 'promoted again']) {
+    outcomes[step] = await waitFor(step, async () => {
+      const outcome = await describeOutcome(promote());
+      return outcome === notInSync ? undefined : outcome;
+    });
+  }
+  const { members } = await runStep('listed', voter.call('memberList', {}));
   outcomes['listed'] = members.map(({ name, isLearner }) => [name, isLearner]).sort();
-  const tryRead = (): Promise<true | undefined> =>
-    learner.call('range', { key: 'k' }).then(
-      () => true,
-      () => undefined,
-    );
-  await poll(tryRead, { what: 'a read by the new voter', timeoutMs: 30_000, clock: systemClock });
+  await waitFor('a read by the new voter', () =>
+    learner.call('range', { key: 'k' }).catch(() => undefined),
+  );
   return outcomes;
 }
 
@@ -106,7 +132,7 @@ const expectedOutcomes = {
     ['', true],
     ['a', false],
   ],
-  'promoted before catching up': 'can only promote a learner member which is in sync with leader',
+  'promoted before catching up': notInSync,
   'second learner': 'too many learner members in cluster',
   'linearizable read on learner': notSupportedOnLearner,
   'serializable read on learner': ['v'],

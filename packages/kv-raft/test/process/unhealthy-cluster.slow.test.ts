@@ -1,6 +1,5 @@
 // Tests membership changes while one of three members is down. Corral's etcd must behave like etcd
 // 3.4, which is also tested if it is installed.
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
@@ -8,8 +7,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
 import { sendRawRequest, listMembers } from '../support/api/exchange.js';
+import { changeMembership } from '../support/api/membership.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
-import { cleanEnvironment, stopChild, hasEtcd } from '../support/programs.js';
+import { hasEtcd, reportLogOnFailure, spawnRealEtcd, stopChild } from '../support/programs.js';
 import { V3Client } from '../support/api/v3-client.js';
 
 const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
@@ -20,8 +20,6 @@ const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 type StartServer = (args: readonly string[]) => ChildProcess;
 
 const startCorral: StartServer = (args) => spawnEtcd2(args, {}, corralEtcd).child;
-const startRealEtcd: StartServer = (args) =>
-  spawn('etcd', args, { stdio: 'ignore', env: cleanEnvironment() });
 
 async function startCluster(start: StartServer) {
   const directory = await temporaryDirectory();
@@ -31,6 +29,7 @@ async function startCluster(start: StartServer) {
     '--enable-v2',
   ];
   const processes = memberConfigs.map(({ args }) => start(toEtcdArgs(args)));
+  for (const child of processes) reportLogOnFailure(child);
   onTestFinished(async () => {
     await Promise.all(processes.map((child) => stopChild(child, 'SIGKILL')));
     await directory[Symbol.asyncDispose]();
@@ -56,7 +55,9 @@ let probeCount = 0;
 async function probeMembershipChange(client: V3Client): Promise<string> {
   probeCount += 1;
   const peerUrls = [`http://127.0.${Math.floor(probeCount / 250)}.${(probeCount % 250) + 1}:9`];
-  const addOutcome = await describeOutcome(client.call('memberAdd', { peerUrls, isLearner: true }));
+  const addOutcome = await describeOutcome(
+    changeMembership(client, 'memberAdd', { peerUrls, isLearner: true }),
+  );
   if (addOutcome !== 'done') return addOutcome;
   // Only one learner is allowed. If its removal failed, for example during an election, all later
   // probes would be rejected.
@@ -70,7 +71,9 @@ async function probeMembershipChange(client: V3Client): Promise<string> {
 async function removeLearners(client: V3Client): Promise<boolean> {
   const { members } = await client.call('memberList', {});
   const learners = members.filter(({ isLearner }) => isLearner);
-  const removals = learners.map(({ id }) => describeOutcome(client.call('memberRemove', { id })));
+  const removals = learners.map(({ id }) =>
+    describeOutcome(changeMembership(client, 'memberRemove', { id })),
+  );
   return (await Promise.all(removals)).every((result) => result === 'done');
 }
 
@@ -101,14 +104,14 @@ async function runScenario([a, b, stopped]: readonly MemberConfig[], client: V3C
   const idOf = ({ name }: MemberConfig): string =>
     members.find((member) => member.name === name)!.id;
   const remove = (member: MemberConfig): Promise<string> =>
-    describeOutcome(client.call('memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
+    describeOutcome(changeMembership(client, 'memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
   const path = `/v2/members/${idOf(b!)}`;
   return {
     'remove a running member': await remove(b!),
     'remove a running member through v2': (await sendRawRequest(a!.url, { method: 'DELETE', path }))
       .status,
     'add a member': await describeOutcome(
-      client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] }),
+      changeMembership(client, 'memberAdd', { peerUrls: ['http://127.0.0.1:9'] }),
     ),
     write: await describeOutcome(client.call('put', { key: 'k', value: 'v' })),
     'remove the stopped member': await remove(stopped!),
@@ -128,7 +131,7 @@ const expectedOutcomes = {
 it.runIf(hasEtcd)(
   'etcd 3.4 rejects membership changes that would endanger the remaining quorum',
   async () => {
-    const { memberConfigs, processes } = await startCluster(startRealEtcd);
+    const { memberConfigs, processes } = await startCluster(spawnRealEtcd);
     using client = new V3Client(memberConfigs[0]!.url);
     await waitForProbeOutcome(client, 'done');
 

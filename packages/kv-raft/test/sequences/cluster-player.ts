@@ -5,8 +5,9 @@
 // previous one.
 // $ida and $peera stand for the ID and peer URL of "a", and $new for the ID of the member that was
 // added last.
-import { sendRawRequest, get, listMembers } from '../support/api/exchange.js';
+import { get, listMembers } from '../support/api/exchange.js';
 import type { RawResponse, ListedMember } from '../support/api/exchange.js';
+import { sendAndSettle } from '../support/api/membership.js';
 import { formatShape } from './masks.js';
 import type { Sequence } from './sequence.js';
 
@@ -49,14 +50,9 @@ export class ClusterPlayer {
     const [, url = this.#url, path = ''] = /^(http:\/\/[^/]+)?(.*)$/.exec(target) ?? [];
     const headers = { 'Content-Type': type ?? 'application/x-www-form-urlencoded' };
     const request = { method, path, ...(body === undefined ? {} : { headers, body }) };
-    const response = await sendRawRequest(url, request);
+    const response = await sendAndSettle(url, request, this.#url);
     if (method === 'POST' && response.status === 201) {
       this.#placeholders.set('$new', (JSON.parse(response.body) as ListedMember).id);
-    }
-    // Wait with a quorum read. etcd responds to a membership change before Raft has marked it as
-    // applied, and drops the next change if it arrives too early.
-    if (method !== 'GET' && path.startsWith('/v2/members') && response.status < 300) {
-      await get(this.#url, '/v2/keys/?quorum=true');
     }
     const formatted = shape === undefined ? this.#formatBody(response) : formatShape(response.body);
     return [String(response.status), ...(formatted === '' ? [] : [formatted])];

@@ -10,6 +10,7 @@ import {
   parseV2Response,
 } from '../support/api/exchange.js';
 import type { RawResponse, RawRequest } from '../support/api/exchange.js';
+import { sendAndSettle } from '../support/api/membership.js';
 import { formatBody, formatHead, formatShape } from './masks.js';
 import type { Scope } from './masks.js';
 import { differsFromEtcd } from './sequence.js';
@@ -120,7 +121,7 @@ class SequenceRun {
   }
 
   async #send(line: string, headerLines: readonly string[]): Promise<string[]> {
-    const response = await sendRawRequest(this.#url, this.#parseRequest(line, headerLines));
+    const response = await sendAndSettle(this.#url, this.#parseRequest(line, headerLines));
     this.#trackState(response);
     const body = formatBody(response.body, this.#scope);
     return [formatHead(response, this.#scope), ...(body === '' ? [] : [body])];

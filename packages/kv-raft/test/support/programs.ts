@@ -3,6 +3,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { onTestFailed } from 'vitest';
 import { waitForStartup, temporaryDirectory } from './member.js';
 import { loopbackPrefix } from './loopback.js';
 
@@ -61,6 +62,23 @@ export async function stopChild(child: ChildProcess, signal: NodeJS.Signals): Pr
   const exited = once(child, 'exit');
   child.kill(signal);
   await exited;
+}
+
+/** Appends the end of a server's log to the error of the current test, if that test fails. */
+export function reportLogOnFailure(child: ChildProcess): void {
+  let log = '';
+  child.stderr!.on('data', (data: Buffer) => (log += data.toString('utf8')));
+  onTestFailed(({ task }) => {
+    const [error] = task.result?.errors ?? [];
+    if (error === undefined) return;
+    const lastLines = log.trimEnd().split('\n').slice(-30).join('\n');
+    error.message += `\n\nEnd of the log of ${child.spawnargs.join(' ')}:\n${lastLines}`;
+  });
+}
+
+/** Starts a real etcd. The caller must read its stderr, for example with `reportLogOnFailure`. */
+export function spawnRealEtcd(args: readonly string[]): ChildProcess {
+  return spawn('etcd', args, { stdio: ['ignore', 'ignore', 'pipe'], env: cleanEnvironment() });
 }
 
 let etcdsStarted = 0;
