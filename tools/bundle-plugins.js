@@ -1,7 +1,7 @@
 // Rolldown plugins and code transforms that the bundling scripts share.
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { relative } from 'node:path';
+import { join, relative } from 'node:path';
 
 /** @import { Plugin } from 'rolldown' */
 /** @import { ESTree } from 'rolldown/utils' */
@@ -18,6 +18,28 @@ export const inlineBcrypt = {
     handler(id) {
       const text = readFileSync(createRequire(id).resolve('bcryptjs'), 'utf8');
       return `export function bcryptSource() { return ${JSON.stringify(text)}; }`;
+    },
+  },
+};
+
+/**
+ * Inlines the test runner plug-ins of `corral try`, because the npm package does not include their
+ * directory.
+ *
+ * @type {Plugin}
+ */
+export const inlineRunnerPlugins = {
+  name: 'inline-runner-plugins',
+  load: {
+    filter: { id: /search\/dist\/runners\/plugins\.js$/ },
+    handler(id) {
+      const dir = join(id, '../../../plugins');
+      const entries = readdirSync(dir, { recursive: true, encoding: 'utf8' })
+        .filter((path) => /\.([cm]?js|py)$/.test(path))
+        .sort()
+        .map((path) => [path, readFileSync(join(dir, path), 'utf8')]);
+      return `const textByPath = ${JSON.stringify(Object.fromEntries(entries))};
+        export function readPlugin(path) { return textByPath[path]; }`;
     },
   },
 };

@@ -19,7 +19,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
 import { programNamesIn } from '../packages/kit/dist/programs/builtin-programs.js';
-import { inlineBcrypt, inlineDockerClient, stubUnusedDockerModules } from './bundle-plugins.js';
+import {
+  inlineBcrypt,
+  inlineDockerClient,
+  inlineRunnerPlugins,
+  stubUnusedDockerModules,
+} from './bundle-plugins.js';
 import { writeClientProxyWorker } from './entry-points.js';
 import { collectTypes } from './package-types.js';
 
@@ -78,7 +83,7 @@ async function bundleLibrary() {
     input,
     external,
     platform: 'node',
-    plugins: [inlineBcrypt, inlineDockerClient, stubUnusedDockerModules],
+    plugins: [inlineBcrypt, inlineDockerClient, inlineRunnerPlugins, stubUnusedDockerModules],
   });
   // Write all files to one directory, because `findInstallation` looks for the other files there.
   const { output } = await bundle.write({

@@ -45,7 +45,7 @@ export function listInstallationFiles(installDir: string): {
   const packages = listWorkspacePackages('cli', installDir);
   for (const name of packages) {
     links.push({ path: `node_modules/@corral/${name}`, target: `../../packages/${name}` });
-    for (const subpath of ['package.json', 'bin', 'dist']) {
+    for (const subpath of ['package.json', 'bin', 'dist', 'plugins']) {
       const path = `packages/${name}/${subpath}`;
       if (existsSync(join(installDir, path))) files.push(...readIncludedFiles(installDir, path));
     }

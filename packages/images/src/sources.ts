@@ -97,10 +97,19 @@ function listCodeFiles(target: ImageTarget, installDir: string): readonly string
   return [
     ...bundlerScripts,
     'package-lock.json',
-    ...listWorkspacePackages(target, installDir).flatMap((name) =>
-      listCompiledFiles(installDir, `packages/${name}/dist`),
-    ),
+    ...listWorkspacePackages(target, installDir).flatMap((name) => [
+      ...listCompiledFiles(installDir, `packages/${name}/dist`),
+      ...listPluginFiles(installDir, `packages/${name}/plugins`),
+    ]),
   ];
+}
+
+/** Lists a package's plug-ins, which are not compiled. Most packages have none. */
+function listPluginFiles(installDir: string, path: string): readonly string[] {
+  if (!existsSync(join(installDir, path))) return [];
+  return readFilesRecursively(installDir, path)
+    .map((file) => file.path)
+    .filter((filePath) => /\.([cm]?js|py)$/.test(filePath));
 }
 
 /** `path` is relative to the directory of the bundles. */

@@ -30,6 +30,14 @@ it('includes the main file of every included library', () => {
   expect(missing).toEqual([]);
 });
 
+it('includes the test runner plug-ins of a clone', () => {
+  using clone = createTestInstallation();
+  const plugin = 'packages/search/plugins/python/a.py';
+  clone.writeFile(plugin, 'pass');
+
+  expect(listInstallationFiles(clone.dir).files.map(({ path }) => path)).toContain(plugin);
+});
+
 it("replaces a release archive's bundled Node with a symlink to the image's Node", () => {
   using archive = createTestInstallation();
   rmSync(join(archive.dir, 'tools'), { recursive: true });

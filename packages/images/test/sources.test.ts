@@ -77,6 +77,7 @@ describe('the content hash of an image', () => {
       ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
     ['the cluster package', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
+    ['a test runner plug-in', 'packages/search/plugins/python/a.py', ['cli', 'cluster']],
     ['a file of the `node` image', 'docker/node/etc/motd', ['node']],
     ['the Debian package list', 'docker/packages.txt', ['node', 'cli']],
     ['the lockfile', 'package-lock.json', imageTargets],
