@@ -1,10 +1,9 @@
 // pytest, as a program or as `python -m pytest`.
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { moduleCommand, programIndex } from './command.js';
-import { pytestPlugin } from './pytest-plugin.js';
+import { installPlugin } from './install-plugin.js';
 import { listThrough } from './suite.js';
 
 const programName = /^py\.?test(-3(\.\d+)?)?$/;
@@ -21,8 +20,7 @@ export const pytest: Runner = {
         "with -I or -E, Python ignores PYTHONPATH and cannot load Corral's plugin",
       );
     }
-    const directory = mkdtempSync(join(bench.scratch, 'plugin-'));
-    writeFileSync(join(directory, `${pluginName}.py`), pytestPlugin);
+    const directory = dirname(installPlugin(bench.scratch, `${pluginName}.py`));
     const words = [...command.slice(0, at), '-p', pluginName, ...command.slice(at)];
     return await listThrough({ words, prepend: { PYTHONPATH: directory } }, bench, 'pytest');
   },

@@ -1,9 +1,9 @@
-// The pytest plugin that lists the tests or runs one. The user's arguments stay as they are, so pytest finds the same
-// root directory, configuration and conftest.py files.
-import { reporterSource } from './reporter-source.js';
+import os
+import sys
 
-export const pytestPlugin = String.raw`${reporterSource}
 import pytest
+
+from corral_reporter import REQUEST, emit, emit_failure, source_file_of
 
 SELECTOR = REQUEST.get("selector")
 CWD = os.getcwd()
@@ -155,4 +155,3 @@ def report_failure(item, call, report):
         kind = "assertion" if is_check else "error"
     own_files = [file_of(item), source_file_of(getattr(item, "function", None))]
     emit_failure(error, call.excinfo.tb, kind, own_files, PHASES.get(call.when))
-`;

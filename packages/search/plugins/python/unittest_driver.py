@@ -1,8 +1,10 @@
-// The script that takes the place of `-m unittest`. unittest itself still parses the arguments, loads the tests and
-// prints the results.
-import { reporterSource } from './reporter-source.js';
+import os
+import sys
 
-export const unittestDriver = String.raw`${reporterSource}
+sys.path.insert(0, os.path.dirname(__file__))
+from corral_reporter import REQUEST, emit, emit_failure, source_file_of
+
+del sys.path[0]
 # As under -m, the first entry is the working directory, unless -I or -P leave it out.
 if not (sys.flags.isolated or getattr(sys.flags, "safe_path", False)):
     sys.path[0] = os.getcwd()
@@ -202,4 +204,3 @@ if SELECTOR and SELECTOR["isUnique"]:
 # multiprocessing imports the file of __main__ in its children, unless that is the __main__ of a package.
 __spec__ = importlib.util.find_spec("unittest.__main__")
 runpy.run_module("unittest", run_name="__main__", alter_sys=True)
-`;

@@ -1,14 +1,10 @@
-// The Python code that the unittest driver and the pytest plugin share: it reads the request, describes exceptions,
-// and writes the events that `session.ts` reads. It runs on Python 3.6 and later.
-
-export const reporterSource = String.raw`
 import json
 import os
-import sys
 
 FRAMEWORKS = {
     "unittest", "doctest", "testtools", "testscenarios", "_pytest", "pluggy", "flaky",
     "pytest_asyncio", "pytest_timeout", "asyncio", "contextlib", "runpy", __name__,
+    "__main__", "corral_pytest_plugin",
 }
 SET_UP = {"setUp", "asyncSetUp", "setUpClass", "_callSetUp", "_run_setup"}
 CLEAN_UP = {
@@ -105,4 +101,3 @@ def source_file_of(function):
 
     code = getattr(inspect.unwrap(function), "__code__", None)
     return code and code.co_filename
-`;
