@@ -158,6 +158,14 @@ export class FaultProxy {
   }
 
   /**
+   * Records the open watches as ended by their client. Call this as soon as the application has
+   * exited, so that stopping its servers does not count as an interruption.
+   */
+  endWatches(): void {
+    this.#run.details?.endAllWatches();
+  }
+
+  /**
    * Call this after the application has exited. Ends any ongoing outage, and resolves once the
    * members' ports are listening again.
    */

@@ -114,6 +114,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
         this.#isPreparing = false;
       },
     });
+    faultProxy.endWatches();
     const hasOwnServer = shim.startedCount > 0;
     await shim.stopServers();
     await faultProxy.end();
@@ -125,7 +126,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
       failure: fault,
       hasOwnServer,
       usesDirect: directProxy.isUsed,
-      seen: [...requests],
+      // Copy the records, because the proxy keeps updating them until their connections are closed.
+      seen: requests.map((request) => ({ ...request })),
     };
   }
 

@@ -1,5 +1,5 @@
 // Observes the messages of one v3 API call, whether it arrives over gRPC or through the JSON gateway.
-import type { RpcName } from '@corral/etcd3';
+import type { ResponseHeader, RpcName } from '@corral/etcd3';
 import { getLeaderRequirement } from '../requests/leader-requirement.js';
 import { getChanges, getRequestKeys } from '../requests/v3-keys.js';
 import { summarizeResponse, summarizeError } from '../requests/v3-responses.js';
@@ -22,6 +22,8 @@ export interface CallObserver {
   onResponse(message: object): FaultAction | undefined;
   /** `code` is the gRPC status code, or undefined if there was no response. */
   onEnd(code: number | undefined, message: string): void;
+  /** Called when a fault or the member cuts the call short. If `onEnd` is called too, it comes later. */
+  onInterrupt?(): void;
 }
 
 export function createCallObserver(
@@ -64,6 +66,12 @@ class SingleRequestObserver implements CallObserver {
       leaderRequirement,
     });
     this.#entry = entry;
+    if (this.#name === 'leaseRevoke' || this.#name === 'leaseTimeToLive') {
+      this.#run.details?.setLease(
+        entry,
+        (message as RequestOf<'leaseRevoke' | 'leaseTimeToLive'>).id,
+      );
+    }
     return action;
   }
 
@@ -74,7 +82,7 @@ class SingleRequestObserver implements CallObserver {
       leases.onEnded((this.#request as RequestOf<'leaseRevoke'>).id);
     if (this.#run.isIdle) return undefined;
     const entry = this.#entry;
-    if (entry !== undefined) entry.answer ??= summarizeResponse(this.#name, this.#request, message);
+    if (entry !== undefined) this.#recordResponse(entry, message);
     if (entry?.sort === 'read') this.#run.onRead(entry, this.#source);
     const action = this.#run.onApplied(entry, getChanges(this.#name, this.#request, message));
     if (entry !== undefined) this.#run.onSettled(entry);
@@ -86,6 +94,15 @@ class SingleRequestObserver implements CallObserver {
     if (entry === undefined) return;
     if (code === undefined) this.#run.onAbandoned(entry);
     else if (code !== 0) entry.answer ??= summarizeError(message);
+    if (code !== undefined) this.#run.details?.onResponse(entry);
     this.#run.onSettled(entry);
+  }
+
+  #recordResponse(entry: RequestEntry, message: object): void {
+    const { details } = this.#run;
+    entry.answer ??= summarizeResponse(this.#name, this.#request, message);
+    details?.onResponse(entry, (message as { header?: ResponseHeader }).header?.revision);
+    if (this.#name === 'leaseGrant')
+      details?.setLease(entry, (message as ResponseOf<'leaseGrant'>).id);
   }
 }

@@ -10,7 +10,13 @@ import { BoundedBody } from './bounded-body.js';
  */
 export interface Exchange {
   onRequest(body: Buffer, isLast: boolean): FaultAction | undefined;
-  onResponse(status: number, body: Buffer, isLast: boolean): FaultAction | undefined;
+  /** `headers` is set only for the first chunk, and is keyed by lowercase name. */
+  onResponse(
+    status: number,
+    body: Buffer,
+    isLast: boolean,
+    headers?: ReadonlyMap<string, string>,
+  ): FaultAction | undefined;
   /** Transforms the response body. If set, the response is buffered until it is complete. */
   readonly rewrite: ((body: string) => string) | undefined;
   /** Only APIs that use gRPC errors implement this. */

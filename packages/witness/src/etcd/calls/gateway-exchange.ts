@@ -97,6 +97,7 @@ export class GatewayExchange implements Exchange {
       if ('result' in parsed) action = this.#call.onResponse(parsed.result) ?? action;
       else this.#call.onEnd(parsed.failure.code, parsed.failure.message);
     }
+    if (isLast) this.#call.onInterrupt?.();
     return action;
   }
 

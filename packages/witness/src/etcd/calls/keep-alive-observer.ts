@@ -3,6 +3,7 @@
 import { summarizeError } from '../requests/v3-responses.js';
 import type { ResponseOf } from '../requests/v3-responses.js';
 import { labelRequest } from '../requests/v3-requests.js';
+import type { RequestOf } from '../requests/v3-requests.js';
 import type { RequestEntry } from '../../injection/request-entry.js';
 import type { FaultAction } from '../../injection/run.js';
 import type { EtcdRequestSource } from '../injection/request-source.js';
@@ -30,20 +31,26 @@ export class KeepAliveObserver {
       source: this.#source,
       leaderRequirement,
     });
+    this.#run.details?.setLease(entry, (message as RequestOf<'leaseKeepAlive'>).id);
     this.#pending.push(entry);
     return action;
   }
 
   onResponse(message: object): undefined {
-    const { id, ttl } = message as ResponseOf<'leaseKeepAlive'>;
+    const { header, id, ttl } = message as ResponseOf<'leaseKeepAlive'>;
     const entry = this.#pending.shift();
     if (ttl > 0) this.#run.leases.onRenewed(id);
     else this.#run.leases.onEnded(id);
-    if (entry !== undefined) entry.answer = ttl > 0 ? 'renewed' : 'lease is gone';
+    if (entry === undefined) return;
+    entry.answer = ttl > 0 ? 'renewed' : 'lease is gone';
+    this.#run.details?.onResponse(entry, header?.revision);
   }
 
   onEnd(code: number | undefined, message: string): void {
     if (code === undefined || code === 0) return;
-    for (const entry of this.#pending) entry.answer ??= summarizeError(message);
+    for (const entry of this.#pending) {
+      entry.answer ??= summarizeError(message);
+      this.#run.details?.onResponse(entry);
+    }
   }
 }

@@ -6,16 +6,25 @@ import { RequestLabel } from '../../requests/request-label.js';
 import type { RequestEntry } from '../../injection/request-entry.js';
 import type { FaultAction } from '../../injection/run.js';
 import type { EtcdRun } from '../injection/etcd-run.js';
+import { digestValue } from '../requests/digest.js';
 import { conditionUnmet } from '../requests/request-record.js';
+import type { KeyWrite } from '../requests/request-record.js';
 import type { RequestType } from '../../requests/types.js';
 import { BoundedBody } from './bounded-body.js';
 import { LineSplitter } from './exchange.js';
 import type { Exchange, RequestHead } from './exchange.js';
 import { tryRead } from '../../host/try-read.js';
 
+type V2Node = {
+  readonly key?: string;
+  readonly value?: string;
+  readonly dir?: boolean;
+  readonly modifiedIndex?: number;
+};
+
 type V2Response = {
   readonly action?: string;
-  readonly node?: { readonly key?: string };
+  readonly node?: V2Node;
   readonly errorCode?: number;
   readonly message?: string;
   readonly cause?: string;
@@ -34,6 +43,9 @@ export class V2Exchange implements Exchange {
   readonly #lines = new LineSplitter();
   #entry: RequestEntry | undefined;
   #isWatch = false;
+  /** Whether the watch stays open after an event. */
+  #isStream = false;
+  #hasDeliveredEvent = false;
 
   constructor(head: RequestHead, run: EtcdRun) {
     this.#head = head;
@@ -71,20 +83,37 @@ export class V2Exchange implements Exchange {
       keys: [this.#keyRange],
     });
     this.#entry = entry;
+    if (this.#isWatch) {
+      this.#isStream = params.get('stream') === 'true';
+      this.#run.details?.startWatch(entry, this.#head.connection, Number(params.get('waitIndex')));
+    }
     return faultAction;
   }
 
-  onResponse(status: number, body: Buffer, isLast: boolean): FaultAction | undefined {
+  onResponse(
+    status: number,
+    body: Buffer,
+    isLast: boolean,
+    headers?: ReadonlyMap<string, string>,
+  ): FaultAction | undefined {
     const entry = this.#entry;
     if (entry === undefined) return undefined;
+    const { details } = this.#run;
+    if (headers !== undefined) details?.onResponse(entry, Number(headers.get('x-etcd-index')));
     if (this.#isWatch && status === 200) entry.answer = 'watching';
     let faultAction: FaultAction | undefined;
     for (const line of this.#lines.read(body, isLast)) {
       const response = parseResponse(line);
       if (this.#isWatch && response.action !== undefined)
-        faultAction = this.#onEvent(response) ?? faultAction;
+        faultAction = this.#onEvent(entry, response) ?? faultAction;
       else entry.answer = summarizeResponse(this.#head.method, response);
+      if (entry.sort === 'write' && response.node !== undefined) {
+        details?.onResponse(entry, response.node.modifiedIndex);
+        details?.onWritten(entry, describeWrites(this.#head.method, response.node));
+      }
     }
+    if (isLast && this.#isWatch)
+      details?.endWatch(entry, this.#isStream || !this.#hasDeliveredEvent);
     const isRead = entry.sort === 'read' && (status === 200 || status === 404);
     if (isLast && isRead) this.#run.onRead(entry, this.#head);
     if (isLast && status < 300) {
@@ -95,7 +124,7 @@ export class V2Exchange implements Exchange {
     return faultAction;
   }
 
-  #onEvent({ action = '', node }: V2Response): FaultAction | undefined {
+  #onEvent(watch: RequestEntry, { action = '', node }: V2Response): FaultAction | undefined {
     const label = this.#createLabel('Watch').append(`: ${action} `);
     label.appendKey(decodePath(node?.key?.slice(1) ?? ''));
     const [entry, faultAction] = this.#run.intercept({
@@ -104,8 +133,11 @@ export class V2Exchange implements Exchange {
       source: this.#head,
       isV2: true,
     });
-    if (faultAction === undefined) entry.answer = 'delivered';
-    return faultAction;
+    this.#run.details?.onEvent(entry, watch, singleKeyRange(getNodeKey(node)), node?.modifiedIndex);
+    if (faultAction !== undefined) return faultAction;
+    entry.answer = 'delivered';
+    this.#hasDeliveredEvent = true;
+    return undefined;
   }
 
   /** The `/v2/keys` prefix keeps the range from matching a v3 key, since the two APIs have separate keyspaces. */
@@ -116,6 +148,23 @@ export class V2Exchange implements Exchange {
   #createLabel(verb: string): RequestLabel {
     return new RequestLabel().append(`${verb} ${keysPath}/`).appendKey(this.#key);
   }
+}
+
+/** Deleting a directory also deletes the keys below it, which form a second range. */
+function describeWrites(method: string, node: V2Node): readonly KeyWrite[] {
+  const key = getNodeKey(node);
+  const write = { keys: singleKeyRange(key), isDelete: method === 'DELETE' };
+  if (node.dir === true) {
+    const keysBelow = { from: `${key}/`, to: `${key}0` };
+    return write.isDelete ? [write, { keys: keysBelow, isDelete: true }] : [write];
+  }
+  return [
+    write.isDelete ? write : { ...write, digest: digestValue(Buffer.from(node.value ?? '')) },
+  ];
+}
+
+function getNodeKey({ key = '/' }: V2Node = {}): string {
+  return keysPath + Buffer.from(key).toString('latin1');
 }
 
 function describeCondition(params: URLSearchParams): string {

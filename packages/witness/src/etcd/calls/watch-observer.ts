@@ -2,6 +2,7 @@
 import { summarizeError } from '../requests/v3-responses.js';
 import type { ResponseOf } from '../requests/v3-responses.js';
 import { toKeyRange } from '../requests/v3-keys.js';
+import { singleKeyRange } from '../../requests/key-ranges.js';
 import { RequestLabel } from '../../requests/request-label.js';
 import type { RequestOf } from '../requests/v3-requests.js';
 import { appendRange } from '../requests/v3-requests.js';
@@ -12,6 +13,9 @@ import type { EtcdRun } from '../injection/etcd-run.js';
 
 type Range = { readonly key: string; readonly rangeEnd: string };
 type Watch = { readonly range: Range; readonly entry: RequestEntry };
+
+/** The gRPC status of a stream that has reached the deadline that its client set. */
+const deadlineExceeded = 4;
 
 export class WatchObserver {
   readonly #run: EtcdRun;
@@ -27,7 +31,9 @@ export class WatchObserver {
   }
 
   onRequest(message: object): FaultAction | undefined {
-    const { createRequest } = message as RequestOf<'watch'>;
+    const { createRequest, cancelRequest } = message as RequestOf<'watch'>;
+    const canceledWatch = cancelRequest && this.#watches.get(cancelRequest.watchId);
+    if (canceledWatch !== undefined) this.#run.details?.endWatch(canceledWatch.entry, false);
     if (createRequest === undefined) return undefined;
     const label = createWatchLabel(createRequest);
     // Only the first request on a stream is treated as requiring a leader. etcd closes an already
@@ -43,18 +49,21 @@ export class WatchObserver {
       source: this.#source,
       keys: [toKeyRange(createRequest)],
     });
+    this.#run.details?.startWatch(entry, this.#source.connection, createRequest.startRevision);
     this.#pending.push({ range: createRequest, entry });
     return action;
   }
 
   onResponse(message: object): FaultAction | undefined {
-    const { created, canceled, watchId, events, compactRevision, cancelReason } =
+    const { details } = this.#run;
+    const { header, created, canceled, watchId, events, compactRevision, cancelReason } =
       message as ResponseOf<'watch'>;
     if (created) {
       const createdWatch = this.#pending.shift();
       if (createdWatch !== undefined) {
         this.#watches.set(watchId, createdWatch);
         createdWatch.entry.answer = 'watching';
+        details?.onResponse(createdWatch.entry, header?.revision);
       }
     }
     const watch = this.#watches.get(watchId);
@@ -62,6 +71,7 @@ export class WatchObserver {
       // If neither case applies, the application canceled the watch itself, which is not an error.
       if (compactRevision > 0) watch.entry.answer = 'refused: its first revision is compacted';
       else if (cancelReason !== '') watch.entry.answer = summarizeError(cancelReason);
+      details?.endWatch(watch.entry, compactRevision > 0 || cancelReason !== '');
       // Forget canceled watches, because a stream may stay open for as long as the application runs.
       this.#watches.delete(watchId);
     }
@@ -75,6 +85,7 @@ export class WatchObserver {
         sort: 'event',
         source: this.#source,
       });
+      details?.onEvent(entry, watch.entry, singleKeyRange(kv?.key ?? ''), kv?.modRevision);
       if (eventAction?.kind === 'watch-compacted') {
         action = this.#run.compact(entry, kv?.modRevision ?? 0, this.#source.token);
       } else action ??= eventAction;
@@ -84,8 +95,24 @@ export class WatchObserver {
   }
 
   onEnd(code: number | undefined, message: string): void {
+    this.#endWatches(code !== undefined && code !== 0 && code !== deadlineExceeded);
     if (code === undefined || code === 0) return;
-    for (const { entry } of this.#pending) entry.answer ??= summarizeError(message);
+    for (const { entry } of this.#pending) {
+      entry.answer ??= summarizeError(message);
+      this.#run.details?.onResponse(entry);
+    }
+  }
+
+  onInterrupt(): void {
+    this.#endWatches(true);
+  }
+
+  #endWatches(isInterrupted: boolean): void {
+    const { details } = this.#run;
+    if (details === undefined) return;
+    for (const { entry } of [...this.#pending, ...this.#watches.values()]) {
+      details.endWatch(entry, isInterrupted);
+    }
   }
 }
 

@@ -49,6 +49,10 @@ export class GrpcStream {
   onEnd(code: number | undefined, message = ''): void {
     this.#call.onEnd(code, message);
   }
+
+  onInterrupt(): void {
+    this.#call.onInterrupt?.();
+  }
 }
 
 function createMessageStream(): BoundedStream<Buffer> {

@@ -119,6 +119,7 @@ export class Http1Relay {
     request: PendingRequest,
     { kind, ready, error }: FaultAction,
   ): void {
+    if (ready === undefined) this.#interruptWatches();
     if (kind === 'answer-lost') {
       request.dropsResponse = true;
       this.#forward(part, request);
@@ -144,6 +145,7 @@ export class Http1Relay {
    * pending request, it is complete, and none of it was forwarded.
    */
   #reject(part: MessagePart, request: PendingRequest, error: Failure): void {
+    this.#interruptWatches();
     const body = request.exchange?.formatError?.(error) ?? '';
     const canKeepAlive = part.isLast && !request.isSent && this.#pending.length === 1;
     const head = [
@@ -161,6 +163,10 @@ export class Http1Relay {
       return;
     }
     this.#connection.end();
+  }
+
+  #interruptWatches(): void {
+    this.#run.details?.endWatchesOn(this.#connection, true);
   }
 
   #hasBody({ startLine }: MessageHead): boolean {
@@ -182,12 +188,18 @@ export class Http1Relay {
       this.#connection.send(client, part.raw);
       return;
     }
-    const action = request.exchange?.onResponse(request.status, part.body, part.isLast);
+    const action = request.exchange?.onResponse(
+      request.status,
+      part.body,
+      part.isLast,
+      part.head?.headers,
+    );
     if (part.isLast) this.#pending.shift();
     if (request.dropsResponse) {
       if (part.isLast) this.#connection.destroy();
     } else if (action !== undefined) {
       this.#isClosing = true;
+      this.#interruptWatches();
       void (action.ready ?? Promise.resolve()).then(() => this.#connection.destroy());
     } else if (request.exchange?.rewrite !== undefined && request.status === 200) {
       request.responseParts.push(part);

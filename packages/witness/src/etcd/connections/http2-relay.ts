@@ -266,6 +266,7 @@ export class Http2Relay {
     } else if (type === frameType.data) {
       this.#onMemberData(frame, stream);
     } else if (type === frameType.reset && !stream.isClosed) {
+      stream.onInterrupt();
       stream.onEnd(undefined);
       if (stream.dropsResponse) {
         this.#failStream(stream, serverStopped);
@@ -323,6 +324,8 @@ export class Http2Relay {
 
   /** Sends the client `failure` instead of the rest of the response, and cancels the call on the member. */
   #failStream(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
+    // `unavailable` closes the stream before the watch request that triggered it is registered.
+    stream.onInterrupt();
     if (stream.isClosed) return;
     stream.isClosed = true;
     this.#toMember.push(uint32Frame(frameType.reset, stream.id, http2Error.cancel));

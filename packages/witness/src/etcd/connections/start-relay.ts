@@ -1,5 +1,6 @@
 // Detects the HTTP version of a connection from its first bytes, and starts the matching relay.
 import type { MemberUrlRewriter } from '../calls/member-url-rewriter.js';
+import type { DetailRecorder } from '../injection/detail-recorder.js';
 import type { EtcdRun } from '../injection/etcd-run.js';
 import { Http1Relay } from './http1-relay.js';
 import { Http2Relay } from './http2-relay.js';
@@ -19,7 +20,12 @@ export function startRelay(
     return;
   }
   let http2: Http2Relay | undefined;
-  const stop = (): void => (http2 === undefined ? connection.destroy() : http2.stop());
+  const stop = (): void => {
+    run.details?.endWatchesOn(connection, true);
+    if (http2 === undefined) connection.destroy();
+    else http2.stop();
+  };
+  if (run.details !== undefined) endWatchesOnClose(connection, run.details);
   client.once('close', run.restartOutage.onStart(stop));
   let received = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
@@ -32,4 +38,16 @@ export function startRelay(
     client.emit('data', received);
   };
   client.on('data', onData);
+}
+
+/** The side that closes first decides whether the watches count as interrupted. */
+function endWatchesOnClose(connection: ProxiedConnection, details: DetailRecorder): void {
+  let isInterrupted: boolean | undefined;
+  const endWatches = (isClosedByMember: boolean): void => {
+    isInterrupted ??= isClosedByMember;
+    details.endWatchesOn(connection, isInterrupted);
+  };
+  for (const event of ['end', 'error', 'close'])
+    connection.client.once(event, () => endWatches(false));
+  for (const event of ['end', 'error']) connection.member.once(event, () => endWatches(true));
 }

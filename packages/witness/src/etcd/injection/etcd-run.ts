@@ -14,8 +14,10 @@ import { Run } from '../../injection/run.js';
 import type { RunOptions, FaultAction } from '../../injection/run.js';
 import type { LeaderRequirement } from '../requests/leader-requirement.js';
 import type { EtcdRequestRecord } from '../requests/request-record.js';
+import { toKeyWrite } from '../requests/v3-keys.js';
 import type { KeyChange } from '../requests/v3-keys.js';
 import type { EtcdRequestSource } from './request-source.js';
+import { DetailRecorder } from './detail-recorder.js';
 import { LeaderOutage } from './leader-outage.js';
 import { LeaseLossTracker } from './lease-loss-tracker.js';
 import { LeaseTracker } from './lease-tracker.js';
@@ -33,6 +35,8 @@ type EtcdRequest = InterceptedRequest &
 export class EtcdRun extends Run {
   readonly leases: LeaseTracker;
   readonly restartOutage: RestartOutage;
+  /** Undefined if the run does not record requests. */
+  readonly details: DetailRecorder | undefined;
   readonly #storeAdmin: StoreAdmin;
   readonly #hasPlannedFault: boolean;
   readonly #leaseLosses: LeaseLossTracker | undefined;
@@ -50,6 +54,7 @@ export class EtcdRun extends Run {
       expiresLeases ? { ...options, clients: { ...options.clients, isNamed: true } } : options,
     );
     this.#leaseLosses = expiresLeases ? new LeaseLossTracker() : undefined;
+    this.details = options.isNoted === false ? undefined : new DetailRecorder(() => this.elapsedMs);
     this.#storeAdmin = storeAdmin;
     this.leases = new LeaseTracker(storeAdmin);
     this.#hasPlannedFault = options.failure !== undefined;
@@ -81,6 +86,7 @@ export class EtcdRun extends Run {
     changes: readonly KeyChange[],
   ): FaultAction | undefined {
     if (entry !== undefined) this.#leaseLosses?.onApplied(entry, changes);
+    if (entry?.sort === 'write') this.details?.onWritten(entry, changes.map(toKeyWrite));
     return this.onWritten(
       entry,
       changes.map(({ keys }) => keys),

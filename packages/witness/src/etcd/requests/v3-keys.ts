@@ -2,7 +2,10 @@
 import type { MessageOf, RpcName, requestOp, responseOp } from '@corral/etcd3';
 import { singleKeyRange } from '../../requests/key-ranges.js';
 import type { KeyRange } from '../../requests/key-ranges.js';
+import { digestValue } from './digest.js';
+import type { KeyWrite } from './request-record.js';
 import type { ResponseOf } from './v3-responses.js';
+import { formatLeaseId } from './v3-requests.js';
 import type { RequestOf } from './v3-requests.js';
 
 type Operation = MessageOf<typeof requestOp>;
@@ -36,13 +39,27 @@ function getOperationKeys(operation: Operation): readonly KeyRange[] {
  * A put or a delete. `lease` is the put's lease ID (0 for none), `kept` if the key keeps its lease,
  * or `deleted`.
  */
-export type KeyChange = { readonly keys: KeyRange; readonly lease: bigint | 'kept' | 'deleted' };
+export type KeyChange = {
+  readonly keys: KeyRange;
+  readonly lease: bigint | 'kept' | 'deleted';
+  /** One character per byte. Undefined for a delete, and for a put that keeps the key's value. */
+  readonly value?: string | undefined;
+};
+
+export function toKeyWrite({ keys, lease, value }: KeyChange): KeyWrite {
+  return {
+    keys,
+    isDelete: lease === 'deleted',
+    ...(typeof lease === 'bigint' && lease !== 0n && { lease: formatLeaseId(lease) }),
+    ...(value !== undefined && { digest: digestValue(Buffer.from(value, 'latin1')) }),
+  };
+}
 
 export function getChanges(name: RpcName, request: object, response: object): readonly KeyChange[] {
   switch (name) {
     case 'put': {
-      const { key, lease, ignoreLease } = request as RequestOf<'put'>;
-      return [createChange(key, ignoreLease ? 'kept' : lease)];
+      const { key, value, lease, ignoreValue, ignoreLease } = request as RequestOf<'put'>;
+      return [createChange(key, ignoreLease ? 'kept' : lease, ignoreValue ? undefined : value)];
     }
     case 'deleteRange': {
       const { deleted } = response as ResponseOf<'deleteRange'>;
@@ -57,13 +74,18 @@ export function getChanges(name: RpcName, request: object, response: object): re
     }
     case 'lock':
       return [
-        createChange((response as ResponseOf<'lock'>).key, (request as RequestOf<'lock'>).lease),
+        createChange(
+          (response as ResponseOf<'lock'>).key,
+          (request as RequestOf<'lock'>).lease,
+          '',
+        ),
       ];
     case 'unlock':
       return [createChange((request as RequestOf<'unlock'>).key, 'deleted')];
     case 'campaign': {
       const { leader } = response as ResponseOf<'campaign'>;
-      return leader === undefined ? [] : [createChange(leader.key, leader.lease)];
+      const { value } = request as RequestOf<'campaign'>;
+      return leader === undefined ? [] : [createChange(leader.key, leader.lease, value)];
     }
     case 'resign': {
       const { leader } = request as RequestOf<'resign'>;
@@ -74,8 +96,8 @@ export function getChanges(name: RpcName, request: object, response: object): re
   }
 }
 
-function createChange(key: string, lease: KeyChange['lease']): KeyChange {
-  return { keys: singleKeyRange(key), lease };
+function createChange(key: string, lease: KeyChange['lease'], value?: string): KeyChange {
+  return { keys: singleKeyRange(key), lease, value };
 }
 
 function getOperationChanges(
