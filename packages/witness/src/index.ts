@@ -2,6 +2,7 @@
 export { FaultProxy } from './etcd/fault-proxy.js';
 export { InlineFaultProxy } from './etcd/inline-fault-proxy.js';
 export type { InMemorySocket } from './etcd/in-memory-socket.js';
+export type { HoldOptions } from './etcd/injection/request-hold.js';
 export { WitnessError } from './injection/witness-error.js';
 export type { ProxyTlsOptions } from './etcd/connections/member-proxy.js';
 export { PassThroughProxy } from './etcd/pass-through-proxy.js';

@@ -3,32 +3,17 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findFreePort } from '@corral/witness';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Context } from '../../src/context/context.js';
-import { etcd } from '../../src/protocols/etcd/protocol.js';
 import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
-import { createTempHome, nonInteractiveTerminal } from '../run-cli.js';
+import { createTempHome } from '../run-cli.js';
+import { openTestEnvironment, shell } from './support.js';
 
 const home = createTempHome(afterAll);
 const port = await findFreePort();
 const put = `curl -sf localhost:${port}/v3/kv/put -d '{"key":"YQ=="}'`;
-const shell = (script: string) => ({ invocation: { words: ['sh', '-c', script] } });
 let testEnvironment: TestEnvironment;
 
 beforeAll(async () => {
-  const context: Context = {
-    home,
-    folder: home,
-    environment: { PATH: process.env['PATH'] ?? '' },
-    signal: new AbortController().signal,
-    terminal: nonInteractiveTerminal,
-    streams: { stdout: () => undefined, stderr: () => undefined },
-    ends: { stdin: undefined, stdout: process.stdout, stderr: process.stderr },
-    ask: undefined,
-    onLeave: () => undefined,
-  };
-  const options = { kill: undefined, command: ['false'], context, only: [] };
-  const setup = await etcd.prepareSearch({ central: '1', port: [String(port)] }, options);
-  testEnvironment = await setup.openTestEnvironment();
+  testEnvironment = await openTestEnvironment(home, { central: '1', port: [String(port)] });
   return () => testEnvironment.close();
 });
 

@@ -14,7 +14,7 @@ import { rejectConnection } from './connections/reject-connection.js';
 import type { RequestFaultKind, RecordedRequest } from '../requests/types.js';
 import type { PendingFault } from '../injection/pending-faults.js';
 import { EtcdRun } from './injection/etcd-run.js';
-import type { RunOptions } from '../injection/run.js';
+import type { EtcdRunOptions } from './injection/etcd-run.js';
 import { StoreAdmin } from './injection/store-admin.js';
 import type { KillLeader } from './injection/store-admin.js';
 
@@ -138,7 +138,7 @@ export class FaultProxy {
    * Starts a new run: closes the previous run's connections and clears the recorded requests. The
    * fault in `options.failure` is injected once.
    */
-  begin(options: RunOptions = {}): void {
+  begin(options: EtcdRunOptions = {}): void {
     this.#outage?.stop();
     this.#run = new EtcdRun(this.#clock, this.#storeAdmin, options);
     this.#connectionCount = 0;
@@ -216,6 +216,8 @@ export class FaultProxy {
 
   #admitConnection(): boolean {
     this.#connectionCount += 1;
+    // The first connection starts the outage of a `late-start` fault.
+    if (this.#outage !== undefined) this.#run.beforeFault();
     return this.#outage?.admitConnection() ?? true;
   }
 

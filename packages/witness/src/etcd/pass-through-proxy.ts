@@ -10,6 +10,7 @@ export class PassThroughProxy {
   #proxy: MemberProxy | undefined;
   /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
   #held: [connection: ProxiedConnection, bytes: Buffer][] | undefined;
+  #holdCount = 0;
   connections = 0;
 
   /** Throws `WitnessError` if `member` is not an http URL. */
@@ -38,12 +39,15 @@ export class PassThroughProxy {
     return this.connections > 0;
   }
 
-  /** Buffers client data until `release` is called. */
+  /** Buffers client data until `release` has been called as often as `hold`. */
   hold(): void {
+    this.#holdCount += 1;
     this.#held ??= [];
   }
 
   release(): void {
+    this.#holdCount = Math.max(0, this.#holdCount - 1);
+    if (this.#holdCount > 0) return;
     const held = this.#held ?? [];
     this.#held = undefined;
     for (const [connection, bytes] of held) connection.send(connection.member, bytes);

@@ -9,8 +9,10 @@ export class ProcessKiller {
   readonly #clients: ClientRegistry | undefined;
   /** Requests in flight, with the processes to kill once the store has applied them. */
   readonly #pendingKills = new Map<RequestEntry, readonly number[]>();
+  readonly #beforeKill: () => void;
 
-  constructor(clients: ClientRegistry | undefined) {
+  constructor(clients: ClientRegistry | undefined, beforeKill: () => void = () => undefined) {
+    this.#beforeKill = beforeKill;
     this.#clients = clients;
   }
 
@@ -25,6 +27,7 @@ export class ProcessKiller {
     } else if (kind === 'killed-after') {
       this.#pendingKills.set(entry, pids);
     } else {
+      this.#beforeKill();
       return kill(kind, entry, pids);
     }
     return false;
@@ -33,7 +36,9 @@ export class ProcessKiller {
   /** Returns true if this killed the sender. */
   onApplied(entry: RequestEntry): boolean {
     const pids = this.#pendingKills.get(entry);
-    return pids !== undefined && kill('killed-after', entry, pids);
+    if (pids === undefined) return false;
+    this.#beforeKill();
+    return kill('killed-after', entry, pids);
   }
 }
 

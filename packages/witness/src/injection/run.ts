@@ -25,7 +25,8 @@ const defaultOvertakenWithinMs = 2_000;
  * waits for it first.
  */
 export type FaultAction = {
-  readonly kind: RequestFaultKind;
+  /** Undefined if the request is only delayed, which does not count as a fault. */
+  readonly kind?: RequestFaultKind;
   readonly ready?: Promise<unknown>;
   /** An error to send to the client instead of forwarding the request. */
   readonly error?: { readonly code: number; readonly message: string };
@@ -70,7 +71,7 @@ export abstract class Run {
     this.#pendingFaults = new PendingFaults(options.failure);
     this.#isRecording = options.isNoted ?? true;
     this.#clients = options.clients && new ClientRegistry(cliToolPattern, options.clients);
-    this.#processKiller = new ProcessKiller(this.#clients);
+    this.#processKiller = new ProcessKiller(this.#clients, () => this.beforeFault());
   }
 
   /**
@@ -129,7 +130,7 @@ export abstract class Run {
     entry: RequestEntry,
     { connection }: RequestSource,
     onEnd: (request: RecordedRequest) => void,
-    { kind, ready }: Partial<FaultAction> = {},
+    { kind, ready }: FaultAction = {},
   ): void {
     const report = (): void => {
       if (ready === undefined) onEnd(entry);
@@ -219,9 +220,12 @@ export abstract class Run {
       keys: entry.keys,
       ownConnection: until === 'read' ? connection : undefined,
     };
-    if (await this.#delayer.wait(entry, condition, withinMs)) entry.failure = 'overtaken';
-    else
+    if (await this.#delayer.wait(entry, condition, withinMs)) {
+      this.beforeFault();
+      entry.failure = 'overtaken';
+    } else {
       entry.problem = `no other request ${until ?? 'wrote'} these keys while this one was delayed`;
+    }
   }
 
   /** Called when the application stops waiting for the response. */
@@ -239,6 +243,11 @@ export abstract class Run {
     this.#delayer.onWritten(keys);
     if (entry === undefined || !this.#processKiller.onApplied(entry)) return undefined;
     return { kind: 'killed-after' };
+  }
+
+  /** Called just before a client can observe an `overtaken` fault or a killed process. */
+  protected beforeFault(): void {
+    // Only some protocols need to know.
   }
 
   protected clientOf(connection: Connection): Client | undefined {

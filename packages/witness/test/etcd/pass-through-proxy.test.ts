@@ -4,7 +4,7 @@ import { PassThroughProxy } from '../../src/index.js';
 import { GrpcClient } from '../support/grpc-client.js';
 import { startCorralStore } from '../support/store.js';
 
-it('buffers requests from `hold()` until `release()` is called', async () => {
+it('buffers requests until every `hold()` has been released', async () => {
   const store = await startCorralStore();
   onTestFinished(() => store.stop());
   const proxy = await PassThroughProxy.open({ member: store.url, clock: systemClock });
@@ -15,6 +15,8 @@ it('buffers requests from `hold()` until `release()` is called', async () => {
 
   proxy.hold();
   const heldPut = client.call('put', { key: 'a', value: '2' });
+  proxy.hold();
+  proxy.release();
   for (let i = 0; i < 10; i += 1) await directClient.call('put', { key: 'a', value: '3' });
   proxy.release();
   await heldPut;

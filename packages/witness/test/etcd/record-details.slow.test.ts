@@ -45,7 +45,7 @@ const apis = [
     watchName: 'Watch w',
     eventName: 'Watch w: put w',
     put: (url: string) => putV3(url, 'w'),
-    watch(url: string, startRevision = 0): () => void {
+    watch: (url: string, startRevision = 0): (() => void) => {
       const client = new GrpcClient(url);
       const call = client.open('watch');
       call.send({ createRequest: { key: 'w', startRevision } });

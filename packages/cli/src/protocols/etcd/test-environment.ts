@@ -1,5 +1,6 @@
 // The test environment for etcd clients: a cluster behind a fault proxy. The test command runs
 // against it repeatedly, and the store is cleared between runs.
+import { join } from 'node:path';
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -20,6 +21,8 @@ import type { ClusterCertificates } from './tls.js';
 import { LeaderKiller } from './leader-killer.js';
 import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
+import { readStoredKeys } from './stored-keys.js';
+import { TestHold } from './test-hold.js';
 
 const recoveryTimeoutMs = 60_000;
 const etcdPort = 2379;
@@ -96,28 +99,38 @@ export class EtcdTestEnvironment implements TestEnvironment {
     this.#isPreparing = true;
     await this.#reset();
     await this.#ports.reopen();
-    const { cluster, faultProxy, directProxy, shim, certificates, endpoints } = this.#resources;
+    const { cluster, faultProxy, directProxy, shim, certificates, members, endpoints } =
+      this.#resources;
+    const hold =
+      options.hold &&
+      new TestHold(options.hold, join(cluster.folder, 'hold'), faultProxy, directProxy);
     const clients = { kill: this.#options.kill };
     const result = await runUnderTest(this.#options, options, {
       cluster,
       urls: faultProxy.urls,
       endpoints,
-      variables: { ...certificates?.variables, CORRAL_DIRECT_ENDPOINTS: directProxy.url },
+      variables: {
+        ...certificates?.variables,
+        ...hold?.variables,
+        CORRAL_DIRECT_ENDPOINTS: directProxy.url,
+      },
       finalize: (environment) => shim.addToPath(withTemplates(environment, this.#addresses)),
       onStart: () => {
         faultProxy.begin({
           clients,
           ...(fault && { failure: fault }),
           ...(vocabulary && { vocabulary }),
+          ...(hold && { hold }),
         });
         directProxy.connections = 0;
         this.#isPreparing = false;
       },
-    });
+    }).finally(() => hold?.end());
     faultProxy.endWatches();
     const hasOwnServer = shim.startedCount > 0;
     await shim.stopServers();
     await faultProxy.end();
+    const store = hasOwnServer ? undefined : await readStoredKeys(members, faultProxy.seen);
     const { outage, seen: requests } = faultProxy;
     return {
       ...result,
@@ -125,6 +138,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
+      ...(hold?.hasStarted === true && { isHeld: true }),
+      store,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
       seen: requests.map((request) => ({ ...request })),

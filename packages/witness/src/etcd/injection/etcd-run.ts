@@ -21,6 +21,8 @@ import { DetailRecorder } from './detail-recorder.js';
 import { LeaderOutage } from './leader-outage.js';
 import { LeaseLossTracker } from './lease-loss-tracker.js';
 import { LeaseTracker } from './lease-tracker.js';
+import { RequestHold } from './request-hold.js';
+import type { HoldOptions } from './request-hold.js';
 import { RestartOutage } from './restart-outage.js';
 import type { StoreAdmin } from './store-admin.js';
 
@@ -32,6 +34,8 @@ type EtcdRequest = InterceptedRequest &
     readonly leaderRequirement?: LeaderRequirement | undefined;
   };
 
+export type EtcdRunOptions = RunOptions & { readonly hold?: HoldOptions };
+
 export class EtcdRun extends Run {
   readonly leases: LeaseTracker;
   readonly restartOutage: RestartOutage;
@@ -41,10 +45,11 @@ export class EtcdRun extends Run {
   readonly #hasPlannedFault: boolean;
   readonly #leaseLosses: LeaseLossTracker | undefined;
   readonly #leaderOutage: LeaderOutage;
+  readonly #hold: RequestHold | undefined;
   readonly #connectionNumbers = new WeakMap<Connection, number>();
   #connectionCount = 0;
 
-  constructor(clock: Clock, storeAdmin: StoreAdmin, options: RunOptions = {}) {
+  constructor(clock: Clock, storeAdmin: StoreAdmin, options: EtcdRunOptions = {}) {
     const expiresLeases = options.failure?.kind === 'lease-expired';
     // `lease-expired` needs to know which client lost a lease, so enable the lookup of each
     // connection's process.
@@ -60,6 +65,7 @@ export class EtcdRun extends Run {
     this.#hasPlannedFault = options.failure !== undefined;
     this.restartOutage = new RestartOutage(clock);
     this.#leaderOutage = new LeaderOutage(clock);
+    this.#hold = options.hold && new RequestHold(options.hold);
   }
 
   override get isIdle(): boolean {
@@ -71,14 +77,30 @@ export class EtcdRun extends Run {
     const parts = mapKeys(request.label.parts, (key) => this.leases.maskLeaseIds(key));
     const connection = this.#getConnectionNumber(request.source.connection);
     const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
+    // The request that starts the hold is not delayed by it.
+    const hold = this.#hold?.isActive === true ? this.#hold : undefined;
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
     this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
+    const released = hold?.getDelay(entry);
+    // A held request is exempt from a leader outage, which an earlier request has started.
+    if (
+      released !== undefined &&
+      (initialAction === undefined || initialAction.kind === 'no-leader')
+    ) {
+      delete entry.failure;
+      return [entry, { ready: released }];
+    }
     // If a fault on a watch event fails after it has started, the watch is still ended, so record that.
     if (entry.sort === 'event')
       void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
     const action =
       initialAction?.kind === 'no-leader' ? this.#applyLeaderOutage(entry, request) : initialAction;
     return action === undefined ? [entry] : [entry, action];
+  }
+
+  /** Also called for etcd's own faults, just before a client can observe them. */
+  override beforeFault(): void {
+    this.#hold?.start();
   }
 
   onApplied(
@@ -132,7 +154,9 @@ export class EtcdRun extends Run {
     entry: RequestEntry,
     { token, connection }: RequestSource,
   ): Promise<unknown> | undefined {
+    // `no-leader` may affect only later requests, so `#applyLeaderOutage` calls `beforeFault`.
     if (kind === 'no-leader') this.#leaderOutage.start();
+    else this.beforeFault();
     if (kind === 'unavailable') this.restartOutage.start();
     if (kind === 'lease-expired') {
       const expire = (): Promise<ReadonlySet<bigint>> => this.leases.expire(token);
@@ -162,6 +186,7 @@ export class EtcdRun extends Run {
     { leaderRequirement, source }: EtcdRequest,
   ): FaultAction | undefined {
     const action = this.#leaderOutage.decideAction(leaderRequirement, source.connection.url);
+    if (action !== undefined) this.beforeFault();
     // A planned `no-leader` fault is recorded only on requests that the outage affects, which may
     // be later ones (see `getOngoingFault`).
     if (action === undefined && this.#hasPlannedFault) delete entry.failure;
