@@ -1,46 +1,66 @@
+"""The pytest plug-in that lists the tests or runs one of them.
+
+The user's arguments stay unchanged, so pytest finds the same root directory, configuration and
+conftest.py files.
+"""
+import inspect
 import os
 import sys
+import unittest
 
 import pytest
 
-from corral_reporter import REQUEST, emit, emit_failure, source_file_of
+from corral_failures import describe_failure, register_test
+from corral_reporter import (
+    REQUEST, emit, enter_phase, find_event_loop, hold_before_clean_up, now_ms, report_failure,
+    report_finished, report_thread_errors, start_attempt, state,
+)
+from corral_test_case import instrument_test_case
 
 SELECTOR = REQUEST.get("selector")
 CWD = os.getcwd()
-WITHOUT_TESTS = ("collectonly", "setuponly", "setupplan", "showfixtures", "show_fixtures_per_test")
-PHASES = {"setup": "set-up", "teardown": "clean-up"}
-# By id() of an item, taken before other plugins can rename it.
-keys = {}
+OPTIONS_THAT_RUN_NO_TESTS = (
+    "collectonly", "setuponly", "setupplan", "showfixtures", "show_fixtures_per_test",
+)
+CACHE_PLUGINS = (
+    "lfplugin", "lfplugin-collwrapper", "lfplugin-collskip", "nfplugin", "stepwiseplugin",
+)
+# Maps the id() of an item to its selector, recorded before other plug-ins can rename the item.
+selectors = {}
 attempt = {}
 
 
-def leave_python_path():
-    here = os.path.dirname(os.path.abspath(__file__))
-    sys.path[:] = [entry for entry in sys.path if entry != here]
-    rest = [entry for entry in os.environ.pop("PYTHONPATH", here).split(os.pathsep) if entry != here]
-    if rest:
-        os.environ["PYTHONPATH"] = os.pathsep.join(rest)
+def remove_plugin_from_python_path():
+    directory = os.path.dirname(os.path.abspath(__file__))
+    sys.path[:] = [entry for entry in sys.path if entry != directory]
+    entries = os.environ.pop("PYTHONPATH", directory).split(os.pathsep)
+    user_entries = [entry for entry in entries if entry != directory]
+    if user_entries:
+        os.environ["PYTHONPATH"] = os.pathsep.join(user_entries)
 
 
-leave_python_path()
+remove_plugin_from_python_path()
+report_thread_errors()
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_load_initial_conftests(early_config):
-    # pytest-cov stays off: one test cannot reach a threshold.
+    # Disables pytest-cov, because a single test cannot reach a coverage threshold.
     early_config.known_args_namespace.cov_source = []
+    # Cleanups run in reverse order, so this one follows those of all other plug-ins.
+    early_config.add_cleanup(report_finished)
     yield
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_cmdline_main(config):
     option = config.option
-    if any(getattr(option, name, False) for name in WITHOUT_TESTS):
-        emit("refused", reason="with these options, pytest runs no tests")
+    if any(getattr(option, name, False) for name in OPTIONS_THAT_RUN_NO_TESTS):
+        emit("listing-error", reason="with these options, pytest runs no tests")
     if hasattr(option, "numprocesses"):
         vars(option).update(numprocesses=0, dist="no", distload=False, tx=[], looponfail=False)
     if option.basetemp:
-        # pytest empties it at the start, while another run may be using it.
+        # pytest empties this directory at startup, while another run may be using it.
         option.basetemp = os.path.join(REQUEST["directory"], "tmp")
     if SELECTOR is None:
         option.collectonly = True
@@ -52,42 +72,27 @@ def pytest_sessionstart(session):
         return
     config = session.config
     # A failure under a fault must not change what --lf and --sw select.
-    for name in ("lfplugin", "lfplugin-collwrapper", "lfplugin-collskip", "nfplugin", "stepwiseplugin"):
+    for name in CACHE_PLUGINS:
         if config.pluginmanager.has_plugin(name):
             config.pluginmanager.unregister(name=name)
     path = os.path.relpath(SELECTOR["file"], CWD)
-    # pytest would take a bracket for the start of parameters.
+    # pytest would parse a bracket as the start of parameters.
     if "[" not in path and os.path.isfile(path):
         config.args = [os.path.join(os.curdir, path)]
-
-
-def file_of(item):
-    return str(getattr(item, "path", None) or item.fspath)
-
-
-def key_of(item):
-    return keys.get(id(item)) or {"file": file_of(item), "name": item.nodeid.partition("::")[2]}
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_collection_modifyitems(items):
     collected = list(items)
-    keys.update({id(item): key_of(item) for item in collected})
+    selectors.update({id(item): to_selector(item) for item in collected})
     yield
-    if SELECTOR is not None:
-        items[:] = [item for item in items + collected if key_of(item) == SELECTOR][:1]
-
-
-def shown_path(file, config):
-    """Relative to the working directory, as pytest prints it. For an installed package, from its name on."""
-    root = str(getattr(config, "rootpath", None) or config.rootdir)
-    is_near = any(file.startswith(os.path.join(directory, "")) for directory in (CWD, root))
-    if is_near and "site-packages" not in file.split(os.sep):
-        return os.path.relpath(file, CWD)
-    base = os.path.dirname(file)
-    while base != os.sep and os.path.exists(os.path.join(base, "__init__.py")):
-        base = os.path.dirname(base)
-    return os.path.relpath(file, base)
+    if SELECTOR is None:
+        return
+    items[:] = [item for item in items + collected if to_selector(item) == SELECTOR][:1]
+    for item in items:
+        register_test(getattr(item, "function", None), item_file(item))
+        if is_test_case(item):
+            instrument_test_case(item.cls, item.name)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -99,59 +104,93 @@ def pytest_runtestloop(session):
         return
     tests = {}
     for item in session.items:
-        key = key_of(item)
-        path = shown_path(key["file"], config)
-        classes = key["name"].partition("[")[0].split("::")[:-1]
-        tests[key["file"], key["name"]] = {
-            "id": "%s::%s" % (path, key["name"]) if key["name"] else path,
+        selector = to_selector(item)
+        name = selector["name"]
+        path = format_path(selector["file"], config)
+        classes = name.partition("[")[0].split("::")[:-1]
+        tests[selector["file"], name] = {
+            "id": "%s::%s" % (path, name) if name else path,
             "group": "::".join([path] + classes),
-            "selector": key,
+            "selector": selector,
         }
     emit("listed", tests=list(tests.values()))
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_setup():
+def pytest_runtest_setup(item):
     attempt["status"] = "passed"
-    emit("start")
+    # pytest-timeout adds this method to the item.
+    state.cancel_timeout = getattr(item, "cancel_timeout", None)
+    start_attempt()
     yield
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_call():
-    emit("phase", phase="body")
+def pytest_runtest_call(item):
+    # This hook includes the set-up and cleanup of a TestCase, which reports its own phases.
+    enter_phase("unknown" if is_test_case(item) else "body")
     yield
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_teardown():
-    emit("phase", phase="clean-up")
+def pytest_runtest_teardown(item):
+    loop = find_event_loop((getattr(item, "funcargs", None) or {}).values())
+    # Without its loop, the tasks of an async test would stand still during the hold.
+    if is_test_case(item) or (is_async(item) and loop is None):
+        enter_phase("clean-up")
+    else:
+        hold_before_clean_up(loop)
     yield
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_makereport(item, call):
+def pytest_runtest_makereport(call):
+    # Taken first, because pytest may need a long time to format the traceback.
+    at = now_ms()
     report = (yield).get_result()
     if report.failed:
         attempt["status"] = "failed"
-        report_failure(item, call, report)
+        if call.excinfo is None:
+            # A test with xfail(strict=True) has passed.
+            report_failure({"kind": "assertion", "message": str(report.longrepr)}, at)
+        else:
+            report_failure(describe_failure(call.excinfo.value, call.excinfo.tb), at)
     elif call.when != "teardown" and attempt.get("status") != "failed":
-        # Subtests report before their test, whose own outcome comes last.
+        # Subtests report before their test, so the test's own outcome is the last one.
         attempt["status"] = report.outcome
     if call.when == "teardown":
         emit("end", status=attempt["status"])
 
 
-def report_failure(item, call, report):
-    if call.excinfo is None:
-        # A test with xfail(strict=True) has passed.
-        emit("failure", failure={"kind": "assertion", "message": str(report.longrepr)})
-        return
-    error = call.excinfo.value
-    if isinstance(error, pytest.fail.Exception):
-        kind = "timeout" if str(error).startswith(("Timeout >", "Timeout (>")) else "assertion"
-    else:
-        is_check = isinstance(error, AssertionError) or type(error).__name__ == "DocTestFailure"
-        kind = "assertion" if is_check else "error"
-    own_files = [file_of(item), source_file_of(getattr(item, "function", None))]
-    emit_failure(error, call.excinfo.tb, kind, own_files, PHASES.get(call.when))
+def item_file(item):
+    return str(getattr(item, "path", None) or item.fspath)
+
+
+def to_selector(item):
+    recorded = selectors.get(id(item))
+    return recorded or {"file": item_file(item), "name": item.nodeid.partition("::")[2]}
+
+
+def is_test_case(item):
+    return issubclass(getattr(item, "cls", None) or object, unittest.TestCase)
+
+
+def is_async(item):
+    """Checks every wrapper, because async plug-ins wrap the test in a synchronous function."""
+    function = getattr(item, "function", None)
+    return inspect.iscoroutinefunction(inspect.unwrap(function, stop=inspect.iscoroutinefunction))
+
+
+def format_path(file, config):
+    """Returns the path relative to the working directory, as pytest prints it.
+
+    The path of a file in an installed package starts with the package's name instead.
+    """
+    root = str(getattr(config, "rootpath", None) or config.rootdir)
+    is_in_project = any(file.startswith(os.path.join(directory, "")) for directory in (CWD, root))
+    if is_in_project and "site-packages" not in file.split(os.sep):
+        return os.path.relpath(file, CWD)
+    base = os.path.dirname(file)
+    while base != os.sep and os.path.exists(os.path.join(base, "__init__.py")):
+        base = os.path.dirname(base)
+    return os.path.relpath(file, base)

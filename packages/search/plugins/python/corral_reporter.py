@@ -1,103 +1,142 @@
+"""Reads Corral's request, and writes the events that src/runners/python/session.ts reads.
+
+The unittest driver and the pytest plug-in share this module. All files in this directory must run
+on Python 3.6 and later.
+"""
 import json
 import os
+import signal
+import sys
+import threading
+import time
+import types
 
-FRAMEWORKS = {
-    "unittest", "doctest", "testtools", "testscenarios", "_pytest", "pluggy", "flaky",
-    "pytest_asyncio", "pytest_timeout", "asyncio", "contextlib", "runpy", __name__,
-    "__main__", "corral_pytest_plugin",
-}
-SET_UP = {"setUp", "asyncSetUp", "setUpClass", "_callSetUp", "_run_setup"}
-CLEAN_UP = {
-    "tearDown", "asyncTearDown", "tearDownClass", "_callTearDown", "_run_teardown",
-    "doCleanups", "_run_cleanups",
-}
+from corral_failures import describe_failure
 
-# Removed from the environment, which the tests and their subprocesses see.
-with open(os.environ.pop("CORRAL_PYTHON_REQUEST"), encoding="utf-8") as file:
-    REQUEST = json.load(file)
-# Opened now and unbuffered: tests replace open(), and the process may be killed.
-EVENTS = os.open(REQUEST["events"], os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+# Hides this module's frames from the tracebacks that unittest prints.
+__unittest = True
+
+HOLD_POLL_SECONDS = 0.02
+HOLD_MAX_SECONDS = 60
+
+# Tests mock these functions. freezegun also replaces module-level aliases, but not attributes.
+real = types.SimpleNamespace(
+    access=os.access, dumps=json.dumps, monotonic=time.monotonic, setitimer=signal.setitimer,
+    sleep=time.sleep, time=time.time, write=os.write,
+)
+
+# The variable is removed so that the tests and their subprocesses do not see it.
+with open(os.environ.pop("CORRAL_PYTHON_REQUEST"), encoding="utf-8") as request_file:
+    REQUEST = json.load(request_file)
+HOLD_FILE = os.environ.get(REQUEST["holdFileVariable"])
+# The file is opened early because tests mock open(), and is unbuffered because the process may be
+# killed.
+EVENTS_FD = os.open(REQUEST["events"], os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+
+state = types.SimpleNamespace(phase=None, cancel_timeout=None)
 
 
-def emit(event, _write=os.write, _dumps=json.dumps, **fields):
-    _write(EVENTS, (_dumps(dict(fields, event=event)) + "\n").encode())
+def emit(event, **fields):
+    real.write(EVENTS_FD, (real.dumps(dict(fields, event=event)) + "\n").encode())
 
 
-def emit_failure(error, traceback, kind, own_files, phase=None):
-    frames = []
-    while traceback is not None:
-        frames.append((traceback.tb_frame, traceback.tb_lineno))
-        traceback = traceback.tb_next
-    failure = {"kind": kind, "message": message_of(error, set())}
-    failure.update(place_of(frames, kind, own_files))
-    phase = phase or phase_of(frames)
-    if phase:
-        failure["phase"] = phase
+def now_ms():
+    return int(real.time() * 1000)
+
+
+def start_attempt():
+    state.phase = "set-up"
+    emit("start", at=now_ms())
+
+
+def enter_phase(phase, is_after_hold=False):
+    if phase != state.phase:
+        state.phase = phase
+        emit("phase", phase=phase, at=now_ms(), isAfterHold=is_after_hold)
+
+
+def report_failure(failure, at=None):
+    failure["at"] = at or now_ms()
+    if state.phase in ("set-up", "clean-up"):
+        failure["phase"] = state.phase
     emit("failure", failure=failure)
 
 
-def message_of(error, seen):
-    seen.add(id(error))
-    try:
-        text = str(error).strip()
-    except Exception:
-        text = ""
-    name = type(error).__qualname__
-    if type(error).__module__ != "builtins":
-        name = "%s.%s" % (type(error).__module__, name)
-    lines = ["%s: %s" % (name, text) if text else name]
-    members = getattr(error, "exceptions", None)
-    causes = list(members) if isinstance(members, tuple) else []
-    # Also a context that "from None" hides: it tells whether an injected error is behind this one.
-    for cause in causes + [error.__cause__, error.__context__]:
-        if isinstance(cause, BaseException) and id(cause) not in seen:
-            lines.append("caused by " + message_of(cause, seen))
-    return "\n".join(lines)
+def report_finished():
+    """Corral may kill the process after this event, so the output is flushed first."""
+    for stream in (sys.stdout, sys.stderr):
+        try:
+            stream.flush()
+        except Exception:
+            pass  # A test has closed or replaced the stream.
+    emit("finished")
 
 
-def is_framework(frame):
-    names = frame.f_globals
-    return (
-        str(names.get("__name__")).partition(".")[0] in FRAMEWORKS
-        or "__unittest" in names
-        or "__tracebackhide__" in names
-        or "__tracebackhide__" in frame.f_code.co_varnames
-    )
+def report_thread_errors():
+    """Reports each uncaught exception of a thread at once, because the test may hang afterwards.
+
+    This wraps Thread.run(), because pytest replaces threading.excepthook and Python 3.7 lacks it.
+    """
+    start = threading.Thread.start
+
+    def start_and_observe(thread):
+        run = thread.run
+
+        def run_and_report():
+            try:
+                run()
+            except Exception as error:
+                failure = describe_failure(error, error.__traceback__)
+                failure.update(kind="error", origin="application", at=now_ms())
+                emit("thread-error", failure=failure)
+                raise
+            finally:
+                # Breaks the reference cycle between the thread and this function.
+                vars(thread).pop("run", None)
+
+        thread.run = run_and_report
+        return start(thread)
+
+    threading.Thread.start = start_and_observe
 
 
-def place_of(frames, kind, own_files):
-    places = [
-        {"file": os.path.abspath(frame.f_code.co_filename), "line": line}
-        for frame, line in frames
-        if not is_framework(frame)
-    ]
-    if places and kind != "assertion":
-        own_files = {os.path.abspath(file) for file in own_files if file}
-        # A fixture or a base class may be in another file than the test.
-        places = [place for place in places if place["file"] in own_files] or [
-            place for place in places if place["file"] == places[0]["file"]
-        ]
-    return places[-1] if places else {}
+def hold_before_clean_up(loop=None):
+    """Waits while the hold file exists. The test's asyncio loop, if any, runs in the meantime."""
+    if is_held():
+        # The wait must not count against the test's time limit. pytest-timeout and
+        # fixtures.Timeout use the alarm timer, and pytest-timeout may use a thread instead.
+        timer = real.setitimer(signal.ITIMER_REAL, 0)
+        if state.cancel_timeout and not timer[0]:
+            state.cancel_timeout()
+        deadline = real.monotonic() + HOLD_MAX_SECONDS
+        while is_held() and real.monotonic() < deadline:
+            sleep(HOLD_POLL_SECONDS, loop)
+        real.setitimer(signal.ITIMER_REAL, *timer)
+    enter_phase("clean-up", is_after_hold=True)
 
 
-def phase_of(frames):
-    """By what the framework called, so a test that calls tearDown() itself is still in its body."""
-    names = set()
-    caller = frames[0][0].f_back if frames else None
-    while caller is not None:
-        names.add(caller.f_code.co_name)
-        caller = caller.f_back
-    for frame, _ in frames:
-        names.add(frame.f_code.co_name)
-        if not is_framework(frame):
-            break
-    if names & SET_UP:
-        return "set-up"
-    return "clean-up" if names & CLEAN_UP else None
+def is_held():
+    return bool(HOLD_FILE) and real.access(HOLD_FILE, os.F_OK)
 
 
-def source_file_of(function):
-    import inspect
+def sleep(seconds, loop):
+    if loop is not None and not loop.is_running():
+        stop = loop.call_later(seconds, loop.stop)
+        loop.run_forever()
+        stop.cancel()
+    elif str(getattr(time.sleep, "__module__", "")).startswith(("eventlet", "gevent")):
+        # Green threads run only during the monkey-patched sleep().
+        time.sleep(seconds)
+    else:
+        real.sleep(seconds)
 
-    code = getattr(inspect.unwrap(function), "__code__", None)
-    return code and code.co_filename
+
+def find_event_loop(values):
+    """Returns an open asyncio loop that is one of the values, or belongs to an asyncio.Runner."""
+    asyncio = sys.modules.get("asyncio")
+    for value in list(values) if asyncio else ():
+        loop = getattr(value, "_loop", None) if type(value).__name__ == "Runner" else value
+        # Unlike isinstance(), issubclass() rejects mocks and does not evaluate lazy proxies.
+        if issubclass(type(loop), asyncio.AbstractEventLoop) and not loop.is_closed():
+            return loop
+    return None

@@ -1,26 +1,116 @@
-import os
-import sys
+"""Takes the place of `-m unittest`, and lists the tests or runs one of them.
 
-sys.path.insert(0, os.path.dirname(__file__))
-from corral_reporter import REQUEST, emit, emit_failure, source_file_of
-
-del sys.path[0]
-# As under -m, the first entry is the working directory, unless -I or -P leave it out.
-if not (sys.flags.isolated or getattr(sys.flags, "safe_path", False)):
-    sys.path[0] = os.getcwd()
-
+unittest itself still parses the arguments, loads the tests and prints the results.
+"""
 import importlib.util
+import os
 import runpy
+import sys
+import threading
 import unittest
 
+# With -I or -P, Python does not put the script's directory on the path.
+sys.path.insert(0, os.path.dirname(__file__))
+from corral_failures import register_test
+from corral_reporter import (
+    REQUEST, emit, enter_phase, report_finished, report_thread_errors, start_attempt,
+)
+from corral_test_case import instrument_test_case, report_exception
+del sys.path[0]
+
 SELECTOR = REQUEST.get("selector")
-create_tests = unittest.TestProgram.createTests
-run_tests = unittest.TestProgram.runTests
-match_path = unittest.TestLoader._match_path
+original_create_tests = unittest.TestProgram.createTests
+original_run_tests = unittest.TestProgram.runTests
+original_match_path = unittest.TestLoader._match_path
 
 
-def members_of(suite):
-    """Scenarios that would multiply at run time are tests of their own."""
+def main():
+    # As with -m, the first entry is the working directory, unless -I or -P leaves it out.
+    if not (sys.flags.isolated or getattr(sys.flags, "safe_path", False)):
+        sys.path[0] = os.getcwd()
+    unittest.TestProgram.runTests = run_selected_test if SELECTOR else list_tests
+    if SELECTOR and SELECTOR["isUnique"]:
+        unittest.TestProgram.createTests = load_selected_test
+    report_thread_errors()
+    runpy.run_module("unittest", run_name="__main__", alter_sys=True)
+
+
+def list_tests(program):
+    tests_by_id = group_tests_by_id(program.test)
+    errors = program.testLoader.errors
+    if errors and all(test_id.startswith("unittest.loader.") for test_id in tests_by_id):
+        lines = errors[0].strip().splitlines()
+        reason = "unittest could not load the tests: %s\n%s" % (lines[0], lines[-1])
+        emit("listing-error", reason=reason)
+    emit("listed", tests=[
+        {
+            "id": test_id,
+            "group": test_id.partition("(")[0].rpartition(".")[0] or test_id,
+            "selector": {"id": test_id, "index": index, "isUnique": len(tests) == 1},
+        }
+        for test_id, tests in tests_by_id.items()
+        for index in range(len(tests))
+    ])
+    sys.stdout.flush()
+    # An import may have started a thread that never ends.
+    if sum(not thread.daemon for thread in threading.enumerate()) > 1:
+        os._exit(0)
+    sys.exit(0)
+
+
+def load_selected_test(program, *args, **kwargs):
+    """Imports only the modules that the test ID names, or all modules if that misses the test."""
+    unittest.TestProgram.createTests = original_create_tests
+    test_id = SELECTOR["id"]
+    names = getattr(program, "testNames", None)
+    if names:
+        program.testNames = [
+            name for name in names if (test_id.partition("(")[0] + ".").startswith(name + ".")
+        ]
+    unittest.TestLoader._match_path = lambda loader, path, *rest: (
+        os.path.splitext(path)[0] in test_id.split(".") and original_match_path(loader, path, *rest)
+    )
+    original_create_tests(program, *args, **kwargs)
+    unittest.TestLoader._match_path = original_match_path
+    program.testNames = names
+    if test_id not in group_tests_by_id(program.test):
+        original_create_tests(program, *args, **kwargs)
+
+
+def run_selected_test(program):
+    # The test may call unittest.main() itself.
+    unittest.TestProgram.runTests = original_run_tests
+    candidates = group_tests_by_id(program.test).get(SELECTOR["id"], [])
+    if len(candidates) <= SELECTOR["index"]:
+        sys.exit("unittest found no test " + SELECTOR["id"])
+    test = candidates[SELECTOR["index"]]
+    keep_only(program.test, test)
+    method_name = getattr(test, "_testMethodName", "")
+    module = sys.modules.get(type(test).__module__)
+    register_test(getattr(test, method_name, None), getattr(module, "__file__", None))
+    instrument_test_case(type(test), method_name)
+    program.testRunner = ReportingRunner
+    original_run_tests(program)
+
+
+def group_tests_by_id(suite):
+    """A class that two modules import is loaded twice, but its tests count once."""
+    tests_by_id = {}
+    for test in flatten(suite):
+        tests = tests_by_id.setdefault(test.id(), [])
+        if not any(is_duplicate(test, other) for other in tests):
+            tests.append(test)
+    return tests_by_id
+
+
+def flatten(suite):
+    suite._tests = list(expand_scenarios(suite))
+    for member in suite:
+        yield from flatten(member) if is_suite(member) else [member]
+
+
+def expand_scenarios(suite):
+    """testscenarios multiplies a test at run time. Expanding it now makes each scenario a test."""
     scenarios = sys.modules.get("testscenarios")
     for member in suite:
         if scenarios and isinstance(member, scenarios.WithScenarios):
@@ -33,23 +123,7 @@ def is_suite(member):
     return isinstance(member, unittest.BaseTestSuite)
 
 
-def tests_of(suite):
-    suite._tests = list(members_of(suite))
-    for member in suite:
-        yield from tests_of(member) if is_suite(member) else [member]
-
-
-def tests_by_id(suite):
-    """A class that two modules import is loaded twice, and counts once."""
-    by_id = {}
-    for test in tests_of(suite):
-        namesakes = by_id.setdefault(test.id(), [])
-        if not any(is_same(test, other) for other in namesakes):
-            namesakes.append(test)
-    return by_id
-
-
-def is_same(test, other):
+def is_duplicate(test, other):
     try:
         return type(test) is type(other) and vars(test) == vars(other)
     except Exception:
@@ -57,7 +131,7 @@ def is_same(test, other):
 
 
 def keep_only(suite, test):
-    """In place, since a subclass of TestSuite may set up what its tests need."""
+    """Prunes the suite in place, because a subclass of TestSuite may set up what its tests need."""
     for member in suite:
         if member is test or (is_suite(member) and keep_only(member, test)):
             suite._tests = [member]
@@ -65,102 +139,33 @@ def keep_only(suite, test):
     return False
 
 
-def list_tests(program):
-    by_id = tests_by_id(program.test)
-    errors = program.testLoader.errors
-    if errors and all(name.startswith("unittest.loader.") for name in by_id):
-        lines = errors[0].strip().splitlines()
-        emit("refused", reason="unittest could not load the tests: %s\n%s" % (lines[0], lines[-1]))
-    emit("listed", tests=[
-        {
-            "id": name,
-            "group": name.partition("(")[0].rpartition(".")[0] or name,
-            "selector": {"id": name, "index": index, "isUnique": len(namesakes) == 1},
-        }
-        for name, namesakes in by_id.items()
-        for index in range(len(namesakes))
-    ])
-    sys.stdout.flush()
-    # An import may have started a thread that never ends.
-    threading = sys.modules.get("threading")
-    if threading and sum(not thread.daemon for thread in threading.enumerate()) > 1:
-        os._exit(0)
-    sys.exit(0)
+class ReportingResult(unittest.TextTestResult):
+    """May report a failure that corral_test_case has reported already. Only the first one counts."""
 
-
-def create_few_tests(program, *args, **kwargs):
-    """Imports only the modules that the id names, and all of them if the test is not there."""
-    unittest.TestProgram.createTests = create_tests
-    wanted = SELECTOR["id"]
-    names = getattr(program, "testNames", None)
-    if names:
-        program.testNames = [
-            name for name in names if (wanted.partition("(")[0] + ".").startswith(name + ".")
-        ]
-    unittest.TestLoader._match_path = lambda loader, path, *rest: (
-        os.path.splitext(path)[0] in wanted.split(".") and match_path(loader, path, *rest)
-    )
-    create_tests(program, *args, **kwargs)
-    unittest.TestLoader._match_path = match_path
-    program.testNames = names
-    if wanted not in tests_by_id(program.test):
-        create_tests(program, *args, **kwargs)
-
-
-def report(test, info, phase=None):
-    _, error, traceback = info
-    if isinstance(error, getattr(test, "failureException", None) or AssertionError):
-        kind = "assertion"
-    elif type(error).__module__ == "fixtures._fixtures.timeout":
-        kind = "timeout"
-    else:
-        kind = "error"
-    method = getattr(test, getattr(test, "_testMethodName", ""), None)
-    module = sys.modules.get(type(test).__module__)
-    own_files = [source_file_of(method), getattr(module, "__file__", None)]
-    emit_failure(error, traceback, kind, own_files, phase)
-
-
-def report_of_testtools(test, info):
-    """testtools hands strings to the result, and the exceptions to this handler."""
-    if isinstance(info[1], test.skipException):
-        return
-    expectation = test.getDetails().get("Failed expectation")
-    if expectation is None or str(info[1]) != "Forced Test Failure":
-        report(test, info)
-        return
-    # expectThat() raises nothing, so there is no frame of the test.
-    message = "MismatchError: " + expectation.as_text().partition("MismatchError: ")[2].strip()
-    emit("failure", failure={"kind": "assertion", "message": message})
-
-
-class Result(unittest.TextTestResult):
     def startTestRun(self):
-        emit("start")
+        start_attempt()
         super().startTestRun()
 
     def startTest(self, test):
-        emit("phase", phase="body")
+        # A class with its own run(), such as Twisted's, never reports its phases.
+        enter_phase("unknown")
         super().startTest(test)
 
     def stopTest(self, test):
         super().stopTest(test)
-        emit("phase", phase="clean-up")
+        enter_phase("clean-up")
 
     def addError(self, test, err):
-        # Errors of classes and modules come with a placeholder such as "setUpClass (name)".
-        hook = "" if isinstance(test, unittest.TestCase) else test.id()
-        phase = "set-up" if hook.startswith("setUp") else None
-        report(test, err, "clean-up" if hook.startswith("tearDown") else phase)
+        report_exception(test, err)
         super().addError(test, err)
 
     def addFailure(self, test, err):
-        report(test, err)
+        report_exception(test, err)
         super().addFailure(test, err)
 
     def addSubTest(self, test, subtest, err):
         if err is not None:
-            report(test, err)
+            report_exception(test, err)
         super().addSubTest(test, subtest, err)
 
     def addUnexpectedSuccess(self, test):
@@ -174,33 +179,17 @@ class Result(unittest.TextTestResult):
         return "skipped" if skipped or self.expectedFailures or not self.testsRun else "passed"
 
 
-class Runner(unittest.TextTestRunner):
-    resultclass = Result
+class ReportingRunner(unittest.TextTestRunner):
+    resultclass = ReportingResult
 
     def run(self, test):
-        # Not in stopTestRun(), which is also called when an interrupt ends the test.
         result = super().run(test)
+        # stopTestRun() cannot report this, because it is also called after an interrupt.
         emit("end", status=result.status())
+        report_finished()
         return result
 
 
-def run_one_test(program):
-    # The tests may call unittest.main() themselves.
-    unittest.TestProgram.runTests = run_tests
-    namesakes = tests_by_id(program.test).get(SELECTOR["id"], [])
-    if len(namesakes) <= SELECTOR["index"]:
-        sys.exit("unittest found no test " + SELECTOR["id"])
-    test = namesakes[SELECTOR["index"]]
-    keep_only(program.test, test)
-    if hasattr(test, "addOnException"):
-        test.addOnException(lambda info: report_of_testtools(test, info))
-    program.testRunner = Runner
-    run_tests(program)
-
-
-unittest.TestProgram.runTests = run_one_test if SELECTOR else list_tests
-if SELECTOR and SELECTOR["isUnique"]:
-    unittest.TestProgram.createTests = create_few_tests
-# multiprocessing imports the file of __main__ in its children, unless that is the __main__ of a package.
+# multiprocessing imports the file of __main__ in its children, unless that is a package's __main__.
 __spec__ = importlib.util.find_spec("unittest.__main__")
-runpy.run_module("unittest", run_name="__main__", alter_sys=True)
+main()

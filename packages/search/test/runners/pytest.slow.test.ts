@@ -2,14 +2,19 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { TestListingError } from '../../src/runners/runner.js';
-import { debianPython, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
+import {
+  python,
+  hasModules,
+  idsOf,
+  lineOf,
+  listOf,
+  omitTimes,
+  pytestEnv,
+  resultsOf,
+} from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
-/** CORRAL_TEST_PYTHON names an interpreter with another version of pytest. */
-const python = process.env['CORRAL_TEST_PYTHON'] ?? debianPython;
 const pytest = [python, '-m', 'pytest'];
-/** Loading every installed plugin would take most of the time. */
-const env = { PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' };
 const project = {
   'pytest.ini': '[pytest]\naddopts = -m "not slow"\nmarkers = slow',
   'tests/test_a.py': `
@@ -23,7 +28,7 @@ class TestB:
   'tests/test_b.py': 'print("imported b")\ndef test_three(): pass',
 };
 
-describe.runIf(hasModules(python, ['pytest'], 'The pytest adapter'))('pytest', () => {
+describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
   it.each([
     [[], ['a.py::test_one', 'a.py::TestB::test_two', 'b.py::test_three']],
     [['-m', 'slow'], ['a.py::test_slow']],
@@ -32,12 +37,12 @@ describe.runIf(hasModules(python, ['pytest'], 'The pytest adapter'))('pytest', (
       ['b.py::test_three', 'a.py::TestB::test_two'],
     ],
   ])('lists what %j selects', async (args, ids) => {
-    const listed = await idsOf([...pytest, ...args], workbenchIn(project, env));
+    const listed = await idsOf([...pytest, ...args], workbenchIn(project, pytestEnv));
     expect(listed).toEqual(ids.map((id) => `tests/test_${id}`));
   });
 
   it('collects one file for one test, keeps the usual output, and leaves --lf alone', async () => {
-    const bench = workbenchIn(project, env);
+    const bench = workbenchIn(project, pytestEnv);
     const tests = await listOf([...pytest, '-s', 'tests'], bench);
     expect(tests.map(({ group }) => group)).toEqual([
       'tests/test_a.py',
@@ -56,7 +61,7 @@ import os, pytest
 @pytest.mark.parametrize("text", ["a b", "a b]::[c", "größe", os.getcwd() + "/data"])
 def test(text): raise ValueError(os.path.basename(text))
 `;
-    const bench = workbenchIn({ 'in [1]/test_x.py': source }, env);
+    const bench = workbenchIn({ 'in [1]/test_x.py': source }, pytestEnv);
     const results = await resultsOf(pytest, bench, 'in [1]/test_x.py::');
     expect(Object.entries(results).map(([id, { failure }]) => [id, failure?.message])).toEqual([
       ['test[a b]', 'ValueError: a b'],
@@ -97,9 +102,10 @@ def call():
 `,
     };
     const at = (mark: string): object => ({ file: 'test_x.py', line: lineOf(source, mark) });
-    const error = { kind: 'error', message: 'ValueError: no lock\ncaused by OSError: refused' };
+    const message = 'ValueError: no lock\ncaused by OSError: refused';
+    const error = { kind: 'error', origin: 'application', message };
     const failed = (failure: object): object => ({ status: 'failed', failure });
-    expect(await resultsOf(pytest, workbenchIn(files, env), 'test_x.py::')).toEqual({
+    expect(await resultsOf(pytest, workbenchIn(files, pytestEnv), 'test_x.py::')).toEqual({
       test_passes: { status: 'passed' },
       test_asserts: failed({
         kind: 'assertion',
@@ -121,7 +127,7 @@ def call():
       'lib/site-packages/pkg/__init__.py': '',
       'lib/site-packages/pkg/test_x.py': 'def test(): pass',
     };
-    const bench = workbenchIn(files, { ...env, PYTHONPATH: 'lib/site-packages' });
+    const bench = workbenchIn(files, { ...pytestEnv, PYTHONPATH: 'lib/site-packages' });
     expect(await resultsOf([...pytest, '--pyargs', 'pkg'], bench)).toEqual({
       'pkg/test_x.py::test': { status: 'passed' },
     });
@@ -133,7 +139,7 @@ def call():
     [[...pytest, 'tests', '--collect-only'], /runs no tests/],
     [[python, '-I', '-m', 'pytest'], /ignores PYTHONPATH/],
   ])('says why it cannot list %j', async (command, reason) => {
-    const bench = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, env);
+    const bench = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, pytestEnv);
     const listing = listOf(command, bench);
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
@@ -142,7 +148,7 @@ def call():
 
 const plugins = ['xdist', 'pytest_cov', 'pytest_rerunfailures', 'pytest_timeout', 'flaky'];
 
-describe.runIf(hasModules(python, plugins, 'pytest with plugins'))('pytest with plugins', () => {
+describe.runIf(hasModules(plugins, 'pytest with plugins'))('pytest with plugins', () => {
   const secondTime = `
 import flaky, pytest
 attempts = []
@@ -156,7 +162,10 @@ def test():
     ['pytest_rerunfailures', 'pytest.mark.flaky(reruns=1)'],
     ['flaky.flaky_pytest_plugin', 'flaky.flaky'],
   ])('reports a retry by %s', async (plugin, decorator) => {
-    const bench = workbenchIn({ 'test_x.py': secondTime.replace('DECORATOR', decorator) }, env);
+    const bench = workbenchIn(
+      { 'test_x.py': secondTime.replace('DECORATOR', decorator) },
+      pytestEnv,
+    );
     expect(await resultsOf([...pytest, '-p', 'xdist.plugin', '-p', plugin], bench)).toEqual({
       'test_x.py::test': { status: 'passed', isRetried: true },
     });
@@ -174,7 +183,7 @@ def unused():
     });
     const [test] = await listOf(pytest, bench);
     const { exit, result } = await runAlone(test!, bench);
-    expect([exit.code, result]).toEqual([0, { status: 'passed' }]);
+    expect([exit.code, omitTimes(result)]).toEqual([0, { status: 'passed' }]);
     expect(readdirSync(bench.cwd)).not.toContain('.coverage');
   });
 
@@ -182,7 +191,7 @@ def unused():
     const source = 'import threading\ndef test(): threading.Event().wait()';
     const command = [...pytest, '-p', 'pytest_timeout', '-o', 'timeout_func_only=true'];
     const limit = ['--timeout=0.1', `--timeout-method=${method}`];
-    const bench = workbenchIn({ 'test_x.py': source }, env);
+    const bench = workbenchIn({ 'test_x.py': source }, pytestEnv);
     expect(await resultsOf([...command, ...limit], bench)).toMatchObject({
       'test_x.py::test': { status: 'failed', failure: { kind: 'timeout' } },
     });

@@ -1,15 +1,15 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { debianPython, hasModules } from './python.js';
+import { python, hasModules } from './python.js';
 
 const pluginDirectory = fileURLToPath(new URL('../../plugins/python', import.meta.url));
 
-it.runIf(hasModules(debianPython, ['pyflakes'], 'The lint of the Python plug-ins'))(
+it.runIf(hasModules(['pyflakes'], 'The lint of the Python plug-ins'))(
   'pyflakes finds no problem in the Python plug-ins',
   () => {
     const args = ['-m', 'pyflakes', pluginDirectory];
-    const { status, stdout, stderr } = spawnSync(debianPython, args, { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(python, args, { encoding: 'utf8' });
     expect({ status, output: stdout + stderr }).toEqual({ status: 0, output: '' });
   },
 );

@@ -5,10 +5,14 @@ import { pythonRunners } from '../../src/runners/python/runners.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone } from './workbench.js';
 
-export const debianPython = '/usr/bin/python3';
+/** CORRAL_TEST_PYTHON selects an interpreter with other versions of Python and its test runners. */
+export const python = process.env['CORRAL_TEST_PYTHON'] ?? '/usr/bin/python3';
+
+/** Loading every installed pytest plug-in would take most of the time. */
+export const pytestEnv = { PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' };
 
 /** Prints what is not tested where the interpreter lacks one of the modules. */
-export function hasModules(python: string, modules: readonly string[], subject: string): boolean {
+export function hasModules(modules: readonly string[], subject: string): boolean {
   const probe =
     'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))';
   if (spawnSync(python, ['-c', probe, ...modules]).status === 0) return true;
@@ -37,9 +41,16 @@ export async function resultsOf(
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};
   for (const test of await listOf(command, bench)) {
-    results[test.id.replace(prefix, '')] = (await runAlone(test, bench)).result;
+    results[test.id.replace(prefix, '')] = omitTimes((await runAlone(test, bench)).result);
   }
   return results;
+}
+
+export function omitTimes(result: TestResult): TestResult {
+  const json = JSON.stringify(result, (key, value: unknown) =>
+    key === 'at' || key === 'phases' ? undefined : value,
+  );
+  return JSON.parse(json) as TestResult;
 }
 
 /** The number of the line that ends with the comment `# mark`. */

@@ -2,10 +2,10 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { TestListingError } from '../../src/runners/runner.js';
-import { debianPython, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
+import { python, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
-const unittest = [debianPython, '-B', '-m', 'unittest'];
+const unittest = [python, '-B', '-m', 'unittest'];
 const moduleWith = (...names: string[]): string =>
   [
     'import unittest',
@@ -20,7 +20,7 @@ const project = {
   'tests/check_c.py': moduleWith('test_one'),
 };
 
-describe.runIf(hasModules(debianPython, ['unittest'], 'The unittest adapter'))('unittest', () => {
+describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () => {
   it.each([
     [[], ['test_a.T.test_one', 'test_a.T.test_one_more', 'test_b.T.test_größe']],
     [['-k', 'more'], ['test_a.T.test_one_more']],
@@ -91,7 +91,8 @@ def call():
 `;
     const bench = workbenchIn({ 'test_x.py': source, 'library.py': library });
     const at = (mark: string): object => ({ file: 'test_x.py', line: lineOf(source, mark) });
-    const error = { kind: 'error', message: 'ValueError: no lock\ncaused by OSError: refused' };
+    const message = 'ValueError: no lock\ncaused by OSError: refused';
+    const error = { kind: 'error', origin: 'application', message };
     const failed = (failure: unknown): object => ({ status: 'failed', failure });
     const unequal = (text: string): object => ({
       kind: 'assertion',
@@ -129,12 +130,12 @@ class T(unittest.TestCase):
               [name for name in os.environ if "PYTHON" in name])
 `,
     });
-    const words = [debianPython, '-W', 'error', '-uBm', 'unittest', '-f', 'test_x'];
+    const words = [python, '-W', 'error', '-uBm', 'unittest', '-f', 'test_x'];
     const seen = ({ lines }: { lines: readonly string[] }): unknown =>
       lines.find((line) => line.startsWith('seen 4'));
     const [test] = await listOf(words, bench);
     const { exit, result } = await runAlone(test!, bench);
-    expect(result).toEqual({ status: 'passed' });
+    expect(result.status).toBe('passed');
     expect(seen(exit)).toContain('unittest.__main__');
     expect(seen(exit)).toBe(seen(await bench.exec({ words })));
   });
@@ -205,7 +206,7 @@ def load_tests(loader, tests, pattern):
   });
 });
 
-const hasTesttools = hasModules(debianPython, ['testtools', 'testscenarios'], 'testtools');
+const hasTesttools = hasModules(['testtools', 'testscenarios'], 'testtools');
 
 describe.runIf(hasTesttools)('unittest with testtools', () => {
   it('runs one scenario, and reads the exceptions behind the strings', async () => {
@@ -234,6 +235,7 @@ class U(testtools.TestCase):
         file: 'test_x.py',
         line: lineOf(source, mark),
         phase,
+        origin: kind === 'error' ? 'test' : undefined,
       },
     });
     expect(await resultsOf(unittest, workbenchIn({ 'test_x.py': source }), 'test_x.')).toEqual({

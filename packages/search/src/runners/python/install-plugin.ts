@@ -4,7 +4,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPlugin } from '../plugins.js';
 
-const sharedModules = ['corral_reporter.py'];
+const sharedModules = ['corral_failures.py', 'corral_reporter.py', 'corral_test_case.py'];
 
 /** Writes a plug-in and the modules that it imports into a new directory, and returns its path. */
 export function installPlugin(scratch: string, source: string, installedName = source): string {

@@ -4,7 +4,7 @@ import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { moduleCommand, programIndex } from './command.js';
 import { installPlugin } from './install-plugin.js';
-import { listThrough } from './suite.js';
+import { listTests } from './suite.js';
 
 const programName = /^py\.?test(-3(\.\d+)?)?$/;
 const pluginName = 'corral_pytest_plugin';
@@ -22,7 +22,7 @@ export const pytest: Runner = {
     }
     const directory = dirname(installPlugin(bench.scratch, `${pluginName}.py`));
     const words = [...command.slice(0, at), '-p', pluginName, ...command.slice(at)];
-    return await listThrough({ words, prepend: { PYTHONPATH: directory } }, bench, 'pytest');
+    return await listTests({ words, prepend: { PYTHONPATH: directory } }, bench, 'pytest');
   },
 };
 

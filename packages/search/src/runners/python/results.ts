@@ -1,56 +1,62 @@
-// Turns what a Python runner reported into ids and results.
+// Turns the events of a Python plug-in into the result of a test.
 import { sep } from 'node:path';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
-import type { Event, Listed } from './session.js';
+import type { PluginEvent } from './session.js';
 
-/** Parameters may contain the project's path, and a suite may have several tests of one name. */
-export function withStableIds(tests: readonly Listed[], cwd: string): readonly Listed[] {
-  const taken = new Set<string>();
-  return tests.map((test) => {
-    const name = cwd === sep ? test.id : test.id.replace(pathPattern(cwd), '.');
-    let id = name;
-    for (let number = 2; taken.has(id); number++) id = `${name} #${number}`;
-    taken.add(id);
-    return { ...test, id };
-  });
-}
+/** The exit codes after SIGTERM and SIGKILL, with which the search ends a test that hangs. */
+const killedExitCodes = new Set([143, 137]);
 
-/** Only as the start of a path: `/app` is not in `tests/app/test_a.py` or `/apple`. */
-function pathPattern(path: string): RegExp {
-  return new RegExp(`(?<![\\w./])${path.replace(/[^\w/]/g, '\\$&')}(?!\\w)`, 'g');
-}
+export function toTestResult(events: readonly PluginEvent[], exit: Exit, cwd: string): TestResult {
+  const starts = events.filter((entry) => entry.event === 'start');
+  const lastStart = starts.at(-1);
+  if (lastStart === undefined) return { status: 'not-run' };
+  const lastAttempt = events.slice(events.indexOf(lastStart));
+  const phases = listPhases(lastStart.at, lastAttempt);
+  const details = { ...(starts.length > 1 && { isRetried: true }), ...(phases && { phases }) };
 
-export function resultOf(events: readonly Event[], exit: Exit, cwd: string): TestResult {
-  const attempts = events.filter(({ event }) => event === 'start').length;
-  if (attempts === 0) return { status: 'not-run' };
-  const retried = attempts > 1 ? { isRetried: true } : {};
-  const last = events.slice(events.findLastIndex(({ event }) => event === 'start'));
-  const end = last.find((one) => one.event === 'end');
-  if (end !== undefined && end.status !== 'failed') return { status: end.status, ...retried };
-  const first = events.find((one) => one.event === 'failure');
-  if (first !== undefined) {
-    return { status: 'failed', ...retried, failure: withRelativeFile(first.failure, cwd) };
+  const end = lastAttempt.find((entry) => entry.event === 'end');
+  if (end !== undefined && end.status !== 'failed') return { status: end.status, ...details };
+  let failure = events.find((entry) => entry.event === 'failure')?.failure;
+  if (failure === undefined && end === undefined) {
+    if (exit.code === 0) return { status: 'not-run' };
+    failure = describeEarlyExit(events, exit);
   }
-  if (end !== undefined) return { status: 'failed', ...retried };
-  if (exit.code === 0) return { status: 'not-run' };
-  return { status: 'failed', ...retried, failure: suddenEnd(last, exit) };
+  return { status: 'failed', ...details, ...(failure && { failure: relativize(failure, cwd) }) };
 }
 
-function withRelativeFile(failure: TestFailure, cwd: string): TestFailure {
+/** Returns undefined unless the hold worked, because the search infers that from the phases. */
+function listPhases(startedAt: number, attempt: readonly PluginEvent[]): TestResult['phases'] {
+  const changes = attempt.filter((entry) => entry.event === 'phase');
+  const cleanUp = changes.find(({ isAfterHold }) => isAfterHold);
+  if (cleanUp === undefined) return undefined;
+  const body = changes.find(({ phase }) => phase === 'body');
+  return [
+    { phase: 'set-up', at: startedAt },
+    ...(body === undefined ? [] : [{ phase: 'body' as const, at: body.at }]),
+    { phase: 'clean-up', at: cleanUp.at },
+  ];
+}
+
+/** Explains why the process ended in the middle of the test. */
+function describeEarlyExit(events: readonly PluginEvent[], { code, lines }: Exit): TestFailure {
+  const change = events.findLast((entry) => entry.event === 'start' || entry.event === 'phase');
+  const phase = change?.event === 'phase' ? change.phase : 'set-up';
+  const hook: Pick<TestFailure, 'phase'> = phase === 'body' || phase === 'unknown' ? {} : { phase };
+  // The thread method of pytest-timeout prints this line and exits.
+  if (lines.some((line) => /\++ Timeout \++$/.test(line))) {
+    return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...hook };
+  }
+  const threadError = events.find((entry) => entry.event === 'thread-error');
+  if (threadError !== undefined && killedExitCodes.has(code)) {
+    return { ...threadError.failure, ...hook };
+  }
+  const fatalError = lines.map((line) => /Fatal Python error: .*/.exec(line)?.[0]).find(Boolean);
+  const message = fatalError ?? `Python exited with ${code} during the test`;
+  return { kind: 'crash', message, ...hook };
+}
+
+function relativize(failure: TestFailure, cwd: string): TestFailure {
   const prefix = cwd.endsWith(sep) ? cwd : `${cwd}${sep}`;
   if (failure.file?.startsWith(prefix) !== true) return failure;
   return { ...failure, file: failure.file.slice(prefix.length) };
-}
-
-/** The process ended in the middle of the test. */
-function suddenEnd(events: readonly Event[], { code, lines }: Exit): TestFailure {
-  const phase = events.findLast((one) => one.event === 'phase')?.phase ?? 'set-up';
-  const where: Pick<TestFailure, 'phase'> = phase === 'body' ? {} : { phase };
-  // The thread method of pytest-timeout prints this line and exits.
-  if (lines.some((line) => /\++ Timeout \++$/.test(line))) {
-    return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...where };
-  }
-  const fatal = lines.map((line) => /Fatal Python error: .*/.exec(line)?.[0]).find(Boolean);
-  const message = fatal ?? `Python exited with ${code} during the test`;
-  return { kind: 'crash', message, ...where };
 }

@@ -1,62 +1,60 @@
-// One process of a Python runner: the request that it reads, and the events that it writes.
+// One process of a Python runner: the request that its plug-in reads, and the events that it writes.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
-import { TestListingError } from '../runner.js';
-import type { Exit, TestFailure } from '../runner.js';
+import { holdFileVariable } from '../runner.js';
+import type { Phase, TestFailure } from '../runner.js';
 
-export type Listed = {
+export type ListedTest = {
   readonly id: string;
   readonly group: string;
-  /** What the Python side needs to find this test again. */
+  /** What the plug-in needs to find this test again. */
   readonly selector: unknown;
 };
 
-export type Event =
-  | { readonly event: 'listed'; readonly tests: readonly Listed[] }
-  | { readonly event: 'refused'; readonly reason: string }
-  /** Once for each attempt. */
-  | { readonly event: 'start' }
-  | { readonly event: 'phase'; readonly phase: 'body' | 'clean-up' }
+export type PluginEvent =
+  | { readonly event: 'listed'; readonly tests: readonly ListedTest[] }
+  | { readonly event: 'listing-error'; readonly reason: string }
+  /** An attempt of the test has started with its set-up. */
+  | { readonly event: 'start'; readonly at: number }
+  | {
+      readonly event: 'phase';
+      /** `unknown` means that a TestCase is running, and has not reported a phase of its own. */
+      readonly phase: Phase | 'unknown';
+      readonly at: number;
+      /** True if the plug-in has honored the hold file just before this phase. */
+      readonly isAfterHold: boolean;
+    }
+  /** A failure may be reported several times, and may turn out to be an expected one. */
   | { readonly event: 'failure'; readonly failure: TestFailure }
-  | { readonly event: 'end'; readonly status: 'passed' | 'failed' | 'skipped' };
+  /** A thread has died with an uncaught exception. */
+  | { readonly event: 'thread-error'; readonly failure: TestFailure }
+  /** The attempt has ended. */
+  | { readonly event: 'end'; readonly status: 'passed' | 'failed' | 'skipped' }
+  /** The runner has completed all attempts and all teardown. */
+  | { readonly event: 'finished' };
 
 export type Session = {
   readonly env: Readonly<Record<string, string>>;
-  events(): readonly Event[];
+  readEvents(): readonly PluginEvent[];
 };
 
 /** Without a selector, the process lists the tests. */
-export function newSession(scratch: string, selector?: unknown): Session {
+export function createSession(scratch: string, selector?: unknown): Session {
   const directory = mkdtempSync(join(scratch, 'python-'));
   const request = join(directory, 'request.json');
   const events = join(directory, 'events.jsonl');
-  writeFileSync(request, JSON.stringify({ directory, events, selector }));
-  return { env: { CORRAL_PYTHON_REQUEST: request }, events: () => readEvents(events) };
+  writeFileSync(request, JSON.stringify({ directory, events, holdFileVariable, selector }));
+  return { env: { CORRAL_PYTHON_REQUEST: request }, readEvents: () => readEvents(events) };
 }
 
-function readEvents(file: string): readonly Event[] {
+function readEvents(file: string): readonly PluginEvent[] {
   try {
-    // A killed process may leave an unfinished last line.
+    // A running or killed process may leave an incomplete last line.
     const lines = readOutput(file).split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line) as Event);
+    return lines.map((line) => JSON.parse(line) as PluginEvent);
   } catch (error) {
     rethrowIfTooLarge(error);
     return [];
   }
-}
-
-/** Throws TestListingError. */
-export function listedIn(events: readonly Event[], exit: Exit, runner: string): readonly Listed[] {
-  const refused = events.find((one) => one.event === 'refused');
-  if (refused !== undefined) throw new TestListingError(refused.reason);
-  const listed = events.find((one) => one.event === 'listed');
-  if (listed === undefined) {
-    const output = exit.lines.slice(-10).join('\n');
-    throw new TestListingError(
-      `${runner} exited with ${exit.code} before it listed its tests:\n${output}`,
-    );
-  }
-  if (listed.tests.length === 0) throw new TestListingError(`${runner} found no tests`);
-  return listed.tests;
 }

@@ -3,7 +3,7 @@ import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { moduleCommand } from './command.js';
 import { installPlugin } from './install-plugin.js';
-import { listThrough } from './suite.js';
+import { listTests } from './suite.js';
 
 export const unittest: Runner = {
   name: 'unittest',
@@ -14,6 +14,6 @@ export const unittest: Runner = {
     // Clients are named after their script, and `--kill` spares runners by name: both must see `unittest`.
     const driver = installPlugin(bench.scratch, 'unittest_driver.py', 'unittest');
     const words = [...parsed.interpreter, driver, ...parsed.args];
-    return await listThrough({ words }, bench, 'unittest');
+    return await listTests({ words }, bench, 'unittest');
   },
 };

@@ -1,0 +1,155 @@
+"""Describes an exception as the `TestFailure` of src/runners/runner.ts."""
+import inspect
+import os
+import re
+
+START_DIRECTORY = os.getcwd()
+TEST_FRAMEWORKS = {
+    "unittest", "doctest", "mock", "testtools", "testscenarios", "fixtures", "_pytest", "pluggy",
+    "flaky", "pytest_asyncio", "pytest_timeout", "runpy", "__main__", "corral_pytest_plugin",
+}
+# These modules sit between a framework and a test, so their lines never locate a failure.
+CONTROL_FLOW_MODULES = {"asyncio", "contextlib", "threading"}
+# Matches a directory, package or module that holds tests or their helpers.
+TEST_CODE_NAME = re.compile(r"_?(tests?|testing|conftest|test_?utils?|tests?_\w+|\w+_tests?)$")
+# These exceptions of unittest, testtools and pytest end a test without failing it.
+NON_FAILURES = {"SkipTest", "TestSkipped", "_ExpectedFailure", "_ShouldStop", "Skipped", "XFailed"}
+
+# The files that define the one test that this process runs.
+test_files = set()
+
+
+def register_test(function, module_file):
+    """A test that is inherited is defined in another file than its module. Both files count."""
+    code = getattr(inspect.unwrap(function), "__code__", None)
+    files = (code and code.co_filename, module_file)
+    test_files.update(os.path.abspath(file) for file in files if file)
+
+
+def is_failure(error):
+    return not class_names(error) & NON_FAILURES
+
+
+def describe_failure(error, traceback, assertion_type=AssertionError):
+    failure = {"message": format_message(error, set())}
+    frames = list_frames(traceback)
+    # The first member of a group stands for the group.
+    while list_members(error):
+        error = list_members(error)[0]
+        frames += list_frames(error.__traceback__)
+    failure.update(find_location(frames))
+    user_frames = [frame for frame, _ in frames if not is_framework(frame)]
+    is_from_application = bool(user_frames) and not is_test_code(user_frames[-1])
+    failure["kind"] = classify(error, assertion_type)
+    if failure["kind"] == "assertion" and is_from_application:
+        # An `assert` statement of the application is not a check of the test. A helper that calls
+        # the framework's assertions, or is named like one, is a check wherever it is defined.
+        innermost = frames[-1][0]
+        if not is_framework(innermost) and "assert" not in innermost.f_code.co_name.lower():
+            failure["kind"] = "error"
+    if failure["kind"] == "error" and user_frames:
+        failure["origin"] = "application" if is_from_application else "test"
+    return failure
+
+
+def classify(error, assertion_type):
+    names = class_names(error)
+    if type(error).__module__ == "fixtures._fixtures.timeout":
+        return "timeout"
+    # pytest.fail() raises this exception, and pytest-timeout calls pytest.fail().
+    if names >= {"Failed", "OutcomeException"}:
+        return "timeout" if str(error).startswith(("Timeout >", "Timeout (>")) else "assertion"
+    is_check = isinstance(error, (AssertionError, assertion_type))
+    return "assertion" if is_check or names & {"DocTestFailure", "_UnexpectedSuccess"} else "error"
+
+
+def class_names(error):
+    """Exceptions are recognized by name, because their frameworks may not be installed."""
+    return {cls.__name__ for cls in type(error).__mro__}
+
+
+def list_members(error):
+    """Returns the members of an ExceptionGroup, or of the MultipleExceptions of testtools."""
+    if "MultipleExceptions" in class_names(error):
+        members = tuple(info[1] for info in error.args if isinstance(info, tuple))
+    else:
+        members = getattr(error, "exceptions", None)
+    if not isinstance(members, tuple):
+        return []
+    return [member for member in members if isinstance(member, BaseException)]
+
+
+def format_message(error, visited):
+    visited.add(id(error))
+    # Includes a context that `from None` hides, because that context may be the injected error.
+    causes = list_members(error) + [error.__cause__, error.__context__]
+    # The text of MultipleExceptions and of SetupError contains a fixture's captured logs.
+    has_logs = "MultipleExceptions" in class_names(error) or is_fixture_setup_error(error)
+    messages = [] if has_logs else [format_exception(error)]
+    for cause in causes:
+        if cause is not None and id(cause) not in visited:
+            messages.append(format_message(cause, visited))
+    return "\ncaused by ".join(filter(None, messages))
+
+
+def is_fixture_setup_error(error):
+    return (type(error).__module__, type(error).__name__) == ("fixtures.fixture", "SetupError")
+
+
+def format_exception(error):
+    try:
+        text = str(error).strip()
+    except Exception:
+        text = ""
+    name = type(error).__qualname__
+    if type(error).__module__ != "builtins":
+        name = "%s.%s" % (type(error).__module__, name)
+    return "%s: %s" % (name, text) if text else name
+
+
+def list_frames(traceback):
+    """Returns pairs of a frame and its line number, the outermost first."""
+    frames = []
+    while traceback is not None:
+        frames.append((traceback.tb_frame, traceback.tb_lineno))
+        traceback = traceback.tb_next
+    return frames
+
+
+def find_location(frames):
+    locations = [
+        {"file": frame_file(frame), "line": line}
+        for frame, line in frames
+        if not is_framework(frame) and module_path(frame)[0] not in CONTROL_FLOW_MODULES
+    ]
+    # A fixture or a base class may be in another file than the test. Then the file that the
+    # framework called takes the place of the test's file.
+    candidates = [location for location in locations if location["file"] in test_files] or [
+        location for location in locations if location["file"] == locations[0]["file"]
+    ]
+    return candidates[-1] if candidates else {}
+
+
+def is_framework(frame):
+    return (
+        module_path(frame)[0] in TEST_FRAMEWORKS
+        or "__unittest" in frame.f_globals
+        or "__tracebackhide__" in frame.f_globals
+        or "__tracebackhide__" in frame.f_code.co_varnames
+    )
+
+
+def is_test_code(frame):
+    file = frame_file(frame)
+    names = module_path(frame)
+    if file.startswith(os.path.join(START_DIRECTORY, "")):
+        names += os.path.dirname(file[len(START_DIRECTORY):]).split(os.sep)
+    return file in test_files or any(map(TEST_CODE_NAME.match, names))
+
+
+def frame_file(frame):
+    return os.path.abspath(frame.f_code.co_filename)
+
+
+def module_path(frame):
+    return str(frame.f_globals.get("__name__")).split(".")

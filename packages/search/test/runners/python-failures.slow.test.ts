@@ -1,0 +1,158 @@
+// Checks how both Python runners describe a failure.
+import { describe, expect, it } from 'vitest';
+import { hasModules, lineOf, pytestEnv, python, resultsOf } from './python.js';
+import { workbenchIn } from './workbench.js';
+
+const application = `
+def load(key): return None
+def save(step):
+    if step == 1: raise OSError("first request")
+    raise OSError("second request")
+def check_invariant(): assert False, "corrupt"
+async def save_async(): save(1)
+`;
+
+describe.each(['unittest', 'pytest'])('a failure under %s', (runner) => {
+  const hasRunner = hasModules([runner], `The ${runner} adapter`);
+  const prefix = runner === 'pytest' ? 'test_x.py::T::' : 'test_x.T.';
+  const runTests = (source: string): ReturnType<typeof resultsOf> => {
+    const files = {
+      'test_x.py': source,
+      'app.py': application,
+      'tests/helpers.py': 'def wait_for_key(): assert False, "no key"',
+    };
+    return resultsOf([python, '-m', runner], workbenchIn(files, pytestEnv), prefix);
+  };
+
+  it.runIf(hasRunner)('has the kind, the origin and the line in the test file', async () => {
+    const source = `
+import unittest, app
+from tests import helpers
+class T(unittest.TestCase):
+    def test_own_error(self): app.load("a")["name"] # own
+    def test_first_request(self): self.save(1)
+    def test_second_request(self): self.save(2)
+    def save(self, step): app.save(step) # save
+    def test_invariant(self): app.check_invariant() # invariant
+    def test_helper(self): helpers.wait_for_key() # helper
+`;
+    const failure = (mark: string, kind: string, origin?: string): object => ({
+      status: 'failed',
+      failure: {
+        kind,
+        origin,
+        message: expect.any(String) as unknown,
+        file: 'test_x.py',
+        line: lineOf(source, mark),
+      },
+    });
+    expect(await runTests(source)).toEqual({
+      test_own_error: failure('own', 'error', 'test'),
+      test_first_request: failure('save', 'error', 'application'),
+      test_second_request: failure('save', 'error', 'application'),
+      test_invariant: failure('invariant', 'error', 'application'),
+      test_helper: failure('helper', 'assertion'),
+    });
+  });
+
+  it.runIf(hasRunner)('of an async test comes from the code that it awaited', async () => {
+    const source = `
+import asyncio, unittest, app
+class T(unittest.IsolatedAsyncioTestCase):
+    async def test_raises(self): await app.save_async() # raises
+    async def test_times_out(self): await asyncio.wait_for(asyncio.Event().wait(), 0) # wait
+    async def test_asserts(self): self.assertEqual(1, 2) # asserts
+`;
+    const error = { kind: 'error', origin: 'application' };
+    expect(await runTests(source)).toMatchObject({
+      test_raises: { failure: { ...error, line: lineOf(source, 'raises') } },
+      test_times_out: { failure: { ...error, line: lineOf(source, 'wait') } },
+      test_asserts: { failure: { kind: 'assertion', line: lineOf(source, 'asserts') } },
+    });
+  });
+
+  const hasTesttools = hasModules([runner, 'testtools', 'fixtures'], `testtools under ${runner}`);
+
+  it.runIf(hasTesttools)('of a testtools test contains no captured logs or output', async () => {
+    const source = `
+import fixtures, logging, testtools, app
+class Server(fixtures.Fixture):
+    def _setUp(self):
+        self.useFixture(fixtures.FakeLogger())
+        logging.error("captured")
+        app.save(1) # fixture
+class T(testtools.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.useFixture(fixtures.FakeLogger())
+        logging.error("captured")
+        print("captured")
+    def test_asserts(self): self.assertEqual(1, 2) # asserts
+    def test_raises(self): app.save(1) # raises
+    def test_fixture(self): self.useFixture(Server())
+    def test_skips(self): self.skipTest("no server")
+`;
+    const failed = (mark: string, failure: object): object => ({
+      status: 'failed',
+      failure: { ...failure, file: 'test_x.py', line: lineOf(source, mark) },
+    });
+    const error = { kind: 'error', origin: 'application', message: 'OSError: first request' };
+    expect(await runTests(source)).toEqual({
+      test_asserts: failed('asserts', {
+        kind: 'assertion',
+        message: 'testtools.matchers._impl.MismatchError: 1 != 2',
+      }),
+      test_raises: failed('raises', error),
+      test_fixture: failed('fixture', error),
+      test_skips: { status: 'skipped' },
+    });
+  });
+
+  it.runIf(hasRunner)('is the exception of a dead thread only if the test hangs', async () => {
+    const source = `
+import os, signal, threading, unittest, app
+class T(unittest.TestCase):
+    def setUp(self):
+        thread = threading.Thread(target=app.save, args=[1])
+        thread.start()
+        thread.join()
+    def test_is_killed(self): os.kill(os.getpid(), signal.SIGTERM)
+    def test_passes(self): pass
+    def test_fails(self): self.fail("own")
+    def test_fails_and_is_killed(self):
+        self.addCleanup(os.kill, os.getpid(), signal.SIGKILL)
+        self.fail("own")
+`;
+    const ownFailure = { failure: { kind: 'assertion', message: 'AssertionError: own' } };
+    expect(await runTests(source)).toMatchObject({
+      test_is_killed: {
+        status: 'failed',
+        failure: { kind: 'error', origin: 'application', message: 'OSError: first request' },
+      },
+      test_passes: { status: 'passed' },
+      test_fails: ownFailure,
+      test_fails_and_is_killed: ownFailure,
+    });
+  });
+});
+
+it.runIf(hasModules(['pytest'], 'The pytest adapter'))(
+  'pytest.fail() is an assertion without captured output, and pytest.skip() is no failure',
+  async () => {
+    const source = `
+import logging, pytest
+def test_fails():
+    print("captured")
+    logging.error("captured")
+    pytest.fail("no key")
+def test_skips():
+    try: raise OSError()
+    except OSError: pytest.skip("no server")
+`;
+    const context = workbenchIn({ 'test_x.py': source }, pytestEnv);
+    expect(await resultsOf([python, '-m', 'pytest'], context, 'test_x.py::')).toMatchObject({
+      test_fails: { failure: { kind: 'assertion', message: 'Failed: no key' } },
+      test_skips: { status: 'skipped' },
+    });
+  },
+);
