@@ -1,7 +1,12 @@
-// The names of tests that failed, why and where, from the output of common test runners.
-const patterns = [
-  // go test
-  /^\s*--- FAIL: (\S+)/,
+// Finds which tests failed, why and where, in the output of a command that no runner recognizes.
+import { findReportedFrame, isInTestFile, parsePanics } from './go/panic.js';
+
+type Location = { readonly file: string; readonly line: number };
+type GoFailure = { readonly lines: readonly string[]; readonly location: Location | undefined };
+
+const goFailureLine = /^\s*--- FAIL: (\S+)/;
+const failedTestPatterns = [
+  goFailureLine,
   // Ginkgo
   /^\s*\[FAIL\] (.+)$/,
   // pytest
@@ -17,112 +22,156 @@ const patterns = [
   /^test (\S+) \.\.\. FAILED$/,
   /^\[ERROR\]\s+(\w[\w.]*:\d+)/,
 ];
-const goFailure = /^\s*--- FAIL: /;
-const widthMax = 100;
-const colours = /\u001b\[[\d;]*m/g;
+const ginkgoLocationLine = /^\s*In \[\w+\] at: /;
+const testFilePattern =
+  /_test\.(?:go|py)$|\.(?:test|spec)\.[cm]?[jt]sx?$|(?:^|\/)test_\w+\.py$|(?:^|\/)tests?\//;
+const locationPattern = /(?:file:\/\/)?([\w./@+-]+\.\w{2,4})(?:", line |:)(\d+)/;
+const colorCodes = /\u001b\[[\d;]*m/g;
+const foldedWidthMax = 100;
 
 export function findFailedTests(lines: readonly string[]): readonly string[] {
   const names = lines.flatMap((line) => {
-    const plain = line.replace(colours, '');
-    const found = patterns
-      .map((pattern) => pattern.exec(plain)?.[1])
-      .find((name) => name !== undefined);
-    return found === undefined ? [] : [found.trim()];
+    const text = line.replace(colorCodes, '');
+    const name = failedTestPatterns.map((pattern) => pattern.exec(text)?.[1]).find(Boolean);
+    return name === undefined ? [] : [name.trim()];
   });
   return [...new Set(names)];
 }
 
-/**
- * The last lines say why a test failed. TAP (`node --test`) ends with numbers, and has the reason before them; so has a
- * program in JavaScript that ends by an error, with the places of its code behind it, and unittest in Python. Go has it below the name of the test.
- */
+/** Returns the lines that say why a test failed. In an unknown format, those are the last lines. */
 export function extractFailureMessage(
   lines: readonly string[],
   linesMax: number,
 ): readonly string[] {
-  if (/^Node\.js v\d/.test(lines.at(-1) ?? '')) {
-    const error = lines.findLastIndex((line) => /^[\w$.[]*(?:Error|Exception)\b/.test(line));
-    const said = lines.slice(Math.max(0, error)).filter((line) => !/^\s+at /.test(line));
-    return said.slice(0, linesMax);
-  }
-  const inGinkgo = lines.findLastIndex((line) => /^\s*\[FAILED\] (?!in \[)/.test(line));
-  if (inGinkgo >= 0) {
-    const said = lines.slice(inGinkgo, inGinkgo + linesMax);
-    const end = said.findIndex((line) => /^\s*In \[\w+\] at: /.test(line));
-    return said.slice(0, end === -1 ? undefined : end).map((line) => line.trim());
-  }
-  const inGo = lines.slice(lines.findIndex((line) => goFailure.test(line)) + 1);
-  const saidInGo = inGo.filter((line) => /^\s+\S/.test(line) && !goFailure.test(line));
-  if (inGo.length < lines.length && saidInGo.length > 0) return saidInGo.slice(0, linesMax);
-  const trace = lines.findLastIndex((line) => /^Traceback \(most recent call last\)/.test(line));
-  if (trace >= 0) return errorBehind(lines.slice(trace + 1)).slice(0, linesMax);
-  const failure = lines.findIndex((line) => /^\s*not ok \d+ - /.test(line));
-  const at = lines.findIndex((line, i) => i > failure && /^\s+error: /.test(line));
-  const [, indent = '', said = ''] = /^(\s+)error: (.*)/.exec(lines[at] ?? '') ?? [];
-  if (failure < 0 || at < 0) return lines.slice(-linesMax);
-  if (!said.startsWith('|')) return [said.replace(/^'(.*)'$/, '$1')];
-  const below = lines.slice(at + 1);
-  const end = below.findIndex((line) => line.trim() !== '' && !line.startsWith(`${indent}  `));
-  const block = below
-    .slice(0, end === -1 ? undefined : end)
-    .map((line) => line.slice(indent.length + 2));
-  return folded(block.filter((line) => line.trim() !== '')).slice(0, linesMax);
+  const message =
+    findNodeError(lines) ??
+    findGinkgoMessage(lines) ??
+    findGoFailure(lines)?.lines ??
+    findPythonError(lines) ??
+    findTapError(lines);
+  return message?.slice(0, linesMax) ?? lines.slice(-linesMax);
 }
 
-/** In Python the places in the code come first; unittest draws a line behind what it compared. */
-function errorBehind(lines: readonly string[]): readonly string[] {
-  const error = lines.findIndex((line) => /^\S/.test(line));
-  const said = lines.slice(error).filter((line) => line.trim() !== '');
-  const end = said.findIndex((line) => /^[-=]{10}/.test(line));
-  return end === -1 ? said : said.slice(0, end);
+export function findFailureLocation(lines: readonly string[]): Location | undefined {
+  const ginkgoLine = lines.findLast((line) => ginkgoLocationLine.test(line));
+  if (ginkgoLine !== undefined) return parseLocation(ginkgoLine);
+  const goLocation = findGoFailure(lines)?.location;
+  if (goLocation !== undefined && isInTestFile(goLocation)) return goLocation;
+  // JavaScript prints the innermost frame first, and Python prints it last.
+  const stackStart = lines.findIndex((line) => /^\s+(at \S|stack: )/.test(line));
+  const locations = lines
+    .slice(Math.max(0, stackStart))
+    .flatMap((line) => parseLocation(line) ?? [])
+    .filter(({ file }) => testFilePattern.test(file) && !file.includes('node_modules'));
+  return locations.at(stackStart === -1 ? -1 : 0);
 }
 
-/** A short list or object that stands on several lines, as one: two of them are compared at a glance. */
-function folded(lines: readonly string[]): readonly string[] {
-  const found: string[] = [];
-  for (let i = 0; i < lines.length; i += 1) {
-    const line = lines[i] ?? '';
-    const end = lines.findIndex((one, at) => at > i && /^[\]}]/.test(one));
-    const whole = lines
-      .slice(i, end + 1)
-      .map((one) => one.trim())
-      .join(' ');
-    const isFolded = /^[[{]$/.test(line) && end !== -1 && whole.length <= widthMax;
-    found.push(isFolded ? whole : line);
-    if (isFolded) i = end;
-  }
-  return found;
-}
-
-const testFile =
-  /_test\.(?:go|py)$|\.(?:test|spec)\.[cm]?[jt]sx?$|(?:^|\/)test_\w+\.py$|(?:^|\/)tests?\//;
-const place = /(?:file:\/\/)?([\w./@+-]+\.\w{2,4})(?:", line |:)(\d+)/;
-
-type Place = { readonly file: string; readonly line: number };
-
-function placesIn(lines: readonly string[]): readonly Place[] {
-  return lines.flatMap((text) => {
-    const [, file, line] = place.exec(text) ?? [];
-    return file === undefined ? [] : [{ file, line: Number(line) }];
-  });
-}
-
-/** Where a test failed, for output that no adapter reads. Undefined where it does not say. */
-export function findFailureLocation(lines: readonly string[]): Place | undefined {
-  const inGinkgo = lines.findLast((line) => /^\s*In \[\w+\] at: /.test(line));
-  if (inGinkgo !== undefined) return placesIn([inGinkgo])[0];
-  const inTests = (some: readonly string[]): readonly Place[] =>
-    placesIn(some).filter(({ file }) => testFile.test(file) && !file.includes('node_modules'));
-  // JavaScript prints the innermost frame first; Python prints it last, as Go does the message of a failure.
-  const stack = lines.findIndex((line) => /^\s+(at \S|stack: )/.test(line));
-  return stack === -1 ? inTests(lines).at(-1) : inTests(lines.slice(stack))[0];
-}
-
-/** The process ended by a panic, a fatal error or a signal, in code other than the test's own. */
+/** Whether a panic, a fatal error or a segmentation fault outside the test's code ended a process. */
 export function hasCrashedOutsideTest(lines: readonly string[]): boolean {
-  const at = lines.findIndex((line) => /^(panic|fatal error): |^Segmentation fault/.test(line));
-  if (at === -1 || lines[at]?.includes('test timed out') === true) return false;
-  const frames = placesIn(lines.slice(at + 1).filter((line) => line.startsWith('\t')));
-  const first = frames.find(({ file }) => !/\/src\/(runtime|testing)\//.test(file));
-  return first === undefined || !testFile.test(first.file);
+  return (
+    lines.some((line) => line.startsWith('Segmentation fault')) ||
+    parsePanics(lines).some(({ isTimeout, origin }) => !isTimeout && origin === 'application')
+  );
+}
+
+/** Node.js prints an uncaught error, its stack, and then its own version. */
+function findNodeError(lines: readonly string[]): readonly string[] | undefined {
+  if (!/^Node\.js v\d/.test(lines.at(-1) ?? '')) return undefined;
+  const start = lines.findLastIndex((line) => /^[\w$.[]*(?:Error|Exception)\b/.test(line));
+  return lines.slice(Math.max(0, start)).filter((line) => !/^\s+at /.test(line));
+}
+
+function findGinkgoMessage(lines: readonly string[]): readonly string[] | undefined {
+  const start = lines.findLastIndex((line) => /^\s*\[FAILED\] (?!in \[)/.test(line));
+  if (start === -1) return undefined;
+  const message = takeWhile(lines.slice(start), (line) => !ginkgoLocationLine.test(line));
+  return message.map((line) => line.trim());
+}
+
+/**
+ * Without the source, only testify's entries are known to be failures. Otherwise this takes a panic,
+ * or the last entry from a test file: loggers write from their own files.
+ */
+function findGoFailure(lines: readonly string[]): GoFailure | undefined {
+  const log = findGoTestLog(lines);
+  const entries = log.flatMap((line, i) => {
+    if (!/^\s+\S+\.go:\d+:(?: |$)/.test(line)) return [];
+    const isContinuation = (next: string): boolean => next.search(/\S/) > line.search(/\S/);
+    const entryLines = [line, ...takeWhile(log.slice(i + 1), isContinuation)];
+    return [{ lines: entryLines, location: parseLocation(line) }];
+  });
+  const testifyEntry = entries.find((entry) => entry.lines[1]?.includes('Error Trace:'));
+  if (testifyEntry !== undefined) return testifyEntry;
+  const panic = parsePanics(lines).find(({ frames }) => frames.length > 0);
+  if (panic !== undefined) {
+    const frame = findReportedFrame(panic);
+    const location = frame && { file: frame.file, line: frame.line };
+    return { lines: panic.message.split('\n'), location };
+  }
+  return entries.findLast(({ location }) => location && isInTestFile(location)) ?? entries.at(-1);
+}
+
+/** Returns the log of the first failed test. It follows `--- FAIL`, or `=== RUN` with -v. */
+function findGoTestLog(lines: readonly string[]): readonly string[] {
+  for (const [index, line] of lines.entries()) {
+    const name = goFailureLine.exec(line)?.[1];
+    if (name === undefined) continue;
+    const verboseStart = lines.findLastIndex(
+      (text, i) => i < index && /^=== \w+ +(\S+)$/.exec(text)?.[1] === name,
+    );
+    const log = takeWhile(
+      lines.slice((verboseStart === -1 ? index : verboseStart) + 1),
+      (text) => !/^\s*(?:===|---) [A-Z]+\b|^FAIL\b/.test(text),
+    );
+    if (log.some((text) => /^\s+\S+\.go:\d+:/.test(text))) return log;
+  }
+  return [];
+}
+
+/** Python prints the frames before the error, and unittest draws a rule after its comparison. */
+function findPythonError(lines: readonly string[]): readonly string[] | undefined {
+  const traceback = lines.findLastIndex((line) => line.startsWith('Traceback (most recent call'));
+  if (traceback === -1) return undefined;
+  const start = lines.findIndex((line, i) => i > traceback && /^\S/.test(line));
+  const message = lines.slice(start).filter((line) => line.trim() !== '');
+  return takeWhile(message, (line) => !/^[-=]{10}/.test(line));
+}
+
+/** TAP, which `node --test` prints, has the message in the YAML field `error`. */
+function findTapError(lines: readonly string[]): readonly string[] | undefined {
+  const failure = lines.findIndex((line) => /^\s*not ok \d+ - /.test(line));
+  const field = lines.findIndex((line, i) => i > failure && /^\s+error: /.test(line));
+  if (failure === -1 || field === -1) return undefined;
+  const [, indent = '', value = ''] = /^(\s+)error: (.*)/.exec(lines[field] ?? '') ?? [];
+  if (!value.startsWith('|')) return [value.replace(/^'(.*)'$/, '$1')];
+  const rest = lines.slice(field + 1).filter((line) => line.trim() !== '');
+  const block = takeWhile(rest, (line) => line.startsWith(`${indent}  `));
+  return foldShortValues(block.map((line) => line.slice(indent.length + 2)));
+}
+
+/** Puts each short array or object on one line, so that two of them are easy to compare. */
+function foldShortValues(lines: readonly string[]): readonly string[] {
+  const result: string[] = [];
+  for (let start = 0; start < lines.length; start += 1) {
+    const line = lines[start] ?? '';
+    const end = lines.findIndex((text, i) => i > start && /^[\]}]/.test(text));
+    const folded = lines
+      .slice(start, end + 1)
+      .map((text) => text.trim())
+      .join(' ');
+    const shouldFold = /^[[{]$/.test(line) && end !== -1 && folded.length <= foldedWidthMax;
+    result.push(shouldFold ? folded : line);
+    if (shouldFold) start = end;
+  }
+  return result;
+}
+
+function parseLocation(text: string): Location | undefined {
+  const [, file, line] = locationPattern.exec(text) ?? [];
+  return file === undefined ? undefined : { file, line: Number(line) };
+}
+
+function takeWhile(lines: readonly string[], test: (line: string) => boolean): readonly string[] {
+  const end = lines.findIndex((line) => !test(line));
+  return end === -1 ? lines : lines.slice(0, end);
 }

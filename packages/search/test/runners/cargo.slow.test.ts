@@ -106,7 +106,7 @@ mod tests {
     const at = (line: number): object => ({ file: 'src/lib.rs', line });
     const failed = (kind: string, message: unknown, place = {}): object => ({
       status: 'failed',
-      failure: { kind, message, ...place },
+      failure: { kind, message, ...place, ...(kind === 'error' && { origin: 'application' }) },
     });
 
     for (const [args, RUST_BACKTRACE] of [

@@ -99,6 +99,13 @@ var _ = Describe("outcome", func() {
 	It("fails", func() { Expect(1).To(Equal(2)) })
 	It("errs", func() { Expect(fmt.Errorf("get: %w", errors.New("refused"))).NotTo(HaveOccurred()) })
 	It("panics", func() { var m map[int]int; m[0] = 1 })
+	It("panics in the application", func() { divide(0) })
+	It("gets an error", func() { err := errors.New("refused"); Expect(err).To(BeNil()) })
+	It("gets no error", func() { var err error; Expect(err).To(HaveOccurred()) })
+	It("ignores an error", func() {
+		_ = divide(1)
+		Fail("lost")
+	})
 	It("skips", func() { Skip("no") })
 	It("flakes", FlakeAttempts(3), func() { attempts++; Expect(attempts).To(Equal(2)) })
 	It("times out", SpecTimeout(time.Second), func(ctx SpecContext) {
@@ -137,7 +144,7 @@ func waitForGate() { os.Stdin.Read(make([]byte, 1)) }
 
 export const suiteFiles = {
   'p.go':
-    'package p\n\nvar started = make(chan bool, 2)\n\nfunc controller() { started <- true; select {} }\n',
+    'package p\n\nvar started = make(chan bool, 2)\n\nfunc controller() { started <- true; select {} }\n\nfunc divide(n int) int { return 1 / n }\n',
   'entry_test.go': entrySource,
   'specs_test.go': specsSource,
 };

@@ -219,8 +219,21 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     [
       'outcome panics',
       '',
-      { kind: 'crash', message: 'panic: assignment to entry in nil map', ...at('"panics"') },
+      {
+        kind: 'crash',
+        origin: 'test',
+        message: 'panic: assignment to entry in nil map',
+        ...at('"panics"'),
+      },
     ],
+    [
+      'outcome panics in the application',
+      '',
+      { kind: 'crash', origin: 'application', ...at('divide(0)') },
+    ],
+    ['outcome gets an error', '', { kind: 'error', origin: 'application', mayIgnoreErrors: false }],
+    ['outcome gets no error', '', { kind: 'assertion', mayIgnoreErrors: false }],
+    ['outcome ignores an error', '', { kind: 'assertion', mayIgnoreErrors: true }],
     ['outcome flakes', '', { kind: 'assertion', ...at('"flakes"') }],
     [
       'outcome times out',
@@ -306,6 +319,8 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
 
     expect(result.failure).toEqual({
       kind: 'error',
+      origin: 'application',
+      mayIgnoreErrors: false,
       message: 'Unexpected error:\n    get: refused\noccurred',
       ...at('"errs"'),
     });

@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../../src/runners/ginkgo/command.js';
-import { printedFailure } from '../../src/runners/ginkgo/failure.js';
+import { findPrintedFailure } from '../../src/runners/ginkgo/failure.js';
 import { parseSuiteFlags } from '../../src/runners/ginkgo/flags.js';
 import { ProgressInspector } from '../../src/runners/ginkgo/inspector.js';
 import { unitsOf } from '../../src/runners/ginkgo/ordered.js';
@@ -252,12 +252,19 @@ describe('a run without a report', () => {
   it('has the place of a failure whose message was never printed', () => {
     const lines = ['  [FAILED] in [BeforeEach] - /src/a_test.go:9 @ 01/02/26 10:00:00.1'];
 
-    expect(printedFailure(lines, source)).toMatchObject({
+    expect(findPrintedFailure(lines, source)).toMatchObject({
       kind: 'assertion',
       file: 'a_test.go',
       line: 9,
       phase: 'set-up',
     });
+  });
+
+  it('classifies a failure without a message by its source line', () => {
+    const { cwd } = workbenchIn({ 'a_test.go': 'Expect(save()).To(Succeed())' });
+    const lines = [`  [FAILED] in [It] - ${cwd}/a_test.go:1 @ 01/02/26 10:00:00.1`];
+
+    expect(findPrintedFailure(lines, { directory: cwd, cwd })?.kind).toBe('error');
   });
 
   it('has the assertion of a goroutine, and the errors logged before it', () => {
@@ -271,8 +278,10 @@ describe('a run without a report', () => {
       '\t/src/a_test.go:12 +0x63',
     ];
 
-    expect(printedFailure(lines, source)).toEqual({
+    expect(findPrintedFailure(lines, source)).toEqual({
       kind: 'crash',
+      origin: 'test',
+      mayIgnoreErrors: true,
       message: expect.stringMatching(
         /GinkgoRecover.*\nExpect\(manager.*\nlogged before: .*already in use$/,
       ) as unknown,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
+import { hasCrashedOutsideTest } from '../../src/runners/output.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
@@ -227,10 +228,10 @@ func Example() {
     expect(results['TestSkip']).toEqual({ status: 'skipped' });
     expect(
       Object.fromEntries(Object.entries(results).map(([id, { failure }]) => [id, failure])),
-    ).toEqual({
+    ).toMatchObject({
       TestFatal: {
         kind: 'assertion',
-        message: 'put: first\nsecond\nconnecting',
+        message: 'put: first\nsecond',
         ...at('t.Fatalf'),
       },
       TestPanic: { kind: 'crash', message: 'panic: assignment to entry in nil map', ...at('m[1]') },
@@ -243,6 +244,63 @@ func Example() {
         phase: 'clean-up',
       },
       Example: { kind: 'assertion', message: 'got:\n1\nwant:\n2' },
+    });
+  });
+
+  it.each([
+    ['go test ./src/notes', 'on'],
+    ['go test -trimpath ./src/notes', 'on'],
+    ['go test notes', 'off'],
+    ['go test -trimpath notes', 'off'],
+  ])('attributes each panic of `%s` with GO111MODULE=%s', async (command, GO111MODULE) => {
+    const text = source(
+      'io testing',
+      `func TestIndex(t *testing.T) { var notes []int; t.Log(notes[0]) }
+func TestNilArgument(t *testing.T) { io.ReadAll(nil) }
+func TestApplication(t *testing.T) { Read(nil) }
+func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) }`,
+    );
+    const bench = workbenchIn({
+      ...(GO111MODULE === 'on' && goMod),
+      'src/notes/notes.go': source('io', 'func Read(r io.Reader) { io.ReadAll(r) }'),
+      'src/notes/a_test.go': text,
+    });
+    const env = { GO111MODULE, ...(GO111MODULE === 'off' && { GOPATH: bench.cwd }) };
+    const tests = await list(command, {
+      ...bench,
+      compile: (step) => bench.compile({ ...step, env: { ...step.env, ...env } }),
+    });
+
+    const runs = await Promise.all(tests.map((test) => runAlone(test, bench)));
+
+    expect(runs.map(({ result }) => result.failure)).toMatchObject(
+      ['test', 'test', 'application', 'application'].map((origin, i) => ({
+        kind: 'crash',
+        origin,
+        file: 'src/notes/a_test.go',
+        line: 3 + i,
+      })),
+    );
+    const crashes = runs.map(({ exit }) => hasCrashedOutsideTest(exit.lines));
+    expect(crashes).toEqual([false, false, true, true]);
+  });
+
+  it('does not report an error that the application logs through t.Logf', async () => {
+    const bench = workbenchIn({
+      ...goMod,
+      'notes.go': source('io', 'func Save(logf func(string, ...any)) { logf("put: %v", io.EOF) }'),
+      'a_test.go': source(
+        'testing',
+        'func TestA(t *testing.T) {\n  defer Save(t.Logf)\n  Save(t.Logf)\n  t.Fatal("the note is gone")\n}',
+      ),
+    });
+
+    const { TestA } = await resultsOf(await list('go test', bench), bench);
+
+    expect(TestA?.failure).toMatchObject({
+      kind: 'assertion',
+      message: 'the note is gone',
+      line: 6,
     });
   });
 
@@ -270,6 +328,7 @@ func Example() {
         message: 'cannot connect',
         file: 'p/a_test.go',
         line: 4,
+        mayIgnoreErrors: false,
         phase: 'set-up',
       },
     });
@@ -295,8 +354,10 @@ func Example() {
     });
 
     expect((await resultsOf(tests, bench))['old.TestA']?.failure).toEqual({
-      kind: 'assertion',
-      message: 'Received unexpected error:\nleader changed\nput 1\nlater',
+      kind: 'error',
+      origin: 'application',
+      mayIgnoreErrors: false,
+      message: 'Received unexpected error:\nleader changed\nput 1',
       file: 'src/old/a_test.go',
       line: 4,
     });

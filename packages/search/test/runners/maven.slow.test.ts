@@ -115,6 +115,7 @@ class LockTest extends BaseTest {
     );
     expect(inner!.result.failure).toEqual({
       kind: 'error',
+      origin: 'test',
       message:
         'java.lang.IllegalStateException: put\nCaused by: java.lang.Exception: leader changed',
       file,

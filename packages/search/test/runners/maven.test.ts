@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Execution } from '../../src/runners/maven/build.js';
 import { selectionOf } from '../../src/runners/maven/patterns.js';
+import { resultOf } from '../../src/runners/maven/result.js';
 import { mavenRunner } from '../../src/runners/maven/runner.js';
 import { TestListingError } from '../../src/runners/runner.js';
 
@@ -44,6 +45,29 @@ it.each<[Partial<Execution>, string]>([
   });
 
   expect(selected.join(' ')).toBe(expected);
+});
+
+it.each([
+  ['test', ['java.base/java.util.ArrayList.get', 'ATest.reads']],
+  ['application', ['java.base/java.util.ArrayList.get', 'Store.get', 'ATest.reads']],
+  ['application', ['ATest.reads', 'Caused by: java.io.IOException', 'Store.get']],
+])('attributes an exception to the %s with the frames %j', (origin, frames) => {
+  const lines = frames.map((name) => (name.includes(' ') ? name : `\tat ${name}(A.java:1)`));
+  const problem = { isAssertion: false, type: 'E', trace: ['E', ...lines].join('\n') };
+  const testClass = { name: 'ATest', annotations: [], isAbstract: false, parents: [], methods: [] };
+
+  const { failure } = resultOf(
+    [{ className: 'ATest', method: 'reads', isSkipped: false, isRetried: false, problem }],
+    { code: 1, lines: [] },
+    {
+      className: 'ATest',
+      classes: new Map([['ATest', testClass]]),
+      testSourceDirectory: '',
+      cwd: '',
+    },
+  );
+
+  expect(failure).toMatchObject({ kind: 'error', origin });
 });
 
 it('refuses a regular expression', () => {

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { readProjectFile } from '../files.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
-import { placeAt } from '../toolchain.js';
+import { toSourceLocation } from '../toolchain.js';
 
 /** The root of Cargo's workspace, and the user's directory. */
 export type Source = { readonly workspace: string; readonly cwd: string };
@@ -36,7 +36,8 @@ export function resultOf(name: string, { code, lines }: Exit, source: Source): T
     const [panic] = panicsIn(lines.join('\n'));
     const last = lines.slice(lines.indexOf('running 1 test') + 1).slice(-lastLinesMax);
     const message = [...last, `the test binary exited with ${code}`].join('\n');
-    const failure = panic === undefined ? { message } : failureOf(panic, source);
+    if (panic === undefined) return { status: 'failed', failure: { kind: 'crash', message } };
+    const { origin: _, ...failure } = failureOf(panic, source);
     return { status: 'failed', failure: { ...failure, kind: 'crash' } };
   }
   if (passed > 0) return { status: 'passed' };
@@ -47,7 +48,8 @@ function failureIn(text: string, name: string, source: Source): TestFailure {
   const [, file, line] =
     /^note: test did not panic as expected(?: at (.+):(\d+):\d+)?/m.exec(text) ?? [];
   if (/^note: test did not panic as expected/m.test(text)) {
-    const place = file && placeAt(resolve(source.workspace, file), Number(line), source.cwd);
+    const place =
+      file && toSourceLocation(resolve(source.workspace, file), Number(line), source.cwd);
     return { kind: 'assertion', message: 'test did not panic as expected', ...place };
   }
   // Older versions of Rust add a panic of their own to an error that the test returned.
@@ -60,7 +62,7 @@ function failureIn(text: string, name: string, source: Source): TestFailure {
     .slice(1)
     .at(-1);
   if (own === undefined && returned !== undefined)
-    return { kind: 'error', message: firstPart(returned) };
+    return { kind: 'error', origin: 'application', message: firstPart(returned) };
   // A test that joins a thread or a task only passes on its panic.
   const panic =
     own === undefined || /Any \{ \.\. \}|JoinError::Panic/.test(own.message) ? panics[0] : own;
@@ -86,10 +88,12 @@ const firstPart = (text: string): string => (text.split(nextPart)[0] ?? '').trim
 
 function failureOf(panic: Panic, { workspace, cwd }: Source): TestFailure {
   const file = resolve(workspace, panic.file);
+  const kind = kindOf(panic, codeAt(file, panic));
   return {
-    kind: kindOf(panic, codeAt(file, panic)),
+    kind,
+    ...(kind === 'error' ? { origin: 'application' } : {}),
     message: panic.message,
-    ...placeAt(file, panic.line, cwd),
+    ...toSourceLocation(file, panic.line, cwd),
   };
 }
 

@@ -2,7 +2,7 @@
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Activity, Inspector, Phase } from '../runner.js';
-import { alone, phaseOf } from './phases.js';
+import { onlySpec, toPhase } from './phases.js';
 import { delimiter, goroutinesOfTest, parseProgress } from './progress.js';
 import type { Progress } from './progress.js';
 import { placeOf } from './specs.js';
@@ -145,12 +145,12 @@ export class ProgressInspector implements Inspector {
     if (nodeType !== undefined) {
       const position =
         spec === undefined || this.#specs.length <= 1
-          ? alone
+          ? onlySpec
           : {
               isFirst: isShown(this.#specs[0], spec),
               isLast: this.#hasFailed || isShown(this.#specs.at(-1), spec),
             };
-      this.#phase = phaseOf(nodeType, position);
+      this.#phase = toPhase(nodeType, position);
     }
     const stacks = goroutinesOfTest(progress).map(({ frames }) => frames.map(({ name }) => name));
     return { phase: this.#phase, stacks };

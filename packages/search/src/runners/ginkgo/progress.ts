@@ -1,6 +1,6 @@
 // Reads a progress report as Ginkgo prints it: the running node, and the stacks of goroutines.
-
-export type Frame = { readonly name: string; readonly file: string; readonly line: number };
+import { isInTestFile } from '../go/panic.js';
+import type { Frame } from '../go/panic.js';
 
 export type Goroutine = {
   readonly id: string;
@@ -74,8 +74,6 @@ const background = new RegExp(
     String.raw`net/http\.(?:\(\*(?:Server|conn|http2serverConn)\)|serverHandler)\.`,
   ].join('|'),
 );
-
-export const isInTestFile = ({ file }: Pick<Frame, 'file'>): boolean => file.endsWith('_test.go');
 
 /** Ginkgo marks the first one that it finds, which may be that of the node before, about to end. */
 function runsNode({ isSpec, frames }: Goroutine): boolean {

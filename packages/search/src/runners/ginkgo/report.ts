@@ -65,7 +65,7 @@ export function takeReport(file: string): Report | undefined {
   }
 }
 
-export function timeOf(moment: Moment | undefined): number | undefined {
+export function parseTime(moment: Moment | undefined): number | undefined {
   const time = Date.parse(moment?.Time ?? '');
   // Go's zero time is in the year 1.
   return time > 0 ? time : undefined;

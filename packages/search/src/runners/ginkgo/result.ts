@@ -1,12 +1,12 @@
 // What became of the specs of one test.
-import type { Source } from '../go/failure.js';
 import { parseOutput } from '../go/output.js';
-import { resultOf as goResultOf } from '../go/result.js';
+import { toGoResult } from '../go/result.js';
+import type { SourceRoots } from '../go/source.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
-import { printedFailure, reportedFailure } from './failure.js';
-import { alone, phaseOf } from './phases.js';
+import { findPrintedFailure, toReportedFailure } from './failure.js';
+import { onlySpec, toPhase } from './phases.js';
 import type { Position } from './phases.js';
-import { timeOf } from './report.js';
+import { parseTime } from './report.js';
 import type { Report, SpecReport } from './report.js';
 import { isSpec, specOf } from './specs.js';
 import type { Spec } from './specs.js';
@@ -15,7 +15,7 @@ export type Expected = {
   /** The Go test that calls RunSpecs. */
   readonly entry: string;
   readonly specs: readonly Spec[];
-  readonly source: Source;
+  readonly source: SourceRoots;
 };
 
 const hasRun = ({ State }: SpecReport): boolean => State !== 'skipped' && State !== 'pending';
@@ -34,7 +34,7 @@ export function resultOf(report: Report | undefined, exit: Exit, expected: Expec
   const positionOf = (one: SpecReport): Position =>
     isSpec(one)
       ? { isFirst: one === (ran[0] ?? one), isLast: one === (ran.at(-1) ?? one) || hasFailed(one) }
-      : alone;
+      : onlySpec;
   const isRetried = ran.some((one) => one.NumAttempts > 1 && !one.MaxMustPassRepeatedly);
   const details = { phases: phasesOf(report, positionOf), ...(isRetried ? { isRetried } : {}) };
 
@@ -43,7 +43,7 @@ export function resultOf(report: Report | undefined, exit: Exit, expected: Expec
     // A hook that fails between two specs is still part of the body.
     const isLast = !isSpec(failed) || failed === ours.at(-1);
     const position = { ...positionOf(failed), isLast };
-    const failure = reportedFailure(failed.State, failed.Failure, position, expected.source);
+    const failure = toReportedFailure(failed.State, failed.Failure, position, expected.source);
     return { status: 'failed', failure, ...details };
   }
   if (exit.code !== 0) {
@@ -65,9 +65,9 @@ function phasesOf(
 ): NonNullable<TestResult['phases']> {
   const starts = report.SpecReports.flatMap((one) =>
     (one.SpecEvents ?? []).flatMap(({ SpecEventType, NodeType = '', TimelineLocation }) => {
-      const at = timeOf(TimelineLocation);
+      const at = parseTime(TimelineLocation);
       if (SpecEventType !== 'Node' || at === undefined) return [];
-      return [{ phase: phaseOf(NodeType, positionOf(one)), at }];
+      return [{ phase: toPhase(NodeType, positionOf(one)), at }];
     }),
   );
   return starts.filter(({ phase }, i) => phase !== starts[i - 1]?.phase);
@@ -82,7 +82,7 @@ function failureOutside(report: Report, exit: Exit, expected: Expected): TestFai
 }
 
 function resultWithoutReport(exit: Exit, expected: Expected): TestResult {
-  const failure = exit.code === 0 ? undefined : printedFailure(exit.lines, expected.source);
+  const failure = exit.code === 0 ? undefined : findPrintedFailure(exit.lines, expected.source);
   if (failure !== undefined) return { status: 'failed', failure };
   const result = resultOfEntry(exit, expected);
   // Only the report shows that the right spec has run.
@@ -90,5 +90,5 @@ function resultWithoutReport(exit: Exit, expected: Expected): TestResult {
 }
 
 function resultOfEntry(exit: Exit, { entry, source }: Expected): TestResult {
-  return goResultOf(entry, parseOutput(exit.lines, entry), exit, source);
+  return toGoResult(entry, parseOutput(exit.lines, entry), exit, source);
 }

@@ -5,7 +5,7 @@ import type { TestBinary } from '../go/build.js';
 import type { Filter } from '../go/filter.js';
 import { TestListingError } from '../runner.js';
 import type { Exit, Invocation, Test, RunnerContext } from '../runner.js';
-import { failureOf } from '../toolchain.js';
+import { formatFailedStep } from '../toolchain.js';
 import { candidatesOf, hasRaceDetector } from './entry.js';
 import { parseSuiteFlags } from './flags.js';
 import type { SuiteFlags } from './flags.js';
@@ -154,7 +154,7 @@ class Launcher {
 
 function refusal(entry: string, exit: Exit): TestListingError {
   if (exit.code !== 0) {
-    const message = failureOf(`Ginkgo's dry run of ${entry}`, exit);
+    const message = formatFailedStep(`Ginkgo's dry run of ${entry}`, exit);
     // A mistake on the command line fails every suite, however it is run.
     const isUsage = exit.lines.some((line) => line.includes('Syntax Error Parsing Label Filter'));
     return isUsage ? new TestListingError(message) : new CannotListSuite(message);

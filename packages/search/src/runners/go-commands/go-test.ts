@@ -8,7 +8,7 @@ import { parseFilter } from '../go/filter.js';
 import { parseFlags } from '../go/flags.js';
 import { parseOutput } from '../go/output.js';
 import { isTestBinary, listBinary } from '../go/prebuilt.js';
-import { resultOf, subtestsOf } from '../go/result.js';
+import { toGoResult, findSubtests } from '../go/result.js';
 
 export const goRunner: Runner = {
   name: 'go test',
@@ -60,8 +60,10 @@ async function testsOf(
       },
       read(exit) {
         const output = parseOutput(exit.lines, name);
-        const result = resultOf(name, output, exit, { directory: binary.directory, cwd });
-        const subtests = subtestsOf(name, output).map((subtest) => testNamed(subtest, idOf(name)));
+        const result = toGoResult(name, output, exit, { directory: binary.directory, cwd });
+        const subtests = findSubtests(name, output).map((subtest) =>
+          testNamed(subtest, idOf(name)),
+        );
         return subtests.length === 0 ? result : { ...result, subtests };
       },
     }),

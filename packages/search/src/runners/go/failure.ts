@@ -1,129 +1,148 @@
-// Why a Go test failed: the message that most likely reported it, or a panic.
-import { existsSync } from 'node:fs';
-import { basename, isAbsolute, join } from 'node:path';
+// Finds the first failure of a Go test: a failed check, or else a panic.
 import type { TestFailure } from '../runner.js';
-import { placeAt } from '../toolchain.js';
-import type { Place } from '../toolchain.js';
-import type { Message, Output } from './output.js';
+import { classifyCheck, findRole } from './checks.js';
+import type { Role } from './checks.js';
+import { mayIgnoreErrors } from './ignored-errors.js';
+import type { LogEntry, Output } from './output.js';
+import { findReportedFrame, goroutineHeader, isInTestFile, toPanic } from './panic.js';
+import type { Panic } from './panic.js';
+import { resolveLocation } from './source.js';
+import type { PrintedLocation, SourceRoots } from './source.js';
 
-/** The package's directory, and the user's. */
-export type Source = { readonly directory: string; readonly cwd: string };
+type Check = { readonly message: string; readonly location?: PrintedLocation | undefined };
 
-const otherMessagesMax = 3;
 const printedLinesMax = 10;
-const frame = /^\t(.+\.go):(\d+)(?: .*)?$/;
-const goroutine = /^goroutine \d+ .*\]:$/;
+/** The formats of zap, logrus, slog, klog and package `log`. */
+const logLine = /"level":"|\blevel=\w|^\W*\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:|^[IWE]\d{4} \d\d:/;
 
-/** `failed` is the test that Go reported as failed, if any. */
-export function failureIn(
+/**
+ * `failedTest` is the test that Go reported as failed. There is none if the process ended first.
+ * Returns undefined if the output shows no failure.
+ */
+export function findFailure(
   output: Output,
-  failed: string | undefined,
-  crash: TestFailure | undefined,
-  source: Source,
+  failedTest: string | undefined,
+  panic: Panic | undefined,
+  roots: SourceRoots,
 ): TestFailure | undefined {
-  const messages = output.messages.filter(({ test }) => test === failed);
-  // Only testify's messages are certain to be failures. A panic after one is often its consequence.
-  const certain = messages.find(isTestify);
-  if (crash !== undefined && certain === undefined) return crash;
-  if (failed === undefined) return undefined;
-  const chosen =
-    certain ??
-    messages.findLast(({ text }) => /^(?:race detected|test panicked)/.test(text[0] ?? '')) ??
-    // Loggers write to the test's log until its end, from files of their own.
-    messages.findLast(({ file }) => file.endsWith('_test.go')) ??
-    messages.at(-1);
-  if (chosen === undefined) return printedFailure(output.printed, failed, source);
+  const fromCheck = ({ message, location }: Check): TestFailure => ({
+    ...classifyCheck(location, message, roots),
+    message,
+    ...resolveLocation(location, roots),
+    mayIgnoreErrors: mayIgnoreErrors(location ? [location] : [], roots, output.topLevelTest),
+  });
+  const fromEntry = (entry: LogEntry): TestFailure => {
+    const message = formatEntry(entry);
+    // testify's suites recover from a panic, and log it with its stack.
+    if (message.startsWith('test panicked')) {
+      return toPanicFailure(toPanic(message, entry.lines), roots, output.topLevelTest);
+    }
+    return fromCheck({ message, location: entry.file === 'testing.go' ? undefined : entry });
+  };
 
-  const others = messages.filter((message) => message !== chosen);
-  const texts = [chosen, ...(others.length <= otherMessagesMax ? others : [])].map(textOf);
-  const message = [...texts, ...(crash === undefined ? [] : [crash.message])].join('\n');
-  if (message.startsWith('test panicked')) {
-    return { kind: 'crash', message, ...placeInStack(chosen.text, source) };
-  }
-  const place = chosen.file === 'testing.go' ? {} : placeOf(chosen.file, chosen.line, source);
-  return { kind: 'assertion', message, ...place };
+  const passedTests = new Set(
+    output.outcomes.filter(({ verdict }) => verdict !== 'FAIL').map(({ name }) => name),
+  );
+  const findEntryRole = createRoleFinder(roots);
+  const entries = output.entries.filter(({ test }) => !passedTests.has(test));
+  // A later failure, panic or hang is often a consequence of the first failure.
+  const first = entries.find((entry) => findEntryRole(entry) === 'failure');
+  if (first !== undefined) return fromEntry(first);
+  if (panic !== undefined) return toPanicFailure(panic, roots, output.topLevelTest);
+  if (failedTest === undefined) return undefined;
+
+  const { printed } = output;
+  const check = findGinkgoCheck(printed) ?? findGocheckCheck(printed) ?? findConveyCheck(printed);
+  if (check !== undefined) return fromCheck(check);
+  const candidates = entries.filter(
+    (entry) => entry.test === failedTest && findEntryRole(entry) === 'unknown',
+  );
+  // Loggers write from their own files, and go on until the test has ended.
+  const last = candidates.findLast(isInTestFile) ?? candidates.at(-1);
+  if (last !== undefined) return fromEntry(last);
+  // An example prints its actual and expected output.
+  const lastLines = printed.filter((line) => !logLine.test(line)).slice(-printedLinesMax);
+  return fromCheck({ message: lastLines.join('\n') || `${failedTest} failed without a message` });
 }
 
-export function crashIn(printed: readonly string[], source: Source): TestFailure | undefined {
-  const stack = printed.findIndex((line) => goroutine.test(line));
-  const isStart = (line: string): boolean => /^(?:panic|fatal error): /.test(line);
-  const start = printed.findLastIndex(isStart);
-  if (start === -1 || stack === -1) return undefined;
-  const [head = [], ...goroutines] = sections(printed.slice(start));
-  const [first = ''] = head;
-  if (first.startsWith('panic: test timed out')) {
-    // The test that hangs, not a parent that waits for it.
-    const calls = (lines: readonly string[], name: string): boolean =>
-      lines.some((line) => line.startsWith(`testing.${name}(`));
-    const hanging = goroutines.find(
-      (lines) => calls(lines, 'tRunner') && !calls(lines, '(*T).Run'),
-    );
-    return { kind: 'timeout', message: first, ...placeInStack(hanging ?? [], source) };
-  }
-  // Package testing recovers and panics again, which repeats the message.
-  const end = head.findIndex((line) => /^(?:\tpanic: |\[signal |runtime stack:)/.test(line));
-  const message = head
-    .slice(0, end === -1 ? undefined : end)
-    .join('\n')
-    .replace(/ \[recovered(?:, repanicked)?\]$/, '');
-  return { kind: 'crash', message, ...placeInStack(goroutines[0] ?? [], source) };
+export function toPanicFailure(panic: Panic, roots: SourceRoots, testName?: string): TestFailure {
+  return {
+    ...(panic.isTimeout ? { kind: 'timeout' } : { kind: 'crash', origin: panic.origin }),
+    message: panic.message,
+    ...resolveLocation(findReportedFrame(panic), roots),
+    mayIgnoreErrors: mayIgnoreErrors(panic.frames.filter(isInTestFile), roots, testName),
+  };
 }
 
-/** The lines before the first goroutine, and those of each. */
-function sections(lines: readonly string[]): string[][] {
-  const found: string[][] = [[]];
-  for (const line of lines) {
-    if (goroutine.test(line)) found.push([]);
-    found.at(-1)?.push(line);
-  }
-  return found;
+/** Of the log lines, only the last can be the reason for an exit, as with `log.Fatal`. */
+export function findExitReason(printed: readonly string[], linesMax: number): string[] {
+  const mayBeFatal = (line: string, i: number): boolean =>
+    i === printed.length - 1 && !/\b(?:debug|info|warn|warning)\b/i.test(line);
+  return printed.filter((line, i) => !logLine.test(line) || mayBeFatal(line, i)).slice(-linesMax);
 }
 
-const isTestify = ({ text }: Message): boolean => /^\s*Error Trace:/.test(text[0] ?? '');
+/** A logger may write thousands of entries from one line, which should be read only once. */
+function createRoleFinder(roots: SourceRoots): (entry: LogEntry) => Role {
+  const roles = new Map<string, Role>();
+  return (entry) => {
+    const [firstLine = ''] = entry.lines;
+    if (isTestify(entry) || /^(?:race detected|test panicked)/.test(firstLine)) return 'failure';
+    // zaptest, whose source is not in the package.
+    if (!isInTestFile(entry) && logLine.test(firstLine)) return 'log';
+    const key = `${entry.file}:${entry.line}:${firstLine.replace(/\d+/g, '')}`;
+    const role = roles.get(key) ?? findRole(entry, firstLine, roots);
+    roles.set(key, role);
+    return role;
+  };
+}
 
-function textOf(message: Message): string {
-  const [text = []] = sections(message.text);
-  if (!isTestify(message)) return text.join('\n');
-  return text
-    .slice(text.findIndex((line) => /^\tError: /.test(line)))
+const isTestify = ({ lines }: LogEntry): boolean => /^\s*Error Trace:/.test(lines[0] ?? '');
+
+function formatEntry(entry: LogEntry): string {
+  const lines = takeUntil(entry.lines, goroutineHeader);
+  if (!isTestify(entry)) return lines.join('\n');
+  return lines
+    .slice(lines.findIndex((line) => /^\tError: /.test(line)))
     .filter((line) => !/^\tTest: /.test(line))
     .map((line) => line.replace(/^\t(?:\w+:)? *\t/, '').trimEnd())
     .filter((line) => line !== '')
     .join('\n');
 }
 
-/** Ginkgo and examples print their failures themselves. */
-function printedFailure(printed: readonly string[], failed: string, source: Source): TestFailure {
+function findGinkgoCheck(printed: readonly string[]): Check | undefined {
   const end = printed.findIndex((line) => /^\s*In \[.+\] at: /.test(line));
   const [, file, line] = /at: (.+\.go):(\d+)/.exec(printed[end] ?? '') ?? [];
   const start = printed.findLastIndex((text, i) => i < end && /^\s*\[[A-Z]+\] /.test(text));
-  if (file !== undefined && start !== -1) {
-    const message = printed
-      .slice(start, end)
-      .map((text) => text.trim())
-      .join('\n');
-    return { kind: 'assertion', message, ...placeOf(file, Number(line), source) };
-  }
-  const message = printed.slice(-printedLinesMax).join('\n');
-  return { kind: 'assertion', message: message || `${failed} failed without a message` };
+  if (file === undefined || start === -1) return undefined;
+  const message = joinTrimmed(printed.slice(start, end)).replace(/^\[FAILED\] /, '');
+  return { message, location: { file, line: Number(line) } };
 }
 
-/** The innermost frame in a test file, or else outside of Go's runtime. */
-export function placeInStack(lines: readonly string[], source: Source): Place {
-  const frames = lines.flatMap((text) => {
-    const [, file, line] = frame.exec(text) ?? [];
-    return file === undefined || text.includes('_testmain.go')
-      ? []
-      : [{ file, line: Number(line) }];
-  });
-  const found =
-    frames.find(({ file }) => file.endsWith('_test.go')) ??
-    frames.find(({ file }) => !/(?:^|\/src\/)(?:runtime|testing|internal\/runtime)\//.test(file));
-  return found === undefined ? {} : placeOf(found.file, found.line, source);
+/** gocheck prints the location, the statement, and then the values after three dots. */
+function findGocheckCheck(printed: readonly string[]): Check | undefined {
+  const locationLine = /^(\S+\.go):(\d+):$/;
+  const start = printed.findIndex((line) => line.startsWith('... '));
+  const heading = printed.findLast((text, i) => i < start && locationLine.test(text));
+  const [, file, line] = locationLine.exec(heading ?? '') ?? [];
+  if (file === undefined) return undefined;
+  const message = takeUntil(printed.slice(start), /^(?!\.\.\. )/).join('\n');
+  return { message, location: { file, line: Number(line) } };
 }
 
-/** Messages have only the file's name, and with -trimpath frames have the import path. */
-export function placeOf(file: string, line: number, { directory, cwd }: Source): Place {
-  const inPackage = join(directory, basename(file));
-  return placeAt(!isAbsolute(file) && existsSync(inPackage) ? inPackage : file, line, cwd);
+/** GoConvey prints the file, the line number and the message below each other. */
+function findConveyCheck(printed: readonly string[]): Check | undefined {
+  const start = printed.findIndex((text) => /^ {2}Line \d+:/.test(text));
+  const file = /^ {2}\* (.+\.go) *$/.exec(printed[start - 1] ?? '')?.[1];
+  if (file === undefined) return undefined;
+  const line = Number(/\d+/.exec(printed[start] ?? '')?.[0]);
+  const lines = takeUntil(printed.slice(start + 1), /^\S|^ {2}(?:\* |goroutine \d)/);
+  return { message: joinTrimmed(lines), location: { file, line } };
 }
+
+function takeUntil(lines: readonly string[], pattern: RegExp): readonly string[] {
+  const end = lines.findIndex((line) => pattern.test(line));
+  return end === -1 ? lines : lines.slice(0, end);
+}
+
+const joinTrimmed = (lines: readonly string[]): string =>
+  lines.map((line) => line.trim()).join('\n');

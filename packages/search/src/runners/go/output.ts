@@ -1,64 +1,66 @@
-// What a test binary prints with -test.v: which tests began, what each logged, and how each ended.
+// Parses the -test.v output of a test binary: which tests started, what they logged, how they ended.
 
 export type Outcome = {
   readonly name: string;
   readonly verdict: string;
-  /** 0 for a top-level test. Slashes do not tell: a subtest's own name may have some. */
+  /** 0 for a top-level test. The name does not show the depth, as a subtest's may contain slashes. */
   readonly depth: number;
 };
 
-/** From t.Log or t.Error, which print alike. */
-export type Message = {
+/** The output of one call of `t.Log` or `t.Error`, which Go prints alike. */
+export type LogEntry = {
   readonly test: string;
   readonly file: string;
   readonly line: number;
-  readonly text: string[];
+  readonly lines: string[];
 };
 
 export type Output = {
+  readonly topLevelTest: string;
   readonly started: ReadonlySet<string>;
   /** A parent comes before its subtests. */
   readonly outcomes: readonly Outcome[];
-  readonly messages: readonly Message[];
-  /** The lines that are none of the above. */
+  readonly entries: readonly LogEntry[];
+  /** The lines that package `testing` did not write. */
   readonly printed: readonly string[];
 };
 
-// Go's lines may follow output of the test that did not end its line.
-const progress = /=== (RUN|CONT|NAME|PAUSE) +(\S*)$/;
-const outcome = /^( *).*?--- (PASS|FAIL|SKIP): (\S+) \(-?[\d.]+s\)$/;
-const message = /(?:^|\S) {4}(\S+\.go):(\d+):(?: (.*))?$/;
-const closing = /^(?:PASS|FAIL|coverage: .*)$/;
+// These patterns allow text in front, because the test may have printed an unterminated line.
+const progressLine = /=== (RUN|CONT|NAME|PAUSE) +(\S*)$/;
+const outcomeLine = /^( *).*?--- (PASS|FAIL|SKIP): (\S+) \(-?[\d.]+s\)$/;
+const entryLine = /(?:^|\S) {4}(\S+\.go):(\d+):(?: (.*))?$/;
+const summaryLine = /^(?:PASS|FAIL|coverage: .*)$/;
 
-/** Reads what concerns the top-level test of `name`. */
+/** Parses the output of the top-level test that contains the test `name`. */
 export function parseOutput(lines: readonly string[], name: string): Output {
-  const [top = ''] = name.split('/');
-  const isOurs = (test: string): boolean => test === top || test.startsWith(`${top}/`);
+  const [topLevelTest = ''] = name.split('/');
+  const isSelected = (test: string): boolean => `${test}/`.startsWith(`${topLevelTest}/`);
   const started = new Set<string>();
   const outcomes: Outcome[] = [];
-  const messages: Message[] = [];
+  const entries: LogEntry[] = [];
   const printed: string[] = [];
   let test = name;
-  let open: Message | undefined;
+  let openEntry: LogEntry | undefined;
   for (const line of lines) {
-    const [, indent = '', verdict = '', ended = ''] = outcome.exec(line) ?? [];
-    const [, step, named = ''] = progress.exec(line) ?? [];
-    const [, file, number, text = ''] = message.exec(line) ?? [];
-    if (isOurs(ended) && (open === undefined || indent.length < 8)) {
-      outcomes.push({ name: ended, verdict, depth: ended === top ? 0 : indent.length / 4 });
-      open = undefined;
-    } else if (open !== undefined && line.startsWith(' '.repeat(8))) {
-      open.text.push(line.slice(8));
-    } else if (step !== undefined) {
-      if (isOurs(named)) test = named;
-      if (step === 'RUN') started.add(named);
-      open = undefined;
+    const [, indent = '', verdict = '', endedTest = ''] = outcomeLine.exec(line) ?? [];
+    const [, action, activeTest = ''] = progressLine.exec(line) ?? [];
+    const [, file, lineNumber, text = ''] = entryLine.exec(line) ?? [];
+    if (isSelected(endedTest) && (openEntry === undefined || indent.length < 8)) {
+      const depth = endedTest === topLevelTest ? 0 : indent.length / 4;
+      outcomes.push({ name: endedTest, verdict, depth });
+      openEntry = undefined;
+    } else if (openEntry !== undefined && line.startsWith(' '.repeat(8))) {
+      openEntry.lines.push(line.slice(8));
+    } else if (action !== undefined) {
+      if (isSelected(activeTest)) test = activeTest;
+      if (action === 'RUN') started.add(activeTest);
+      openEntry = undefined;
     } else if (file !== undefined) {
-      open = { test, file, line: Number(number), text: text === '' ? [] : [text] };
-      messages.push(open);
-    } else if (!closing.test(line)) {
+      openEntry = { test, file, line: Number(lineNumber), lines: text === '' ? [] : [text] };
+      entries.push(openEntry);
+    } else if (!summaryLine.test(line)) {
       printed.push(line);
     }
   }
-  return { started, outcomes, messages, printed };
+  return { topLevelTest, started, outcomes, entries, printed };
 }

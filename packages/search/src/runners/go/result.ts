@@ -1,53 +1,67 @@
-// What became of one Go test, and which subtests its run revealed.
+// Derives the result of one Go test from its output, and the subtests that the run revealed.
 import type { Exit, TestFailure, TestResult } from '../runner.js';
-import { crashIn, failureIn } from './failure.js';
-import type { Source } from './failure.js';
+import { findExitReason, findFailure } from './failure.js';
+import { mayIgnoreErrors } from './ignored-errors.js';
 import type { Outcome, Output } from './output.js';
+import { parsePanics } from './panic.js';
+import type { SourceRoots } from './source.js';
 
-/** An Exit with so many lines may have lost its beginning. */
-const linesMax = 2000;
-const lastLinesMax = 5;
+/** An `Exit` with this many lines may have lost the start of the output. */
+const exitLinesMax = 2000;
+const reasonLinesMax = 5;
+/** Higher exit codes mean that a signal killed the process. */
+const ownExitCodeMax = 128;
 
-export function resultOf(name: string, output: Output, exit: Exit, source: Source): TestResult {
-  const own = output.outcomes.filter((outcome) => outcome.name === name);
-  const failed = leavesOf(output.outcomes.filter(({ verdict }) => verdict === 'FAIL'));
-  const mayBeCut = exit.lines.length >= linesMax;
-  const retried = own.length > 1 ? { isRetried: true } : {};
-  if (exit.code === 0 && failed.length === 0) {
+export function toGoResult(
+  name: string,
+  output: Output,
+  exit: Exit,
+  roots: SourceRoots,
+): TestResult {
+  const outcomes = output.outcomes.filter((outcome) => outcome.name === name);
+  const failedTests = findLeaves(output.outcomes.filter(({ verdict }) => verdict === 'FAIL'));
+  const mayBeTruncated = exit.lines.length >= exitLinesMax;
+  const hasEnded = outcomes.length > 0;
+  const retried = outcomes.length > 1 ? { isRetried: true } : {};
+  if (exit.code === 0 && failedTests.length === 0) {
     const isSkipped = (test: Outcome): boolean =>
       test.verdict === 'SKIP' && `${name}/`.startsWith(`${test.name}/`);
-    if (own.length > 0 ? own.every(isSkipped) : output.outcomes.some(isSkipped)) {
+    if (hasEnded ? outcomes.every(isSkipped) : output.outcomes.some(isSkipped)) {
       return { status: 'skipped' };
     }
-    return own.length > 0 || mayBeCut ? { status: 'passed', ...retried } : { status: 'not-run' };
+    return hasEnded || mayBeTruncated ? { status: 'passed', ...retried } : { status: 'not-run' };
   }
 
-  const crash = exit.code === 0 ? undefined : crashIn(output.printed, source);
-  const hasBegun = own.length > 0 || output.started.has(name) || mayBeCut;
-  if (!hasBegun && output.started.size === 0 && crash === undefined) return { status: 'not-run' };
+  // Without a stack trace, a line that starts with `panic:` is ordinary output.
+  const panics = exit.code === 0 ? [] : parsePanics(output.printed);
+  const panic = panics.findLast(({ frames, isTimeout }) => frames.length > 0 || isTimeout);
+  const hasStarted = hasEnded || output.started.has(name) || mayBeTruncated;
+  if (!hasStarted && output.started.size === 0 && panic === undefined) return { status: 'not-run' };
 
-  // A subtest also fails with its parent, which prepares it and may check what it did.
-  const culprit = failed.find((test) => `${test}/`.startsWith(`${name}/`)) ?? failed[0];
-  const lastLines = output.printed.slice(-lastLinesMax);
-  const failure: TestFailure = failureIn(output, culprit, crash, source) ?? {
-    kind: own.length > 0 ? 'error' : 'crash',
-    message: [...lastLines, `the test binary exited with ${exit.code}`].join('\n'),
+  // A subtest also fails if its parent does, because the parent sets it up and may check its work.
+  const failedTest =
+    failedTests.find((test) => `${test}/`.startsWith(`${name}/`)) ?? failedTests[0];
+  const reason = exit.code > ownExitCodeMax ? [] : findExitReason(output.printed, reasonLinesMax);
+  const failure: TestFailure = findFailure(output, failedTest, panic, roots) ?? {
+    kind: hasEnded ? 'error' : 'crash',
+    message: [...reason, `the test binary exited with ${exit.code}`].join('\n'),
+    mayIgnoreErrors: mayIgnoreErrors([], roots, output.topLevelTest),
   };
-  const isInTestMain = own.length > 0 && culprit === undefined;
-  const phase = hasBegun ? isInTestMain && 'clean-up' : 'set-up';
+  const isInTestMain = hasEnded && failedTest === undefined;
+  const phase = hasStarted ? isInTestMain && 'clean-up' : 'set-up';
   return { status: 'failed', failure: phase ? { ...failure, phase } : failure, ...retried };
 }
 
-/** The innermost subtests that passed or failed. */
-export function subtestsOf(name: string, { outcomes }: Output): string[] {
-  const at = outcomes.findIndex((outcome) => outcome.name === name);
-  const depth = outcomes[at]?.depth ?? Infinity;
-  const end = outcomes.findIndex((outcome, i) => i > at && outcome.depth <= depth);
-  const below = outcomes.slice(at + 1, end === -1 ? undefined : end);
-  return leavesOf(below.filter(({ verdict }) => verdict !== 'SKIP'));
+/** Returns the innermost subtests that passed or failed. */
+export function findSubtests(name: string, { outcomes }: Output): string[] {
+  const start = outcomes.findIndex((outcome) => outcome.name === name);
+  const depth = outcomes[start]?.depth ?? Infinity;
+  const end = outcomes.findIndex((outcome, i) => i > start && outcome.depth <= depth);
+  const descendants = outcomes.slice(start + 1, end === -1 ? undefined : end);
+  return findLeaves(descendants.filter(({ verdict }) => verdict !== 'SKIP'));
 }
 
-function leavesOf(outcomes: readonly Outcome[]): string[] {
+function findLeaves(outcomes: readonly Outcome[]): string[] {
   return outcomes
     .filter(({ depth }, i) => (outcomes[i + 1]?.depth ?? 0) <= depth)
     .map(({ name }) => name);

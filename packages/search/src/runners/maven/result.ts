@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
-import { placeAt } from '../toolchain.js';
-import type { Place } from '../toolchain.js';
+import { toSourceLocation } from '../toolchain.js';
+import type { SourceLocation } from '../toolchain.js';
 import type { Classes } from './class-file.js';
 import type { Case, Problem } from './report.js';
 
@@ -22,6 +22,8 @@ type Frame = {
 };
 
 const frame = /^\s+at (?:\S*\/)?(\S+)\.([^.(]+)\(([^:)]+):(\d+)\)/;
+const frameworkClass =
+  /^(?:javax?|jdk|sun|kotlin|junit|org\.(?:junit|opentest4j|testng|assertj|hamcrest|awaitility|apache\.maven))\./;
 const noMessage = /^\s+(?:at \S.*\(.*\)|\.\.\. \d+ (?:more|trimmed))|^\s*$/;
 
 export function resultOf(cases: readonly Case[], exit: Exit, source: Source): TestResult {
@@ -58,12 +60,24 @@ function failureOf({ isAssertion, type, trace }: Problem, source: Source): TestF
     /^java\.util\.concurrent\.TimeoutException: \S+\(.*\) timed out after \d/.test(message);
   const kind = isAssertion ? 'assertion' : 'error';
   const phase = phaseIn(lines, source);
+  const origin = isAssertion || isTimeout ? undefined : findOrigin(lines, source);
   return {
     kind: isTimeout ? 'timeout' : kind,
     message,
+    ...(origin && { origin }),
     ...placeIn(lines, source),
     ...(phase && { phase }),
   };
+}
+
+/** Judges by the root cause, because `Future.get()` in the test wraps the application's exception. */
+function findOrigin(lines: readonly string[], { classes }: Source): TestFailure['origin'] {
+  const rootCause = lines.findLastIndex((line) => line.startsWith('Caused by: '));
+  const className = [...lines.slice(Math.max(0, rootCause)), ...lines]
+    .map((line) => frame.exec(line)?.[1])
+    .find((name) => name !== undefined && !frameworkClass.test(name));
+  if (className === undefined) return undefined;
+  return classes.has(className) ? 'test' : 'application';
 }
 
 /** By the method that JUnit called. The frames of JUnit itself do not tell: newer versions remove them. */
@@ -80,7 +94,7 @@ function phaseIn(lines: readonly string[], source: Source): TestFailure['phase']
 }
 
 /** The innermost frame in the test's own file, or else in another class of the tests, such as its parent. */
-function placeIn(lines: readonly string[], source: Source): Place {
+function placeIn(lines: readonly string[], source: Source): SourceLocation {
   const frames = framesIn(lines, source);
   const outermost = (name: string): string => name.replace(/\$.*/, '');
   const found =
@@ -89,7 +103,7 @@ function placeIn(lines: readonly string[], source: Source): Place {
   if (found === undefined) return {};
   const inPackage = join(...found.className.split('.').slice(0, -1), found.file);
   const file = join(source.testSourceDirectory, inPackage);
-  return placeAt(existsSync(file) ? file : inPackage, found.line, source.cwd);
+  return toSourceLocation(existsSync(file) ? file : inPackage, found.line, source.cwd);
 }
 
 /** Those in the classes of the tests. */

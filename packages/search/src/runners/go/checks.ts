@@ -1,0 +1,134 @@
+// Judges the statement that printed a message: whether it fails the test, and whether it reports an
+// error that the test got back. Go prints `t.Log` and `t.Error` alike, so only the source can tell.
+import type { TestFailure } from '../runner.js';
+import { isInTestFile } from './panic.js';
+import { findStatementEnd, findTestFunction, readSourceLine } from './source.js';
+import type { PrintedLocation, SourceLine, SourceRoots } from './source.js';
+
+export type Role = 'failure' | 'log' | 'unknown';
+
+/** A call that can print a message. `prefix` is the literal text that the message starts with. */
+type Call = { readonly role: Role; readonly prefix: string; readonly line: SourceLine };
+
+const helperDepthMax = 3;
+const reportingCall =
+  /(?:\b(?:[bcft]|t[bt\d]|\w*[a-z]T)|\bT\(\))\.(?:(Log|Skip)|Error|Fatal)f?\((?!\))\s*(?:"([^"%\\]*))?/g;
+const assertionCall =
+  /\b(?:assert|require|is|qt)\.\w+\(|(?:\b(?:Expect|Eventually|Consistently|So)|Ω|\.Assert|\.Check)\(/;
+const assertionHelper = /\b(?:assert|check|ensure|expect|must|require|verify)\w*\(/i;
+
+const errorValue = String.raw`(?:[\w.]+\.)?(?:e|err(?:[A-Z\d]\w*)?|(?!want|exp)[a-z]\w*Err|[a-z]err)|[\w.]+\.Err(?:\(\))?`;
+const errorArgument = new RegExp(
+  String.raw`[(,+]\s*(?:${errorValue})(?:\.Error\(\))?\s*(?=[,)])(,?\s*\)[\s}]*$)?`,
+);
+const errorCondition = new RegExp(
+  String.raw`\b(?:if|case) (?:.*[; ])?(?:${errorValue}) ([!=])= nil(?: && [^|{]*)? ?[{:]`,
+);
+const expectsNoError =
+  /\bExpect\(.*\.(?:(?:NotTo|ToNot|ShouldNot)\((?:\w+\.)?HaveOccurred|(?:To|Should)\((?:\w+\.)?Succeed)\(/;
+/** How testify and Gomega word an error where none was expected. */
+const errorMessages = [
+  /^(?:Received unexpected error|Unexpected error|Expected success, but got an error):$/m,
+  /^Expected nil, but got: &?[\w.]*err/im,
+  /^Expected\n\s+<[^>\n]*err[^]*\nto be nil$/im,
+];
+/** How assertion libraries word a nil error where one was expected. */
+const nilMessage =
+  /got nil|(?:not to|to not) be nil|<nil>: nil|^in chain: *$|^\.\.\. \w+ = nil$|\bexpected an error\W*$/im;
+
+export function findRole(location: PrintedLocation, message: string, roots: SourceRoots): Role {
+  const line = readSourceLine(location, roots);
+  const calls = line === undefined ? [] : findLikelyCalls(line, message, roots);
+  const [role = 'unknown', ...otherRoles] = new Set(calls.map((call) => call.role));
+  if (calls.length > 0) return otherRoles.length === 0 ? role : 'unknown';
+  if (line === undefined) return 'unknown';
+  // The application calls a logger that the test gave it, such as `t.Logf`.
+  if (!isInTestFile(location)) return 'log';
+  return assertionHelper.test(line.code[line.index] ?? '') ? 'failure' : 'unknown';
+}
+
+/** `message` is undefined if the process ended before it printed one. */
+export function classifyCheck(
+  location: PrintedLocation | undefined,
+  message: string | undefined,
+  roots: SourceRoots,
+): Pick<TestFailure, 'kind' | 'origin'> {
+  const line = location && readSourceLine(location, roots);
+  const isError =
+    message === undefined
+      ? expectsNoError.test(line?.code[line.index] ?? '')
+      : isErrorReport(line, message, roots);
+  return isError ? { kind: 'error', origin: 'application' } : { kind: 'assertion' };
+}
+
+function isErrorReport(line: SourceLine | undefined, message: string, roots: SourceRoots): boolean {
+  // Gomega's Eventually and Consistently assert on a state, even if they quote an error.
+  if (/^(?:Timed out|Failed) after [\d.]+s\./m.test(message)) return false;
+  if (errorMessages.some((pattern) => pattern.test(message))) return true;
+  if (line === undefined) return false;
+  const calls = findLikelyCalls(line, message, roots);
+  const statements = calls.length > 0 ? calls.map((call) => call.line) : [line];
+  return statements.every((statement) => reportsError(statement, message));
+}
+
+/** Returns the calls whose literal text matches the most of the message. */
+function findLikelyCalls(line: SourceLine, message: string, roots: SourceRoots): Call[] {
+  const calls = findCalls(line, roots, 0);
+  const matching = calls.filter(({ prefix }) => message.startsWith(prefix));
+  const longest = Math.max(...matching.map(({ prefix }) => prefix.length));
+  return matching.length === 0 ? calls : matching.filter(({ prefix }) => prefix.length === longest);
+}
+
+/** After `t.Helper()`, Go prints the line that called the helper, so this searches helpers too. */
+function findCalls(line: SourceLine, roots: SourceRoots, depth: number): Call[] {
+  const code = line.code[line.index] ?? '';
+  if (code.trim() === '') return [];
+  const isFollowedByFail = /\.Fail(?:Now)?\(\)/.test(`${code}${line.code[line.index + 1]}`);
+  const calls = [...(line.text[line.index] ?? '').matchAll(reportingCall)].map(
+    ([, logMethod, prefix = '']): Call => ({
+      role: logMethod === undefined || isFollowedByFail ? 'failure' : 'log',
+      prefix: prefix.trim(),
+      line,
+    }),
+  );
+  if (calls.length > 0) return calls;
+  if (assertionCall.test(code)) return [{ role: 'failure', prefix: '', line }];
+  if (depth === helperDepthMax) return [];
+  return [...code.matchAll(/(\w+)\(/g)].flatMap(([, name = '']) => {
+    const helper = findTestFunction(name, roots);
+    if (helper === undefined) return [];
+    const body = helper.code.slice(helper.index, findStatementEnd(helper.code, helper.index) + 1);
+    if (!body.some((text) => text.includes('Helper()'))) return [];
+    return body.flatMap((_, offset) =>
+      // The signature would match the helper's own name, unless the body is on the same line.
+      offset === 0 && body.length > 1
+        ? []
+        : findCalls({ ...helper, index: helper.index + offset }, roots, depth + 1),
+    );
+  });
+}
+
+function reportsError(line: SourceLine, message: string): boolean {
+  const { code, index } = line;
+  const operator = errorCondition.exec(findCondition(line))?.[1];
+  if (operator !== undefined) return operator === '!';
+  const statement = code
+    .slice(index, findStatementEnd(code, index) + 1)
+    .join(' ')
+    // A predicate such as `errors.Is(err, target)` does not show whether there was an error.
+    .replace(/\b(?:Is|As|is)(?:[A-Z]\w*)?\([^()]*\)/g, '');
+  const argument = errorArgument.exec(statement);
+  if (argument === null || nilMessage.test(message)) return false;
+  const actual = message.replace(/\b(?:want|expect)\w*[\s:=']+<nil>(?:\(<nil>\))?/gi, '');
+  // Other values may be nil too. The last argument is printed last.
+  const isLastArgument = argument[1] !== undefined;
+  return !(isLastArgument ? /<nil>\W*$/ : /<nil>/).test(actual);
+}
+
+/** Returns the line that opens the innermost block around a statement. */
+function findCondition({ code, index }: SourceLine): string {
+  const own = code[index] ?? '';
+  if (/\bif .*\{ /.test(own)) return own;
+  const indent = own.search(/\S/);
+  return code.slice(0, index).findLast((text) => text !== '' && text.search(/\S/) < indent) ?? '';
+}

@@ -1,0 +1,78 @@
+// Guesses from its source whether a Go test may have discarded an error before it failed.
+//
+// Without types, any result may be an error. A statement counts if it assigns the last result of a
+// call to `_`, or if it is a bare call or a `go` statement. Calls that cannot return an error of the
+// application do not count: those on or with the `testing.T`, assertions, and the utilities listed
+// below. Neither does code that has not run before the failure: deferred calls and other specs.
+import { findStatementEnd, findTestFunction, readSourceLine } from './source.js';
+import type { PrintedLocation, SourceLine, SourceRoots } from './source.js';
+
+const topLevelDeclaration = /^(?:func|var) /;
+const runsLater = /^(?:defer |(?:\w+\.)*(?:Cleanup|DeferCleanup|(?:Just)?After[A-Z]\w+)\()/;
+const spec = /^(?:\w+\.)?[FPX]?(?:It|Specify|DescribeTable)\(/;
+const testingParameter = /(\w+) \*?(?:testing\.\w+|(?:\w+\.)?(?:C|Gomega|WithT))\b/g;
+const blankAssignment = /(?:^|[ ,])_ :?= (?!range )([\w.]*\w\(.*)/;
+const bareCall = /^(?:go )?([\w.]*\w\(.*)/;
+const harmlessCalls = [
+  /^(?:func|close|delete|copy|clear|panic|recover|print|println|\w*[cC]ancel\w*)\(/,
+  /^(?:fmt|k?log|slog|\w*[lL]ogger|time|timer|ticker|wg|sync|atomic|context|runtime|os|flag|rand|sort|slices|strings|strconv|json)\./,
+  /^[\w.]+\.(?:(?:Wait|Done|R?Lock|R?Unlock|Signal|Broadcast|T)\(\)|Add\(-?\d+\))/,
+  /^(?:assert|require|is|qt|gomega|ginkgo|convey|GinkgoWriter)\./,
+  /^(?:\w+\.)?(?:(?:Expect|Eventually|Consistently)(?:WithOffset)?|Require|Assert|So|Convey)\(/,
+  /^\w+\.(?:No(?:t[A-Z]\w*|Error)|Error\w*|Equal\w*|Nil|True|False|Len|Empty|Contains)f?\(/,
+  /^(?:[FPX]?(?:Describe|Context|When|It|Specify|DescribeTable)|(?:Just)?Before[A-Z]\w+|By|Skip|Fail|Ginkgo\w+)\(/,
+];
+
+/**
+ * Checks the top-level function around each location, up to that line. If no location is in the
+ * function `testName`, the test failed in a helper, and all of that function is checked as well.
+ */
+export function mayIgnoreErrors(
+  locations: readonly PrintedLocation[],
+  roots: SourceRoots,
+  testName?: string,
+): boolean {
+  const lines = locations.flatMap((location) => readSourceLine(location, roots) ?? []);
+  const isInTest = ({ code, index }: SourceLine): boolean =>
+    code[findDeclaration(code, index)]?.startsWith(`func ${testName}(`) === true;
+  if (testName !== undefined && !lines.some(isInTest)) {
+    const test = findTestFunction(testName, roots);
+    if (test === undefined) return true;
+    lines.push({ ...test, index: findStatementEnd(test.code, test.index) });
+  }
+  return lines.length === 0 || lines.some(discardsResultBefore);
+}
+
+function findDeclaration(code: readonly string[], index: number): number {
+  return code.slice(0, index + 1).findLastIndex((line) => topLevelDeclaration.test(line));
+}
+
+function discardsResultBefore({ code, index: failingIndex }: SourceLine): boolean {
+  const start = Math.max(0, findDeclaration(code, failingIndex));
+  const scope = code.slice(start, failingIndex + 1).join('\n');
+  const testingNames = [...scope.matchAll(testingParameter)].map(([, name]) => name);
+  const testingValue = [...testingNames, String.raw`[\w.]*T\(\)`].join('|');
+  const usesTesting = new RegExp(String.raw`^(?:${testingValue})\.|[(,] ?(?:${testingValue})[,)]`);
+  const isHarmless = (call: string): boolean => harmlessCalls.some((pattern) => pattern.test(call));
+
+  for (let index = start; index < failingIndex; index += 1) {
+    const line = code[index]?.trim() ?? '';
+    const end = findStatementEnd(code, index);
+    if ((runsLater.test(line) || spec.test(line)) && end < failingIndex) {
+      index = end;
+      continue;
+    }
+    // An argument or an element on its own line looks like a statement.
+    const isOperand = /[,(.+|&=]$/.test(code[index - 1] ?? '') || code[end]?.endsWith(',') === true;
+    const discards = line.split(/; |\{ /).some((statement, position) => {
+      const assigned = blankAssignment.exec(statement)?.[1];
+      if (assigned !== undefined) return !isHarmless(assigned);
+      const call = position === 0 && isOperand ? undefined : bareCall.exec(statement)?.[1];
+      // The condition in `if x := f(); g(x) {` ends with a space or a brace, unlike a call.
+      if (call === undefined || (position > 0 && /\)(?: [!=<>].*)? \{?$/.test(call))) return false;
+      return !isHarmless(call) && !usesTesting.test(call);
+    });
+    if (discards) return true;
+  }
+  return false;
+}

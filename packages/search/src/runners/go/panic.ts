@@ -1,0 +1,123 @@
+// Parses the panics and stack traces that Go prints, and decides whose code panicked.
+
+export type Frame = {
+  /** The function with its import path, such as `net/http.(*Client).Do`. */
+  readonly name: string;
+  readonly file: string;
+  readonly line: number;
+};
+
+export type Panic = {
+  readonly message: string;
+  /** Package `testing` enforces -timeout with a panic. */
+  readonly isTimeout: boolean;
+  /** The stack of the goroutine that panicked, or of the test that hung. Innermost first. */
+  readonly frames: readonly Frame[];
+  readonly origin: 'test' | 'application';
+};
+
+export const goroutineHeader = /^\s*goroutine \d+ .*\]:$/;
+
+const panicHeader = /^(?:panic|fatal error):(?: |$)/;
+const frameLocation = /^\t(.+\.go):(\d+)(?: .*)?$/;
+const standardRoots = new Set(
+  `archive bufio bytes cmp compress container context crypto database debug embed encoding errors expvar
+   flag fmt go hash html image index internal io iter log maps math mime net os panic path plugin reflect
+   regexp runtime slices sort strconv strings sync syscall testing text time unicode unique vendor weak`.split(
+    /\s+/,
+  ),
+);
+const testFramework =
+  /github\.com\/(?:stretchr|onsi|smarty(?:streets)?|jtolds|frankban|matryer\/is|\w+\/check)\b|gopkg\.in\/check|gotest\.tools\/|\/gomock\./;
+
+/** The output of a whole command can contain one panic for each process. */
+export function parsePanics(lines: readonly string[]): Panic[] {
+  const [, ...blocks] = splitBefore(panicHeader, lines);
+  const panics = blocks.map(parsePanic);
+  // The runtime repeats the header if several goroutines fail at once, but prints one trace.
+  const traced = panics.filter(({ frames }) => frames.length > 0);
+  return traced.length > 0 ? traced : panics;
+}
+
+/** Builds a panic that a test framework recovered from, and reported with this stack trace. */
+export function toPanic(message: string, trace: readonly string[]): Panic {
+  const allFrames = parseFrames(trace);
+  // A deferred function may panic again. The original panic is the outermost one.
+  const frames = allFrames.slice(allFrames.findLastIndex(({ name }) => name === 'panic') + 1);
+  const culprit = frames.find(isProjectFrame);
+  // Using a `testing.T` after its test has ended is the test's mistake, whoever makes the call.
+  const isInTest =
+    /^panic: \w+ in goroutine after /.test(message) ||
+    (culprit !== undefined && isTestFrame(culprit));
+  return {
+    message,
+    isTimeout: message.startsWith('panic: test timed out'),
+    frames,
+    origin: isInTest ? 'test' : 'application',
+  };
+}
+
+/** Returns the innermost frame in a test file, or else the innermost one in the project. */
+export function findReportedFrame({ frames }: Panic): Frame | undefined {
+  return frames.find(isInTestFile) ?? frames.find(isProjectFrame);
+}
+
+export const isInTestFile = ({ file }: { readonly file: string }): boolean =>
+  file.endsWith('_test.go');
+
+/** Go prints each frame on two lines: the call, then its location. */
+export function parseFrames(trace: readonly string[]): Frame[] {
+  return trace.flatMap((text, i) => {
+    const [, file, line] = frameLocation.exec(text) ?? [];
+    const call = /^(?:created by )?(\S+?)(?:\([^()]*\)| in goroutine \d+)?$/.exec(
+      trace[i - 1] ?? '',
+    );
+    return file === undefined ? [] : [{ name: call?.[1] ?? '', file, line: Number(line) }];
+  });
+}
+
+function parsePanic(lines: readonly string[]): Panic {
+  const [head = [], ...goroutines] = splitBefore(goroutineHeader, lines);
+  // Package `testing` recovers and panics again, which repeats the message.
+  const end = head.findIndex((line) => /^(?:\tpanic: |\[signal |runtime stack:)/.test(line));
+  const message = head
+    .slice(0, end === -1 ? undefined : end)
+    .join('\n')
+    .replace(/ \[recovered(?:, repanicked)?\]$/, '');
+  if (!/^panic: test timed out|^fatal error: all goroutines are asleep/.test(message)) {
+    return toPanic(message, goroutines[0] ?? head);
+  }
+  const calls = (trace: readonly string[], name: string): boolean =>
+    trace.some((line) => line.startsWith(`testing.${name}(`));
+  // A goroutine in `T.Run` only waits for the subtest that hangs.
+  const hanging = goroutines.find((trace) => calls(trace, 'tRunner') && !calls(trace, '(*T).Run'));
+  return toPanic(head[0] ?? '', hanging ?? []);
+}
+
+/** The first block holds the lines before the first header. */
+function splitBefore(header: RegExp, lines: readonly string[]): string[][] {
+  const blocks: string[][] = [[]];
+  for (const line of lines) {
+    if (header.test(line)) blocks.push([]);
+    blocks.at(-1)?.push(line);
+  }
+  return blocks;
+}
+
+/**
+ * Excludes the standard library and test frameworks. The function name decides, because file paths
+ * depend on -trimpath and GOPATH.
+ */
+function isProjectFrame({ name, file }: Frame): boolean {
+  if (name === '') return !/(?:^|\/src\/)(?:runtime|testing)\//.test(file);
+  if (isInTestFile({ file })) return true;
+  const [root = ''] = name.split(name.includes('/') ? '/' : '.');
+  return !standardRoots.has(root) && !testFramework.test(name) && !file.endsWith('_testmain.go');
+}
+
+/** Test helpers that several packages share cannot be in `_test.go` files. */
+function isTestFrame(frame: Frame): boolean {
+  // The first two elements of an import path are the host and the owner.
+  const directories = frame.name.split('/').slice(2);
+  return isInTestFile(frame) || directories.some((name) => /^test(?:s|utils?)?(?:\.|$)/.test(name));
+}

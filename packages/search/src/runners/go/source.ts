@@ -1,0 +1,101 @@
+// Reads the Go source that a failure refers to. It works on lines, and assumes gofmt's layout.
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, isAbsolute, join } from 'node:path';
+import { readProjectFile } from '../files.js';
+import { toSourceLocation } from '../toolchain.js';
+import type { SourceLocation } from '../toolchain.js';
+
+export type SourceRoots = {
+  /** The directory of the Go package. */
+  readonly directory: string;
+  /** The directory of the user's command. */
+  readonly cwd: string;
+};
+
+/** A location as Go prints it. */
+export type PrintedLocation = { readonly file: string; readonly line: number };
+
+export type SourceLine = {
+  /** All lines of the file. */
+  readonly text: readonly string[];
+  /** The same lines without comments, and with empty string literals. */
+  readonly code: readonly string[];
+  /** Zero-based. */
+  readonly index: number;
+};
+
+const commentOrLiteral = /\/\/.*|\/\*[^]*?\*\/|`[^`]*`|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+'/g;
+
+export function resolveLocation(
+  location: PrintedLocation | undefined,
+  roots: SourceRoots,
+): SourceLocation {
+  if (location === undefined) return {};
+  const file = resolveFile(location.file, roots) ?? location.file;
+  return toSourceLocation(file, location.line, roots.cwd);
+}
+
+/** Returns undefined if the file cannot be read or has no such line. */
+export function readSourceLine(
+  { file, line }: PrintedLocation,
+  roots: SourceRoots,
+): SourceLine | undefined {
+  const path = resolveFile(file, roots);
+  const source = path === undefined ? undefined : tryRead(path);
+  if (source === undefined) return undefined;
+  const sourceLine = toSourceLine(source, line - 1);
+  return line >= 1 && line <= sourceLine.text.length ? sourceLine : undefined;
+}
+
+/** Returns the first line of a function or method that the package's test files declare. */
+export function findTestFunction(name: string, { directory }: SourceRoots): SourceLine | undefined {
+  if (!/^[\p{L}\p{N}_]+$/u.test(name) || !existsSync(directory)) return undefined;
+  const declaration = new RegExp(String.raw`^func (?:\([^)]*\) )?${name}[([]`, 'm');
+  for (const path of listTestFiles(directory)) {
+    const source = tryRead(path) ?? '';
+    const offset = source.search(declaration);
+    if (offset !== -1) return toSourceLine(source, source.slice(0, offset).split('\n').length - 1);
+  }
+  return undefined;
+}
+
+export function listTestFiles(directory: string): string[] {
+  return readdirSync(directory)
+    .filter((file) => /^[^._].*_test\.go$/.test(file))
+    .map((file) => join(directory, file));
+}
+
+/** Returns the index of the line that closes the brackets which the line at `start` opens. */
+export function findStatementEnd(code: readonly string[], start: number): number {
+  let depth = 0;
+  for (let index = start; index < code.length; index += 1) {
+    for (const bracket of code[index]?.match(/[(){}]/g) ?? []) {
+      depth = Math.max(0, depth + ('({'.includes(bracket) ? 1 : -1));
+    }
+    if (depth === 0) return index;
+  }
+  return code.length - 1;
+}
+
+/** Log entries have only the file name, and with -trimpath, frames have the import path. */
+function resolveFile(file: string, { directory }: SourceRoots): string | undefined {
+  const path = isAbsolute(file) ? file : join(directory, basename(file));
+  return existsSync(path) ? path : undefined;
+}
+
+function tryRead(path: string): string | undefined {
+  try {
+    return readProjectFile(path).toString();
+  } catch {
+    // The source only refines a result, so an unreadable file must not end the search.
+    return undefined;
+  }
+}
+
+function toSourceLine(source: string, index: number): SourceLine {
+  const code = source.replace(
+    commentOrLiteral,
+    (token) => (token.startsWith('/') ? '' : '""') + token.replace(/[^\n]/g, ''),
+  );
+  return { text: source.split('\n'), code: code.split('\n').map((line) => line.trimEnd()), index };
+}

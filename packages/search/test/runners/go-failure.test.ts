@@ -1,0 +1,207 @@
+// Tests how the Go runner finds and classifies a failure, given a test's source and its output.
+import { describe, expect, it } from 'vitest';
+import { parseOutput } from '../../src/runners/go/output.js';
+import { toGoResult } from '../../src/runners/go/result.js';
+import type { TestFailure } from '../../src/runners/runner.js';
+import { workbenchIn } from './workbench.js';
+
+const failLine = '--- FAIL: TestA (0.00s)';
+const zapWarning = '{"level":"warn","msg":"retrying of unary invoker failed"}';
+const helpers = `package p
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+func load(t *testing.T) {
+	t.Helper()
+	t.Logf("loading %s", key)
+	value, err := get()
+	must(t, err)
+	if value == "" {
+		t.Errorf("empty %s", key)
+	}
+}`;
+
+/** The body starts at line 2 of `a_test.go`. Without a body, the package has no source. */
+function readFailure(
+  body: string | undefined,
+  output: string[],
+  code = 1,
+): TestFailure | undefined {
+  const source = `func TestA(t *testing.T) {\n${body?.replace(/^/gm, '\t')}\n}\n`;
+  const { cwd } = workbenchIn(
+    body === undefined ? {} : { 'a_test.go': source, 'b_test.go': helpers },
+  );
+  const lines = ['=== RUN   TestA', ...output].flatMap((text) => text.split('\n'));
+  const roots = { directory: cwd, cwd };
+  return toGoResult('TestA', parseOutput(lines, 'TestA'), { code, lines }, roots).failure;
+}
+
+const entry = (line: number, text: string, file = 'a_test.go'): string =>
+  `    ${file}:${line}: ${text.replaceAll('\n', '\n        ')}`;
+
+describe('the reported failure', () => {
+  it('is the first failed check, without log entries or later failures', () => {
+    const output = [
+      entry(2, 'connecting'),
+      entry(130, '2026-01-02T10:00:00.000Z\tWARN\tlease lost', 'logger.go'),
+      entry(3, 'first'),
+      zapWarning,
+      entry(4, 'second'),
+      failLine,
+    ];
+
+    expect(readFailure('t.Log("connecting")\nt.Error("first")\nt.Fatal("second")', output)).toEqual(
+      {
+        kind: 'assertion',
+        message: 'first',
+        file: 'a_test.go',
+        line: 3,
+        mayIgnoreErrors: false,
+      },
+    );
+  });
+
+  it("is a helper's failure rather than its log entry", () => {
+    const output = [entry(2, 'loading a'), entry(2, 'empty a'), entry(2, 'loading b'), failLine];
+
+    expect(readFailure('load(t)', output)?.message).toBe('empty a');
+  });
+
+  it('is a log entry if t.FailNow follows it', () => {
+    const failure = readFailure('t.Log(err)\nt.FailNow()', [entry(2, 'EOF'), failLine]);
+
+    expect(failure).toMatchObject({ kind: 'error', message: 'EOF' });
+  });
+
+  it('has no message if the test only logged', () => {
+    const output = [entry(2, 'EOF'), zapWarning, failLine];
+
+    expect(readFailure('t.Log(err)', output)?.message).toBe('TestA failed without a message');
+  });
+
+  it('is the last entry of a test file if the source is missing', () => {
+    const output = [entry(2, 'connecting'), entry(3, 'gone'), entry(9, 'closed', 'a.go'), failLine];
+
+    expect(readFailure(undefined, output)).toMatchObject({
+      message: 'gone',
+      mayIgnoreErrors: true,
+    });
+  });
+
+  it('is a check that failed before the test was killed', () => {
+    const failure = readFailure('t.Error(err)\n<-done', [entry(2, 'EOF'), zapWarning], 137);
+
+    expect(failure).toMatchObject({ kind: 'error', message: 'EOF', line: 2 });
+  });
+
+  it.each([1, 137])('quotes no log line of a process that exited with %i', (code) => {
+    const failure = readFailure('t.Log(err)', [entry(2, 'EOF'), zapWarning], code);
+
+    expect(failure?.message).toBe(`the test binary exited with ${code}`);
+  });
+});
+
+describe('the kind of a failed check', () => {
+  const testify = (text: string): string =>
+    `\n\tError Trace:\ta_test.go:2\n\tError:      \t${text.replaceAll('\n', '\n\t            \t')}`;
+
+  it.each([
+    ['error', 't.Fatal(err)', 'EOF'],
+    ['error', 't.Errorf("put: %v", putErr)', 'put: EOF'],
+    ['error', 't.Fatal(response.Err())', 'EOF'],
+    ['error', 't.Fatalf("got %v, %v", response, err)', 'got <nil>, EOF'],
+    ['error', 't.Fatalf("got %v, want %v", err, test.wantErr)', 'got EOF, want <nil>'],
+    ['error', 'if err := put(); err != nil { t.Fatal("cannot put") }', 'cannot put'],
+    ['error', 'must(t, put())', 'EOF'],
+    ['error', 'load(t)', 'EOF'],
+    ['error', 'testutil.Ok(t, err)', 'EOF'],
+    ['error', 'require.NoError(t, put())', testify('Received unexpected error:\nEOF')],
+    ['error', 'assert.Nil(t, put())', testify('Expected nil, but got: &errors.errorString{}')],
+    ['error', 'g.Expect(put()).To(Succeed())', '\nExpected success, but got an error:\n    EOF'],
+    ['assertion', 't.Fatal("no err, (err)")', 'no err, (err)'],
+    ['assertion', 't.Fatalf("got %d, %v", count, err)', 'got 2, <nil>'],
+    ['assertion', 't.Fatalf("got %v, want %v", err, ErrLocked)', 'got <nil>, want locked'],
+    ['assertion', 'if err == nil { t.Fatalf("want %v", e) }', 'want locked'],
+    ['assertion', 'load(t)', 'empty a'],
+    ['assertion', 'require.Error(t, err)', testify('An error is expected but got nil.')],
+    ['assertion', 'assert.True(t, errors.Is(err, ErrLocked))', testify('Should be true')],
+    ['assertion', 'assert.Nil(t, value)', testify('Expected nil, but got: "a"')],
+    [
+      'assertion',
+      'g.Eventually(put).Should(Succeed())',
+      '\nTimed out after 1.0s.\nUnexpected error:',
+    ],
+  ])('is %s for %s with %j', (kind, statement, message) => {
+    const failure = readFailure(statement, [entry(2, message), failLine]);
+
+    expect([failure?.kind, failure?.origin]).toEqual([
+      kind,
+      kind === 'error' ? 'application' : undefined,
+    ]);
+  });
+
+  it.each([
+    [
+      'error',
+      'c.Assert(err, IsNil)',
+      '... value *errors.errorString = &errors.errorString{} ("EOF")',
+    ],
+    ['assertion', 'c.Assert(err, NotNil)', '... value = nil'],
+  ])("is %s for gocheck's %s", (kind, statement, message) => {
+    const output = ['a_test.go:2:', `    ${statement}`, message, 'OOPS: 1 FAILED', failLine];
+
+    expect(readFailure(statement, output)).toMatchObject({ kind, message, line: 2 });
+  });
+
+  it.each([
+    ['error', 'So(err, ShouldBeNil)'],
+    ['assertion', 'So(value, ShouldBeNil)'],
+  ])("is %s for GoConvey's %s", (kind, statement) => {
+    const output = [
+      "  * a_test.go \n  Line 2:\n  Expected: nil\n  Actual:   'EOF'\n1 total",
+      failLine,
+    ];
+
+    expect(readFailure(statement, output)).toMatchObject({
+      kind,
+      message: "Expected: nil\nActual:   'EOF'",
+      line: 2,
+    });
+  });
+});
+
+describe('mayIgnoreErrors', () => {
+  it.each([
+    [true, 'value, _ := store.Get(key)'],
+    [true, '_ = store.Put(key)'],
+    [true, 'store.Put(ctx,\n\tkey)'],
+    [true, 'go store.Run()'],
+    [true, 'go func() { b.Put(key) }()'],
+    [true, 'mutex.Lock(ctx)'],
+    [true, 'if value, _ := get(); value != "" {\n}'],
+    [false, '_, err := store.Get(key)'],
+    [false, 'value, _ := item.(string)\nfor i, _ := range keys() {\n}'],
+    [false, 'if err := put(); isFatal(err) {\n}'],
+    [false, 'defer store.Close()\ndefer func() {\n\t_ = store.Delete(key)\n}()'],
+    [false, 't.Cleanup(func() { store.Close() })\nseed(t, store)\nrequire.NoError(t, put())'],
+    [false, 'wg.Add(1)\nmu.Lock()\ncancel()\nclose(done)\ntime.Sleep(1)\nfmt.Println()'],
+    [false, 'ops := []Op{\n\tOpPut(a),\n\tOpPut(b),\n}'],
+    [false, '// store.Put(key)\ntext := `\nstore.Put(key)\n`'],
+  ])('is %s after %j', (expected, code) => {
+    const output = [entry(code.split('\n').length + 2, 'gone'), failLine];
+
+    const failure = readFailure(`${code}\nt.Fatal("gone")\nstore.Delete(key)`, output);
+
+    expect(failure).toMatchObject({ message: 'gone', mayIgnoreErrors: expected });
+  });
+
+  it('covers the test function if the failing line is in a helper', () => {
+    const output = [entry(14, 'empty a', 'b_test.go'), failLine];
+
+    expect(readFailure('load(t)', output)?.mayIgnoreErrors).toBe(false);
+    expect(readFailure('store.Put(key)\nload(t)', output)?.mayIgnoreErrors).toBe(true);
+  });
+});
