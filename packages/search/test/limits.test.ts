@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readAccepted } from '../src/findings/accepted.js';
 import { takeReport } from '../src/runners/ginkgo/report.js';
-import { preloadsOf } from '../src/runners/javascript/coverage-tools.js';
+import { findNycPreloads } from '../src/runners/javascript/coverage-tools.js';
 import { openChannel } from '../src/runners/javascript/events.js';
 import { findPackage } from '../src/runners/javascript/package-managers.js';
 import { classesIn } from '../src/runners/maven/class-file.js';
@@ -21,7 +21,7 @@ function oversize(path: string, limitMiB: number): string {
 it.each<[string, number, (directory: string, path: string) => unknown]>([
   ['corral-try.json', 16, (_, path) => readAccepted(path)],
   ['package.json', 64, (directory) => findPackage(directory)],
-  ['.nycrc', 64, (directory) => preloadsOf(['nyc'], directory)],
+  ['.nycrc', 64, (directory) => findNycPreloads(['nyc'], directory)],
   ['A.class', 64, (directory) => classesIn(directory)],
   ['TEST-A-run.xml', 256, (directory) => takeReports(directory, 'run')],
   ['ginkgo.json', 256, (_, path) => takeReport(path)],

@@ -2,7 +2,7 @@
 import { cargoRunner } from './cargo/runner.js';
 import { ginkgoRunner } from './go-commands/ginkgo.js';
 import { goRunner } from './go-commands/go-test.js';
-import { behindPackageScript } from './javascript/package-scripts.js';
+import { createPackageScriptRunner } from './javascript/package-scripts.js';
 import { javascriptRunners } from './javascript/runners.js';
 import { mavenRunner } from './maven/runner.js';
 import { pythonRunners } from './python/runners.js';
@@ -16,7 +16,7 @@ const direct = [
   cargoRunner,
   mavenRunner,
 ];
-const runners: readonly Runner[] = [...direct, behindPackageScript(direct)];
+const runners: readonly Runner[] = [...direct, createPackageScriptRunner(direct)];
 
 export function detectRunner(
   command: readonly string[],

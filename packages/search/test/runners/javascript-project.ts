@@ -1,43 +1,43 @@
-// A JavaScript project that has this repository's test runners installed.
+// Creates a temporary JavaScript project that has this repository's test runners installed.
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Runner, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
-const modules = join(import.meta.dirname, '../../../../node_modules');
+const modulesDir = join(import.meta.dirname, '../../../../node_modules');
 
-export function projectWith(
+export function createProject(
   files: Record<string, string>,
   env: RunnerContext['env'] = {},
 ): RunnerContext {
-  // As in a user's shell, which npm has not changed.
+  // Remove the directories that npm adds to PATH, because a user's shell does not have them.
   const directories = (process.env['PATH'] ?? '').split(delimiter);
-  const PATH = directories.filter((one) => !one.endsWith('node_modules/.bin')).join(delimiter);
-  const bench = workbenchIn({ 'package.json': '{}', ...files }, { PATH, ...env });
-  symlinkSync(modules, join(bench.cwd, 'node_modules'));
-  return bench;
+  const PATH = directories.filter((dir) => !dir.endsWith('node_modules/.bin')).join(delimiter);
+  const project = workbenchIn({ 'package.json': '{}', ...files }, { PATH, ...env });
+  symlinkSync(modulesDir, join(project.cwd, 'node_modules'));
+  return project;
 }
 
-/** Code for a project's tests that notes what has run. */
-export const note = (text: string): string =>
-  `process.getBuiltinModule('fs').appendFileSync('notes', ${JSON.stringify(`${text}\n`)})`;
+/** Returns code for the project's tests that appends `text` to a log, to show what has run. */
+export const logCall = (text: string): string =>
+  `process.getBuiltinModule('fs').appendFileSync('calls.log', ${JSON.stringify(`${text}\n`)})`;
 
-export function notesOf(bench: RunnerContext): readonly string[] {
-  const path = join(bench.cwd, 'notes');
+export function readLog(project: RunnerContext): readonly string[] {
+  const path = join(project.cwd, 'calls.log');
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [];
 }
 
-export const idsOf = (tests: readonly Test[]): readonly string[] => tests.map(({ id }) => id);
+export const listIds = (tests: readonly Test[]): readonly string[] => tests.map(({ id }) => id);
 
-/** Runs each test alone. The key is the last title. */
-export async function resultsOf(
+/** Runs each test alone. The results are keyed by the test's own title. */
+export async function runEachTest(
   runner: Runner,
   command: readonly string[],
-  bench: RunnerContext,
+  project: RunnerContext,
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};
-  for (const test of await runner.list(command, bench)) {
-    results[test.id.split(' > ').at(-1) ?? ''] = (await runAlone(test, bench)).result;
+  for (const test of await runner.list(command, project)) {
+    results[test.id.split(' > ').at(-1) ?? ''] = (await runAlone(test, project)).result;
   }
   return results;
 }

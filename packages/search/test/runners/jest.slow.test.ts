@@ -1,69 +1,69 @@
 import { describe, expect, it } from 'vitest';
 import { jest } from '../../src/runners/javascript/jest.js';
-import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node_modules/.bin/jest'];
-const config = (more: object = {}): string =>
-  JSON.stringify({ transform: {}, cacheDirectory: '<rootDir>/.cache', ...more });
+const formatConfig = (overrides: object = {}): string =>
+  JSON.stringify({ transform: {}, cacheDirectory: '<rootDir>/.cache', ...overrides });
 
 describe('jest', () => {
   it('lists what the command would run, and runs exactly one test', async () => {
-    const bench = projectWith({
-      'jest.config.json': config({
+    const project = createProject({
+      'jest.config.json': formatConfig({
         setupFilesAfterEnv: ['./set-up.js'],
         coverageThreshold: { global: { lines: 100 } },
       }),
-      'set-up.js': `beforeAll(() => ${note('set-up')});`,
+      'set-up.js': `beforeAll(() => ${logCall('set-up')});`,
       'a.test.js': `setInterval(() => {}, 1000);
         describe('lock', () => {
-          it('is taken', () => ${note('first')});
-          it('is taken', () => ${note('second')});
-          it('is taken (.*) "twice" ü', () => ${note('third')});
+          it('is taken', () => ${logCall('first')});
+          it('is taken', () => ${logCall('second')});
+          it('is taken (.*) "twice" ü', () => ${logCall('third')});
           it('is free', () => {});
           xit('is taken later', () => {});
         });
         describe('lease', () => {
-          beforeAll(() => ${note('before lease')});
-          it.concurrent('is taken', async () => ${note('lease')});
+          beforeAll(() => ${logCall('before lease')});
+          it.concurrent('is taken', async () => ${logCall('lease')});
         });`,
-      'b.test.js': `${note('loaded b')}; describe('lock', () => { it('is taken', () => {}); });`,
+      'b.test.js': `${logCall('loaded b')}; describe('lock', () => { it('is taken', () => {}); });`,
       'c.test.js': `it('is taken', () => {});`,
     });
     const flags = ['--watchAll', '--coverage', '-i', '-t', 'taken', 'a.test', 'b.test'];
 
-    const tests = await jest.list([...command, ...flags], bench);
-    expect(idsOf(tests)).toEqual([
+    const tests = await jest.list([...command, ...flags], project);
+    expect(listIds(tests)).toEqual([
       'a.test.js > lock > is taken',
       'a.test.js > lock > is taken #2',
       'a.test.js > lock > is taken (.*) "twice" ü',
       'a.test.js > lease > is taken',
       'b.test.js > lock > is taken',
     ]);
-    expect(notesOf(bench)).toEqual(['loaded b']);
+    expect(readLog(project)).toEqual(['loaded b']);
 
-    const { exit, result } = await runAlone(tests[1]!, bench);
+    const { exit, result } = await runAlone(tests[1]!, project);
     expect(result).toEqual({ status: 'passed' });
     expect(exit.code).toBe(0);
     expect(exit.lines.join('\n')).toContain('1 passed');
-    expect(notesOf(bench)).toEqual(['loaded b', 'set-up', 'second']);
+    expect(readLog(project)).toEqual(['loaded b', 'set-up', 'second']);
   });
 
-  it("leaves no trace in jest's own report of a failure", async () => {
-    const bench = projectWith({
-      'jest.config.json': config(),
+  it("adds no frames to the stack in jest's output", async () => {
+    const project = createProject({
+      'jest.config.json': formatConfig(),
       'a.test.js': `it('throws', () => { throw new Error('put'); });`,
     });
 
-    const { exit } = await runAlone((await jest.list(command, bench))[0]!, bench);
+    const { exit } = await runAlone((await jest.list(command, project))[0]!, project);
 
     const frames = exit.lines.filter((line) => /^\s+at /.test(line));
     expect(frames).toEqual([expect.stringContaining('a.test.js:1:')]);
   });
 
-  it('tells how a test failed', async () => {
-    const bench = projectWith({
-      'jest.config.json': config(),
+  it('reports the kind, message, location and phase of a failure', async () => {
+    const project = createProject({
+      'jest.config.json': formatConfig(),
       'a.test.js': `
         it('asserts', () => expect(1).toBe(2));
         it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
@@ -78,7 +78,7 @@ describe('jest', () => {
     });
     const file = 'a.test.js';
 
-    expect(await resultsOf(jest, [...command, '--bail', '-i'], bench)).toMatchObject({
+    expect(await runEachTest(jest, [...command, '--bail', '-i'], project)).toMatchObject({
       asserts: { failure: { kind: 'assertion', file, line: 2 } },
       throws: {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },

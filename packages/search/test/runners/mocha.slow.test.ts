@@ -1,23 +1,23 @@
 import { describe, expect, it } from 'vitest';
 import { mocha } from '../../src/runners/javascript/mocha.js';
 import { TestListingError } from '../../src/runners/runner.js';
-import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node_modules/.bin/mocha'];
 const suite = {
   'test/a.js': `describe('lock', () => {
-    before(() => ${note('before lock')});
-    it('is taken', () => ${note('first')});
-    it('is taken', () => ${note('second')});
-    it('is taken (.*) "twice" ü', () => ${note('third')});
+    before(() => ${logCall('before lock')});
+    it('is taken', () => ${logCall('first')});
+    it('is taken', () => ${logCall('second')});
+    it('is taken (.*) "twice" ü', () => ${logCall('third')});
     it('is pending');
   });`,
   'test/b.js': `setInterval(() => {}, 1000);
-  beforeEach(() => ${note('root hook')});
+  beforeEach(() => ${logCall('root hook')});
   describe('lock', () => {
-    before(() => ${note('before other')});
-    it('is taken', () => ${note('other')});
+    before(() => ${logCall('before other')});
+    it('is taken', () => ${logCall('other')});
   });`,
 };
 
@@ -32,47 +32,47 @@ describe('mocha', () => {
     expect(mocha.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
   });
 
-  it('lists without running, and runs exactly one test with the root hooks of other files', async () => {
-    const bench = projectWith(suite);
+  it('lists tests without running them, and runs exactly one test with the root hooks of other files', async () => {
+    const project = createProject(suite);
 
-    const tests = await mocha.list(command, bench);
-    expect(idsOf(tests)).toEqual([
+    const tests = await mocha.list(command, project);
+    expect(listIds(tests)).toEqual([
       'test/a.js > lock > is taken',
       'test/a.js > lock > is taken #2',
       'test/a.js > lock > is taken (.*) "twice" ü',
       'test/b.js > lock > is taken',
     ]);
     expect(tests[0]?.group).toBe('test/a.js > lock');
-    expect(notesOf(bench)).toEqual([]);
+    expect(readLog(project)).toEqual([]);
 
-    const { exit, result } = await runAlone(tests[1]!, bench);
+    const { exit, result } = await runAlone(tests[1]!, project);
     expect(result).toEqual({ status: 'passed' });
     expect(exit.lines.join('\n')).toContain('1 passing');
-    expect(notesOf(bench)).toEqual(['before lock', 'root hook', 'second']);
+    expect(readLog(project)).toEqual(['before lock', 'root hook', 'second']);
   });
 
-  it('applies filters and .only, which leave the ids as they are', async () => {
-    const bench = projectWith({
+  it('applies filters and .only, without changing the IDs', async () => {
+    const project = createProject({
       'test/a.js': `it('a', () => {}); specify.only('a', () => {}); specify.only('b', () => {});`,
     });
 
-    const tests = await mocha.list([...command, '--grep', 'b', '--invert'], bench);
+    const tests = await mocha.list([...command, '--grep', 'b', '--invert'], project);
 
-    expect(idsOf(tests)).toEqual(['test/a.js > a #2']);
-    expect((await runAlone(tests[0]!, bench)).result.status).toBe('passed');
+    expect(listIds(tests)).toEqual(['test/a.js > a #2']);
+    expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
   it('turns off the watch and parallel modes of a configuration file', async () => {
-    const bench = projectWith({ ...suite, '.mocharc.json': '{"watch":true,"parallel":true}' });
+    const project = createProject({ ...suite, '.mocharc.json': '{"watch":true,"parallel":true}' });
 
-    const [test] = await mocha.list(command, bench);
+    const [test] = await mocha.list(command, project);
 
-    expect((await runAlone(test!, bench)).result.status).toBe('passed');
-    expect(notesOf(bench)).toEqual(['before lock', 'first']);
+    expect((await runAlone(test!, project)).result.status).toBe('passed');
+    expect(readLog(project)).toEqual(['before lock', 'first']);
   });
 
-  it('tells how a test failed', async () => {
-    const bench = projectWith({
+  it('reports the kind, message, location and phase of a failure', async () => {
+    const project = createProject({
       'test/a.js': `const assert = require('assert'); let tries = 0;
         it('asserts', () => assert.ok(false, 'no lock'));
         it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
@@ -86,7 +86,7 @@ describe('mocha', () => {
     });
     const file = 'test/a.js';
 
-    expect(await resultsOf(mocha, command, bench)).toMatchObject({
+    expect(await runEachTest(mocha, command, project)).toMatchObject({
       asserts: { failure: { kind: 'assertion', message: 'no lock', file, line: 2 } },
       throws: {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
@@ -101,8 +101,11 @@ describe('mocha', () => {
     });
   });
 
-  it('says why it cannot list a suite that does not load', async () => {
-    const listing = mocha.list(command, projectWith({ 'test/a.js': 'throw new Error("broken")' }));
+  it('throws the load error of a suite that cannot be listed', async () => {
+    const listing = mocha.list(
+      command,
+      createProject({ 'test/a.js': 'throw new Error("broken")' }),
+    );
 
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/broken/);

@@ -1,26 +1,26 @@
 import { describe, expect, it } from 'vitest';
 import { nodeTest } from '../../src/runners/javascript/node-test.js';
-import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node', '--test'];
 const suite = {
   'test/[a].mjs': `import test, { after, before, describe, it } from 'node:test';
-    before(() => ${note('before file')});
-    after(async () => { await new Promise((done) => setImmediate(done)); ${note('after file')}; });
+    before(() => ${logCall('before file')});
+    after(async () => { await new Promise((done) => setImmediate(done)); ${logCall('after file')}; });
     describe('lock', () => {
-      before(() => ${note('before lock')});
-      it('is taken', () => ${note('first')});
-      it('is taken', () => ${note('second')});
-      it('is taken (.*) "twice" ü', () => ${note('third')});
+      before(() => ${logCall('before lock')});
+      it('is taken', () => ${logCall('first')});
+      it('is taken', () => ${logCall('second')});
+      it('is taken (.*) "twice" ü', () => ${logCall('third')});
       it('is skipped', { skip: true }, () => {});
     });
     describe('lease', () => {
-      before(() => ${note('before lease')});
-      it('is taken', () => ${note('lease')});
+      before(() => ${logCall('before lease')});
+      it('is taken', () => ${logCall('lease')});
     });
     await new Promise((done) => setTimeout(done, 150));
-    test('comes late', async (t) => { await t.test('inner', () => ${note('inner')}); });`,
+    test('comes late', async (t) => { await t.test('inner', () => ${logCall('inner')}); });`,
   'b.test.js': `const timer = setInterval(() => {}, 1000);
     const { test } = require('node:test');
     test('leaves a handle', () => {});
@@ -37,11 +37,11 @@ describe('node --test', () => {
     expect(nodeTest.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
   });
 
-  it('lists without running, and runs exactly one test', async () => {
-    const bench = projectWith(suite);
+  it('lists tests without running them, and runs exactly one test', async () => {
+    const project = createProject(suite);
 
-    const tests = await nodeTest.list([...command, '--watch'], bench);
-    expect(idsOf(tests)).toEqual([
+    const tests = await nodeTest.list([...command, '--watch'], project);
+    expect(listIds(tests)).toEqual([
       'b.test.js > leaves a handle',
       'b.test.js > closes it',
       'test/[a].mjs > lock > is taken',
@@ -50,33 +50,33 @@ describe('node --test', () => {
       'test/[a].mjs > lease > is taken',
       'test/[a].mjs > comes late',
     ]);
-    expect(notesOf(bench)).toEqual([]);
+    expect(readLog(project)).toEqual([]);
 
     for (const test of [tests[0]!, tests[3]!]) {
-      const { exit, result } = await runAlone(test, bench);
+      const { exit, result } = await runAlone(test, project);
       expect(result).toEqual({ status: 'passed' });
       expect(exit.code).toBe(0);
       expect(exit.lines.join('\n')).toMatch(/ pass 1\n/);
     }
-    expect(notesOf(bench)).toEqual(['before file', 'before lock', 'second', 'after file']);
-    expect((await runAlone(tests[6]!, bench)).result).toEqual({ status: 'passed' });
-    expect(notesOf(bench)).toContain('inner');
+    expect(readLog(project)).toEqual(['before file', 'before lock', 'second', 'after file']);
+    expect((await runAlone(tests[6]!, project)).result).toEqual({ status: 'passed' });
+    expect(readLog(project)).toContain('inner');
   });
 
   it("applies the user's files and name patterns", async () => {
-    const bench = projectWith(suite);
+    const project = createProject(suite);
 
     const tests = await nodeTest.list(
       [...command, '--test-name-pattern', 'closes', 'b.test.js'],
-      bench,
+      project,
     );
 
-    expect(idsOf(tests)).toEqual(['b.test.js > closes it']);
-    expect((await runAlone(tests[0]!, bench)).result.status).toBe('passed');
+    expect(listIds(tests)).toEqual(['b.test.js > closes it']);
+    expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
-  it('tells how a test failed', async () => {
-    const bench = projectWith({
+  it('reports the kind, message, location and phase of a failure', async () => {
+    const project = createProject({
       'a.test.js': `const { describe, it, before, afterEach } = require('node:test');
         it('asserts', (t) => t.test('inner', () => require('assert').ok(false, 'no lock')));
         it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
@@ -89,11 +89,11 @@ describe('node --test', () => {
         describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });
         it('exits', () => process.exit(0));`,
       'broken.test.js': `require('node:test');\nthrow new Error('broken');`,
-      'plain.test.js': `require('assert').ok(true);`,
+      'script.test.js': `require('assert').ok(true);`,
     });
     const file = 'a.test.js';
 
-    expect(await resultsOf(nodeTest, command, bench)).toMatchObject({
+    expect(await runEachTest(nodeTest, command, project)).toMatchObject({
       asserts: { failure: { kind: 'assertion', message: 'no lock', file, line: 2 } },
       throws: {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
@@ -107,7 +107,7 @@ describe('node --test', () => {
       'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
       exits: { status: 'failed', failure: { kind: 'crash' } },
       'broken.test.js': { failure: { message: 'broken', line: 2 } },
-      'plain.test.js': { status: 'passed' },
+      'script.test.js': { status: 'passed' },
     });
   });
 });

@@ -1,28 +1,28 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { behindPackageScript } from '../../src/runners/javascript/package-scripts.js';
+import { createPackageScriptRunner } from '../../src/runners/javascript/package-scripts.js';
 import { javascriptRunners } from '../../src/runners/javascript/runners.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { RunnerContext } from '../../src/runners/runner.js';
-import { idsOf, notesOf, projectWith } from './javascript-project.js';
+import { listIds, readLog, createProject } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
-const runner = behindPackageScript(javascriptRunners);
-const spec = `it('shows variables', () => {
+const runner = createPackageScriptRunner(javascriptRunners);
+const spec = `it('reports variables', () => {
   const { A, B, npm_package_name, npm_lifecycle_event } = process.env;
   throw new Error([A, B, npm_package_name, npm_lifecycle_event, global.preloaded].join());
 });
 it('is another', () => {});`;
 
-function packageWith(scripts: Record<string, string>, more: object = {}): RunnerContext {
-  return projectWith({
-    'package.json': JSON.stringify({ name: 'shop', scripts, ...more }),
+function createPackage(scripts: Record<string, string>, overrides: object = {}): RunnerContext {
+  return createProject({
+    'package.json': JSON.stringify({ name: 'shop', scripts, ...overrides }),
     'src/a.js': spec,
     'preload.js': 'global.preloaded = true',
   });
 }
 
-describe('a runner behind a package script', () => {
+describe('a runner in a package script', () => {
   it.each([
     ['npm test', true],
     ['npm t', true],
@@ -39,47 +39,47 @@ describe('a runner behind a package script', () => {
     ['npx eslint', false],
     ['mocha', false],
   ])('is recognized in %s: %s', (line, expected) => {
-    const bench = packageWith({
+    const project = createPackage({
       test: 'npm run unit',
       unit: 'mocha',
       serve: 'node a.js | tee log',
     });
 
-    expect(runner.recognizes(line.split(' '), bench)).toBe(expected);
+    expect(runner.recognizes(line.split(' '), project)).toBe(expected);
   });
 
-  it('runs the steps before it once, and the runner without npm', async () => {
-    const bench = packageWith({
-      pretest: 'echo pre >> notes',
+  it('runs the preceding steps once, and starts the runner without npm', async () => {
+    const project = createPackage({
+      pretest: 'echo pre >> calls.log',
       test: 'mkdir dist && cp src/a.js dist && A="a b" npm run unit --',
       unit: `cross-env B='c' mocha dist/*.js`,
-      posttest: 'echo post >> notes',
+      posttest: 'echo post >> calls.log',
     });
 
-    const tests = await runner.list(['npm', 'test', '--', '-g', 'shows var'], bench);
-    expect(idsOf(tests)).toEqual(['dist/a.js > shows variables']);
+    const tests = await runner.list(['npm', 'test', '--', '-g', 'reports var'], project);
+    expect(listIds(tests)).toEqual(['dist/a.js > reports variables']);
 
     expect(tests[0]!.start().invocation.words.slice(0, 2)).toEqual(['mocha', 'dist/a.js']);
-    expect((await runAlone(tests[0]!, bench)).result.failure?.message).toBe('a b,c,shop,unit,');
-    expect(notesOf(bench)).toEqual(['pre']);
+    expect((await runAlone(tests[0]!, project)).result.failure?.message).toBe('a b,c,shop,unit,');
+    expect(readLog(project)).toEqual(['pre']);
   });
 
   it('expands the variables of an assignment in each run, and preloads what nyc would', async () => {
     const test = 'A=${ETCD_ENDPOINTS%%,*} nyc --reporter text mocha src';
-    const bench = packageWith({ test }, { nyc: { require: ['./preload.js'] } });
-    const below = { ...bench, cwd: join(bench.cwd, 'src') };
+    const project = createPackage({ test }, { nyc: { require: ['./preload.js'] } });
+    const subdirContext = { ...project, cwd: join(project.cwd, 'src') };
 
-    const run = (await runner.list(['npm', 'test'], below))[0]!.start();
+    const run = (await runner.list(['npm', 'test'], subdirContext))[0]!.start();
     const env = { ...run.invocation.env, ETCD_ENDPOINTS: 'one,two' };
-    const { failure } = run.read(await bench.exec({ ...run.invocation, env }));
+    const { failure } = run.read(await project.exec({ ...run.invocation, env }));
 
     expect(failure).toMatchObject({ message: 'one,,shop,test,true', file: 'a.js', line: 3 });
   });
 
-  it('runs the installed program of npx', async () => {
-    const tests = await runner.list(['npx', 'mocha', 'src', '-g', 'another'], packageWith({}));
+  it('runs the locally installed program for npx', async () => {
+    const tests = await runner.list(['npx', 'mocha', 'src', '-g', 'another'], createPackage({}));
 
-    expect(idsOf(tests)).toEqual(['src/a.js > is another']);
+    expect(listIds(tests)).toEqual(['src/a.js > is another']);
   });
 
   it.each([
@@ -92,11 +92,11 @@ describe('a runner behind a package script', () => {
     ['npm run test', 'calls itself'],
     ['npx --workspaces mocha', 'npx is called with --workspaces'],
     ['ls missing && mocha', '"ls missing", which runs before the tests, exited with'],
-  ])('cannot be listed in %s', async (test, reason) => {
-    const bench = packageWith({ test });
-    expect(runner.recognizes(['npm', 'test'], bench)).toBe(true);
+  ])('rejects the script %s', async (test, reason) => {
+    const project = createPackage({ test });
+    expect(runner.recognizes(['npm', 'test'], project)).toBe(true);
 
-    const listing = runner.list(['npm', 'test'], bench);
+    const listing = runner.list(['npm', 'test'], project);
 
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { vitest } from '../../src/runners/javascript/vitest.js';
-import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node_modules/.bin/vitest'];
-const config = (test: object): string =>
+const formatConfig = (test: object): string =>
   `export default ${JSON.stringify({ cacheDir: '.cache', test: { globals: true, ...test } })}`;
 
 describe('vitest', () => {
@@ -17,73 +17,73 @@ describe('vitest', () => {
   });
 
   it('lists what the command would run, and runs exactly one test', async () => {
-    const bench = projectWith({
-      'vitest.config.mjs': config({
+    const project = createProject({
+      'vitest.config.mjs': formatConfig({
         watch: true,
         coverage: { enabled: true, thresholds: { lines: 100 } },
         reporters: ['tap-flat'],
         setupFiles: ['./set-up.js'],
       }),
-      'set-up.js': `beforeAll(() => ${note('set-up')});`,
+      'set-up.js': `beforeAll(() => ${logCall('set-up')});`,
       'a.test.js': `setInterval(() => {}, 1000);
         describe('lock', () => {
-          it.each([1, 2])('is taken', (n) => n === 1 ? ${note('first')} : ${note('second')});
-          it('is taken (.*) "twice" ü', () => ${note('third')});
+          it.each([1, 2])('is taken', (n) => n === 1 ? ${logCall('first')} : ${logCall('second')});
+          it('is taken (.*) "twice" ü', () => ${logCall('third')});
           it('is free', () => {});
           it('is taken later');
         });
         describe('lease', () => {
-          beforeAll(() => ${note('before lease')});
-          it('is taken', () => ${note('lease')});
+          beforeAll(() => ${logCall('before lease')});
+          it('is taken', () => ${logCall('lease')});
         });`,
-      'aa.test.js': `${note('loaded')}; describe('lock', () => { it('is taken', () => {}); });`,
+      'aa.test.js': `${logCall('loaded')}; describe('lock', () => { it('is taken', () => {}); });`,
       'c.test.js': `it('is taken', () => {});`,
     });
 
     const tests = await vitest.list(
       [...command, 'watch', '--coverage', '-t', 'taken', 'a.test'],
-      bench,
+      project,
     );
-    expect(idsOf(tests)).toEqual([
+    expect(listIds(tests)).toEqual([
       'a.test.js > lock > is taken',
       'a.test.js > lock > is taken #2',
       'a.test.js > lock > is taken (.*) "twice" ü',
       'a.test.js > lease > is taken',
       'aa.test.js > lock > is taken',
     ]);
-    expect(notesOf(bench)).toEqual(['loaded']);
+    expect(readLog(project)).toEqual(['loaded']);
 
-    const { exit, result } = await runAlone(tests[1]!, bench);
+    const { exit, result } = await runAlone(tests[1]!, project);
     expect(result).toEqual({ status: 'passed' });
     expect(exit.code).toBe(0);
     expect(exit.lines.join('\n')).toMatch(/ok 1 - .* # SKIP\nok 2 - .* is taken # time/);
-    expect(notesOf(bench)).toEqual(['loaded', 'set-up', 'second']);
+    expect(readLog(project)).toEqual(['loaded', 'set-up', 'second']);
   });
 
-  it('keeps projects apart', async () => {
-    const project = (name: string): object => ({
+  it('lists and runs a test separately for each project', async () => {
+    const defineProject = (name: string): object => ({
       test: { name, globals: true, env: { NAME: name } },
     });
-    const bench = projectWith({
-      'vitest.config.mjs': config({ projects: [project('v2'), project('v3')] }),
+    const project = createProject({
+      'vitest.config.mjs': formatConfig({ projects: [defineProject('v2'), defineProject('v3')] }),
       'a.test.js': `it('puts', () => { throw new Error(process.env.NAME); });`,
     });
 
-    const tests = await vitest.list(command, bench);
+    const tests = await vitest.list(command, project);
 
-    expect(idsOf(tests)).toEqual(['[v2] a.test.js > puts', '[v3] a.test.js > puts']);
-    const { exit, result } = await runAlone(tests[1]!, bench);
+    expect(listIds(tests)).toEqual(['[v2] a.test.js > puts', '[v3] a.test.js > puts']);
+    const { exit, result } = await runAlone(tests[1]!, project);
     expect(result.failure?.message).toBe('v3');
     expect(exit.lines.join('\n')).toMatch(/Tests +1 failed \(1\)/);
   });
 
-  it('says why there is nothing to list', async () => {
-    await expect(vitest.list(command, projectWith({}))).rejects.toThrow('No test files found');
+  it('throws the error of vitest if there are no test files', async () => {
+    await expect(vitest.list(command, createProject({}))).rejects.toThrow('No test files found');
   });
 
-  it('tells how a test failed', async () => {
-    const bench = projectWith({
-      'vitest.config.mjs': config({}),
+  it('reports the kind, message, location and phase of a failure', async () => {
+    const project = createProject({
+      'vitest.config.mjs': formatConfig({}),
       'a.test.ts': `type Gone = {\n}; let tries: number = 0;
         it('asserts', () => expect(1).toBe(2));
         it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
@@ -97,7 +97,7 @@ describe('vitest', () => {
     });
     const file = 'a.test.ts';
 
-    const results = await resultsOf(vitest, [...command, 'run'], bench);
+    const results = await runEachTest(vitest, [...command, 'run'], project);
 
     expect(results['asserts']?.failure).toEqual({
       kind: 'assertion',

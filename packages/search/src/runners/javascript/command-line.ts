@@ -1,8 +1,8 @@
-// Command lines of programs that run on Node: which program it is, and its flags.
+// Parses and edits the command lines of programs that run on Node.
 import { basename } from 'node:path';
 
-/** Node's flags whose value can be the next word. */
-const takesValue = new RegExp(
+/** Matches the flags of Node whose value may be the next argument. */
+const valueFlagPattern = new RegExp(
   `^(-r|-C|--(${[
     'require|import|loader|experimental-loader|conditions|env-file(-if-exists)?|input-type|title',
     'disable-warning|redirect-warnings|unhandled-rejections|dns-result-order|icu-data-dir',
@@ -15,56 +15,59 @@ const takesValue = new RegExp(
 
 export type NodeCommand = {
   readonly node: string;
-  /** Each with its value, if that is a word of its own. */
+  /** Each entry is a flag, followed by its value if that is a separate argument. */
   readonly flags: readonly (readonly string[])[];
   /** The script and its arguments, or the files of `--test`. */
-  readonly rest: readonly string[];
+  readonly operands: readonly string[];
 };
 
-export function parseNode([node = '', ...words]: readonly string[]): NodeCommand | undefined {
+export function parseNodeCommand([node = '', ...args]: readonly string[]): NodeCommand | undefined {
   if (!/^node(js|\d+)?$/.test(basename(node))) return undefined;
   const flags: string[][] = [];
-  while (words[0]?.startsWith('-') === true) {
-    const flag = words.splice(0, takesValue.test(words[0]) ? 2 : 1);
+  while (args[0]?.startsWith('-') === true) {
+    const flag = args.splice(0, valueFlagPattern.test(args[0]) ? 2 : 1);
     if (flag[0] === '--') break;
     flags.push(flag);
   }
-  return { node, flags, rest: words };
+  return { node, flags, operands: args };
 }
 
 export type ProgramCommand = {
-  /** Up to the program itself: `mocha`, or `node --inspect node_modules/mocha/bin/mocha.js`. */
-  readonly start: readonly string[];
+  /** The command up to and including the program: `mocha`, or `node --inspect node_modules/mocha/bin/mocha.js`. */
+  readonly program: readonly string[];
   readonly args: readonly string[];
 };
 
-/** If the command starts a program whose file name, without extension, matches. */
-export function parseProgram(command: readonly string[], name: RegExp): ProgramCommand | undefined {
-  const node = parseNode(command);
-  const [program = '', ...args] = node?.rest ?? command;
-  if (!name.test(basename(program).replace(/\.[cm]?js$/, ''))) return undefined;
-  // A script of the user's that happens to have the name is not the runner.
-  const isScript = node !== undefined || /\.[cm]?js$/.test(program);
-  if (isScript && !/(^|\/)(node_modules|\.?bin)\//.test(program)) return undefined;
-  return { start: command.slice(0, command.length - args.length), args };
+/** Returns undefined unless the program's file name, without its extension, matches `namePattern`. */
+export function parseProgramCommand(
+  command: readonly string[],
+  namePattern: RegExp,
+): ProgramCommand | undefined {
+  const node = parseNodeCommand(command);
+  const [path = '', ...args] = node?.operands ?? command;
+  if (!namePattern.test(basename(path).replace(/\.[cm]?js$/, ''))) return undefined;
+  // A script of the user's may happen to have the same name as the runner.
+  const isScript = node !== undefined || /\.[cm]?js$/.test(path);
+  if (isScript && !/(^|\/)(node_modules|\.?bin)\//.test(path)) return undefined;
+  return { program: command.slice(0, command.length - args.length), args };
 }
 
-/** Removes flags in the forms `--flag` and `--flag=value`, and those of `withValue` also as `--flag value`. */
-export function withoutFlags(
+/** Removes the forms `--flag` and `--flag=value`, and for `valueFlags` also `--flag value`. */
+export function removeFlags(
   args: readonly string[],
-  switches: readonly string[],
-  withValue: readonly string[] = [],
+  booleanFlags: readonly string[],
+  valueFlags: readonly string[] = [],
 ): readonly string[] {
-  return args.filter((word, index) => {
-    const [name = ''] = word.split('=');
-    const before = args[index - 1] ?? '';
-    if (withValue.includes(before)) return false;
-    if (switches.includes(before) && /^(true|false)$/.test(word)) return false;
-    return !switches.includes(name) && !withValue.includes(name);
+  return args.filter((arg, index) => {
+    const [name = ''] = arg.split('=');
+    const previous = args[index - 1] ?? '';
+    if (valueFlags.includes(previous)) return false;
+    if (booleanFlags.includes(previous) && /^(true|false)$/.test(arg)) return false;
+    return !booleanFlags.includes(name) && !valueFlags.includes(name);
   });
 }
 
-/** Adds flags behind the user's, but before a `--`. */
-export function withFlags(args: readonly string[], flags: readonly string[]): readonly string[] {
+/** Adds flags after the user's, but before any `--`. */
+export function addFlags(args: readonly string[], flags: readonly string[]): readonly string[] {
   return args.toSpliced(args.includes('--') ? args.indexOf('--') : args.length, 0, ...flags);
 }

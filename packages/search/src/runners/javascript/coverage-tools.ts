@@ -1,44 +1,46 @@
-// nyc, c8 and istanbul in front of a runner. They are left out: they are slow, runs would share their files, and one
-// test misses any threshold. What nyc is told to preload has to be loaded all the same.
+// Recognizes nyc, c8 and istanbul in front of a runner. Corral omits them, because they are slow,
+// runs would share their files, and a single test misses any coverage threshold. The modules that
+// nyc would preload must still be loaded.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readProjectFile } from '../files.js';
 import { TestListingError } from '../runner.js';
-import { parseProgram } from './command-line.js';
+import { parseProgramCommand } from './command-line.js';
 import { findPackage } from './package-managers.js';
 
-export function isCoverageTool(words: readonly string[]): boolean {
-  return parseProgram(words, /^(nyc|c8|istanbul)$/) !== undefined;
+export function isCoverageTool(command: readonly string[]): boolean {
+  return parseProgramCommand(command, /^(nyc|c8|istanbul)$/) !== undefined;
 }
 
-/** `words` are the tool and its own arguments. */
-export function preloadsOf(words: readonly string[], cwd: string): readonly string[] {
-  const args = parseProgram(words, /^nyc$/)?.args.flatMap((word) => word.split(/=(.*)/, 2));
+/** `command` is the coverage tool with its own arguments, without the command that it wraps. */
+export function findNycPreloads(command: readonly string[], cwd: string): readonly string[] {
+  const args = parseProgramCommand(command, /^nyc$/)?.args.flatMap((arg) => arg.split(/=(.*)/, 2));
   if (args === undefined) return [];
-  const valuesOf = (flag: RegExp): string[] => args.filter((_, i) => flag.test(args[i - 1] ?? ''));
-  const found = findPackage(cwd);
-  const usual = ['', '.json', '.yml', '.yaml'].map((end) => `.nycrc${end}`);
+  const findFlagValues = (flag: RegExp): string[] =>
+    args.filter((_, i) => flag.test(args[i - 1] ?? ''));
+  const npmPackage = findPackage(cwd);
+  const rcFileNames = ['', '.json', '.yml', '.yaml'].map((extension) => `.nycrc${extension}`);
   const path = [
-    ...valuesOf(/^--nycrc-path$/),
-    ...usual,
+    ...findFlagValues(/^--nycrc-path$/),
+    ...rcFileNames,
     'nyc.config.js',
     'nyc.config.cjs',
     'nyc.config.mjs',
   ]
-    .map((name) => join(found?.root ?? cwd, name))
-    .find((one) => existsSync(one));
+    .map((name) => join(npmPackage?.root ?? cwd, name))
+    .find((candidate) => existsSync(candidate));
   return [
-    ...valuesOf(/^(-i|--require)$/),
-    ...required(found?.manifest['nyc']),
-    ...(path === undefined ? [] : requiredBy(path)),
+    ...findFlagValues(/^(-i|--require)$/),
+    ...getPreloads(npmPackage?.manifest['nyc']),
+    ...(path === undefined ? [] : readPreloads(path)),
   ];
 }
 
-function requiredBy(path: string): readonly string[] {
+function readPreloads(path: string): readonly string[] {
   const text = readProjectFile(path).toString();
   if (!/\brequire['"]?\s*:/.test(text)) return [];
   try {
-    return required(JSON.parse(text));
+    return getPreloads(JSON.parse(text));
   } catch {
     throw new TestListingError(
       `cannot read the modules that nyc preloads, because ${path} is not JSON`,
@@ -46,6 +48,6 @@ function requiredBy(path: string): readonly string[] {
   }
 }
 
-function required(config: unknown): readonly string[] {
+function getPreloads(config: unknown): readonly string[] {
   return [(config as { require?: string | string[] } | null | undefined)?.require ?? []].flat();
 }

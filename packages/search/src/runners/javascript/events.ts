@@ -1,35 +1,51 @@
-// How a plugin inside a runner talks to Corral: it gets its request in a variable, and appends events to a side file.
-// Each event is written at once, so that the file is usable after the process has died.
+// The channel between Corral and a plug-in inside a test runner. The plug-in reads its request from
+// an environment variable, and appends events to a file (see plugins/javascript/events.cjs).
 import { randomUUID } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
-import type { TestFailure, RunnerContext } from '../runner.js';
+import type { RunnerContext, TestFailure } from '../runner.js';
 
-export type Listed = {
-  readonly type: 'test';
-  /** Absolute. */
-  readonly file: string;
-  /** The suites around it, then its own title, numbered where it repeats. Empty if the unit is the file. */
-  readonly titles: readonly string[];
-  readonly project?: string;
+export type PluginOptions = {
+  /** The test to run. Without one, the plug-in lists the tests. */
+  readonly selected?: ListedTest;
+  /** Makes mocha load only the file of the selected test. */
+  readonly loadsOneFile?: boolean;
+  /** The path of the project's jest-circus. */
+  readonly circusPath?: string;
+  readonly jestMajor?: number;
 };
 
-export type Failed = {
+/** `path` is the file that receives the events. */
+export type PluginRequest = PluginOptions & { readonly path: string };
+
+export type ListedTest = {
+  readonly type: 'test';
+  /** An absolute path. */
+  readonly file: string;
+  /**
+   * The titles of the enclosing suites, then the test's title, which is numbered if it repeats.
+   * Empty if the whole file is one unit.
+   */
+  readonly titles: readonly string[];
+  readonly project?: string | undefined;
+};
+
+export type FailedEvent = {
   readonly type: 'failed';
   readonly kind: TestFailure['kind'];
   readonly message: string;
-  /** Those of the error and of its causes. */
+  /** The stacks of the error and of its causes. */
   readonly stack: string;
   readonly phase?: TestFailure['phase'];
 };
 
-export type Event =
-  | Listed
-  | Failed
+export type PluginEvent =
+  | ListedTest
+  | FailedEvent
   | {
       readonly type: 'runner';
       readonly major: number;
+      /** The runner's active modes in which the plug-in does not work, such as `watch`. */
       readonly modes?: readonly string[];
       readonly reporters?: readonly string[];
     }
@@ -38,94 +54,23 @@ export type Event =
 
 export type Channel = {
   readonly env: Readonly<Record<string, string>>;
-  events(): readonly Event[];
+  events(): readonly PluginEvent[];
 };
 
-/** For one process. Without a `selected` test the plugin lists. */
-export function openChannel(bench: RunnerContext, selected?: Listed, more: object = {}): Channel {
-  const path = join(bench.scratch, `events-${randomUUID()}.jsonl`);
-  return {
-    env: { CORRAL_TEST_REQUEST: JSON.stringify({ path, selected, ...more }) },
-    events: () => readEvents(path),
-  };
+/** Each run needs its own channel. */
+export function openChannel(context: RunnerContext, options: PluginOptions = {}): Channel {
+  const path = join(context.scratch, `events-${randomUUID()}.jsonl`);
+  const request: PluginRequest = { path, ...options };
+  return { env: { CORRAL_TEST_REQUEST: JSON.stringify(request) }, events: () => readEvents(path) };
 }
 
-/** Returns the path. The source is CommonJS, and can use what the prelude defines. */
-export function writePlugin(bench: RunnerContext, name: string, source: string): string {
-  const path = join(bench.scratch, `corral-${name}.cjs`);
-  writeFileSync(path, `${prelude}\n${source}`);
-  return path;
-}
-
-function readEvents(path: string): readonly Event[] {
+function readEvents(path: string): readonly PluginEvent[] {
   try {
-    // What follows the last newline was cut off by the death of the process.
+    // Text after the last newline is an event that the process did not finish writing.
     const lines = readOutput(path).split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line) as Event);
+    return lines.map((line) => JSON.parse(line) as PluginEvent);
   } catch (error) {
     rethrowIfTooLarge(error);
     return [];
   }
 }
-
-// Functions are taken early, since tests replace them with stubs.
-const prelude = String.raw`'use strict';
-const { appendFileSync } = require('fs');
-const exit = process.exit.bind(process);
-const directory = process.cwd();
-const request = JSON.parse(process.env.CORRAL_TEST_REQUEST || '{}');
-const selected = request.selected;
-
-function emit(type, fields) {
-  appendFileSync(request.path, JSON.stringify(Object.assign({ type }, fields)) + '\n');
-}
-
-function withCauses(error, all = []) {
-  if (all.includes(error) || all.length >= 10) return all;
-  all.push(error);
-  if (Object(error) !== error) return all;
-  if (Array.isArray(error.errors)) error.errors.forEach((one) => withCauses(one, all));
-  if (error.cause !== undefined && error.cause !== null) withCauses(error.cause, all);
-  return all;
-}
-
-function messageOf(error) {
-  if (typeof error === 'string') return error;
-  if (!error || typeof error.message !== 'string') return require('util').inspect(error);
-  return error.message || String(error.code || error.name);
-}
-
-// A check that fails in a callback reaches the runner as an uncaught exception, and is still an assertion.
-function emitFailure(error, kind, phase) {
-  const all = withCauses(error);
-  const isAssertion = Boolean(error) && (/Assert/.test(error.name) || Boolean(error.matcherResult));
-  emit('failed', {
-    kind: isAssertion ? 'assertion' : kind,
-    message: all.map(messageOf).join('\ncaused by: '),
-    stack: all.map((one) => (one && one.stack) || '').join('\n'),
-    phase,
-  });
-}
-
-// Returns a function that makes titles fit for an id: one line each, no absolute path, and a number for repeats.
-function numbering() {
-  const taken = new Set();
-  return (scope, titles) => {
-    const plain = titles.map((title) =>
-      String(title).split(directory.replace(/^\/$/, '\0') + '/').join('').replace(/[\0-\x1f]+/g, ' '),
-    );
-    const own = plain.pop();
-    for (let count = 1; ; count++) {
-      const numbered = plain.concat(count === 1 ? own : own + ' #' + count);
-      const key = [scope].concat(numbered).join(' > ');
-      if (taken.has(key)) continue;
-      taken.add(key);
-      return numbered;
-    }
-  };
-}
-
-function isSelected(file, titles) {
-  return file === selected.file && JSON.stringify(titles) === JSON.stringify(selected.titles);
-}
-`;

@@ -1,17 +1,30 @@
-// jest with its default test runner, jest-circus. A file that fails to load is one unit.
+// The runner for jest with its default test runner, jest-circus. A file that fails to load is one unit.
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { readOutput, readProjectFile, rethrowIfTooLarge } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Runner, RunnerContext } from '../runner.js';
-import { parseProgram, withFlags, withoutFlags } from './command-line.js';
-import { writePlugin } from './events.js';
-import { jestFilter, jestPlugin } from './jest-plugin.js';
-import { byFile, listedIn, listingFailed, runListing, testsOf } from './listing.js';
+import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
+import { installPlugin } from './install-plugin.js';
+import {
+  createListingError,
+  createTests,
+  findListedTests,
+  runListing,
+  sortByFile,
+} from './listing.js';
 
-const program = /^jest$/;
-/** Set here, whatever the user's flags and configuration say. jest takes a flag only once. */
-const switches = [
+/** The output of `jest --showConfig`. */
+type JestConfig = { version: string; configs: { testRunner: string }[] };
+
+const programPattern = /^jest$/;
+/**
+ * These override the user's flags and configuration. A single test misses any coverage threshold,
+ * and the hook that closes a connection may not run.
+ */
+const forcedFlags = ['--watch=false', '--watchAll=false', '--coverage=false', '--forceExit'];
+/** These are removed from the user's command, because jest accepts each flag only once. */
+const overriddenFlags = [
   '--watch',
   '--watchAll',
   '--watch-all',
@@ -19,66 +32,70 @@ const switches = [
   '--collectCoverage',
   '--forceExit',
 ];
-// The hook that closes a connection may not run, and one test misses any coverage threshold.
-const fixed = ['--watch=false', '--watchAll=false', '--coverage=false', '--forceExit'];
 
 export const jest: Runner = {
   name: 'jest',
-  recognizes: (command) => parseProgram(command, program) !== undefined,
-  async list(command, bench) {
-    const { start = [], args: given = [] } = parseProgram(command, program) ?? {};
-    const own = withFlags(withoutFlags(given, switches), fixed);
-    const { major, circus } = await configurationOf(
-      [...start, ...withFlags(own, ['--showConfig'])],
-      bench,
+  recognizes: (command) => parseProgramCommand(command, programPattern) !== undefined,
+  async list(command, context) {
+    const { program = [], args: userArgs = [] } =
+      parseProgramCommand(command, programPattern) ?? {};
+    const baseArgs = addFlags(removeFlags(userArgs, overriddenFlags), forcedFlags);
+    const { major, circusPath } = await queryConfig(
+      [...program, ...addFlags(baseArgs, ['--showConfig'])],
+      context,
     );
-    const plugin = writePlugin(bench, 'jest', jestPlugin(circus));
-    const args = withFlags(withoutFlags(own, [], ['--testRunner']), [`--testRunner=${plugin}`]);
+    const pluginOptions = { circusPath, jestMajor: major };
+    const args = addFlags(removeFlags(baseArgs, [], ['--testRunner']), [
+      `--testRunner=${installPlugin(context, 'jest.cjs')}`,
+    ]);
 
     // A broken file must not end the listing.
-    const ofListing = withFlags(withoutFlags(args, ['--bail', '-b']), ['--bail=0']);
-    const { events, exit } = await runListing([...start, ...ofListing], bench);
-    if (events.length === 0 && exit.code !== 0) throw listingFailed('jest', exit);
+    const listingArgs = addFlags(removeFlags(args, ['--bail', '-b']), ['--bail=0']);
+    const { events, exit } = await runListing([...program, ...listingArgs], context, pluginOptions);
+    if (events.length === 0 && exit.code !== 0) throw createListingError('jest', exit);
 
-    const listed = byFile(listedIn(events));
-    const files = major < 29 ? [...new Set(listed.map(({ file }) => file))] : [];
-    if (files.some((file) => /\b(it|test)\.concurrent\b/.test(readProjectFile(file).toString()))) {
+    const tests = sortByFile(findListedTests(events));
+    if (major < 29 && [...new Set(tests.map(({ file }) => file))].some(hasConcurrentTests)) {
       throw new TestListingError(
         `jest ${major} starts concurrent tests even if they are not selected`,
       );
     }
 
-    const filter = writePlugin(bench, 'jest-filter', jestFilter(major));
-    const ofRun = withFlags(withoutFlags(args, [], ['--shard', '--filter']), [
-      `--filter=${filter}`,
+    const runArgs = addFlags(removeFlags(args, [], ['--shard', '--filter']), [
+      `--filter=${installPlugin(context, 'jest-filter.cjs')}`,
     ]);
-    return testsOf(listed, bench, { words: () => [...start, ...ofRun] });
+    return createTests(tests, context, {
+      buildCommand: () => [...program, ...runArgs],
+      pluginOptions,
+    });
   },
 };
 
-type ShownConfig = { version: string; configs: { testRunner: string }[] };
-
-async function configurationOf(
-  words: readonly string[],
-  bench: RunnerContext,
-): Promise<{ major: number; circus: string }> {
-  const stdoutFile = join(bench.scratch, `jest-config-${randomUUID()}.json`);
-  const exit = await bench.exec({ words, stdoutFile });
-  let shown;
+async function queryConfig(
+  command: readonly string[],
+  context: RunnerContext,
+): Promise<{ major: number; circusPath: string }> {
+  const stdoutFile = join(context.scratch, `jest-config-${randomUUID()}.json`);
+  const exit = await context.exec({ words: command, stdoutFile });
+  let config;
   try {
-    // A configuration file may have printed something before it.
+    // A configuration file may print other text before the JSON.
     const text = readOutput(stdoutFile);
-    shown = JSON.parse(text.slice(text.search(/^\{\n\s+"configs"/m))) as ShownConfig;
+    config = JSON.parse(text.slice(text.search(/^\{\n\s+"configs"/m))) as JestConfig;
   } catch (error) {
     rethrowIfTooLarge(error);
-    throw listingFailed('jest', exit);
+    throw createListingError('jest', exit);
   }
-  const other = shown.configs.find(({ testRunner }) => !testRunner.includes('jest-circus'));
-  const circus = shown.configs[0]?.testRunner;
-  if (other !== undefined || circus === undefined) {
+  const unsupported = config.configs.find(({ testRunner }) => !testRunner.includes('jest-circus'));
+  const circusPath = config.configs[0]?.testRunner;
+  if (unsupported !== undefined || circusPath === undefined) {
     throw new TestListingError(
-      `jest's testRunner is ${other?.testRunner}, and only jest-circus is supported`,
+      `jest's testRunner is ${unsupported?.testRunner}, and only jest-circus is supported`,
     );
   }
-  return { major: Number.parseInt(shown.version, 10), circus };
+  return { major: Number.parseInt(config.version, 10), circusPath };
+}
+
+function hasConcurrentTests(file: string): boolean {
+  return /\b(it|test)\.concurrent\b/.test(readProjectFile(file).toString());
 }

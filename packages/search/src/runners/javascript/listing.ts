@@ -1,49 +1,57 @@
-// From the events of a listing to tests that can be run.
+// Runs a plug-in to list the tests, and turns its events into tests that can run alone.
 import { TestListingError } from '../runner.js';
-import type { Exit, Test, RunnerContext } from '../runner.js';
+import type { Exit, RunnerContext, Test } from '../runner.js';
 import { openChannel } from './events.js';
-import type { Event, Listed } from './events.js';
-import { relativePath } from './paths.js';
-import { resultOf } from './results.js';
+import type { ListedTest, PluginEvent, PluginOptions } from './events.js';
+import { toRelativePath } from './paths.js';
+import { toTestResult } from './results.js';
 
-export type Listing = { readonly events: readonly Event[]; readonly exit: Exit };
+export type Listing = { readonly events: readonly PluginEvent[]; readonly exit: Exit };
 
-export async function runListing(words: readonly string[], bench: RunnerContext): Promise<Listing> {
-  const channel = openChannel(bench);
-  const exit = await bench.exec({ words, env: channel.env });
+/** How a runner runs a single test. */
+export type RunConfig = {
+  buildCommand(test: ListedTest): readonly string[];
+  readonly pluginOptions?: PluginOptions;
+  /** Adds events that the plug-in cannot emit, because only its parent process knows of them. */
+  amendEvents?(events: readonly PluginEvent[], exit: Exit): readonly PluginEvent[];
+};
+
+export async function runListing(
+  command: readonly string[],
+  context: RunnerContext,
+  options?: PluginOptions,
+): Promise<Listing> {
+  const channel = openChannel(context, options);
+  const exit = await context.exec({ words: command, env: channel.env });
   return { events: channel.events(), exit };
 }
 
-export function listingFailed(runner: string, { code, lines }: Exit): TestListingError {
-  const said = lines.filter((line) => !/^\s+at /.test(line)).slice(-8);
-  const reason = `${runner} exited with ${code} and did not list its tests`;
-  return new TestListingError(said.length === 0 ? reason : `${reason}:\n${said.join('\n')}`);
+export function createListingError(runnerName: string, { code, lines }: Exit): TestListingError {
+  const output = lines.filter((line) => !/^\s+at /.test(line)).slice(-8);
+  const reason = `${runnerName} exited with ${code} and did not list its tests`;
+  return new TestListingError(output.length === 0 ? reason : `${reason}:\n${output.join('\n')}`);
 }
 
-export function listedIn(events: readonly Event[]): readonly Listed[] {
+export function findListedTests(events: readonly PluginEvent[]): readonly ListedTest[] {
   return events.filter((event) => event.type === 'test');
 }
 
-/** For runners that load files in parallel, and so have no order of their own. */
-export function byFile(listed: readonly Listed[]): readonly Listed[] {
-  const key = ({ file, project = '' }: Listed): string => `${file}\0${project}`;
-  return listed.toSorted((a, b) => Number(key(a) > key(b)) - Number(key(a) < key(b)));
+/** Gives a stable order to the tests of a runner that loads its files in parallel. */
+export function sortByFile(tests: readonly ListedTest[]): readonly ListedTest[] {
+  const toKey = ({ file, project = '' }: ListedTest): string => `${file}\0${project}`;
+  return tests.toSorted((a, b) => Number(toKey(a) > toKey(b)) - Number(toKey(a) < toKey(b)));
 }
 
-export type Recipe = {
-  words(test: Listed): readonly string[];
-  /** More for the plugin's request. */
-  readonly request?: object;
-  /** Adds what only the process around the plugin knows. */
-  complete?(events: readonly Event[], exit: Exit): readonly Event[];
-};
-
-export function testsOf(listed: readonly Listed[], bench: RunnerContext, recipe: Recipe): Test[] {
+export function createTests(
+  listedTests: readonly ListedTest[],
+  context: RunnerContext,
+  config: RunConfig,
+): Test[] {
   const ids = new Set<string>();
-  return listed.map((test) => {
-    const path = relativePath(test.file, bench.cwd);
+  return listedTests.map((test) => {
+    const path = toRelativePath(test.file, context.cwd);
     const file = test.project ? `[${test.project}] ${path}` : path;
-    // Plugins number repeated titles. What is left is a title that has the separator in it.
+    // The plug-ins number repeated titles, but names can still collide if a title contains " > ".
     const name = [file, ...test.titles].join(' > ');
     let id = name;
     for (let count = 2; ids.has(id); count++) id = `${name} #${count}`;
@@ -52,13 +60,13 @@ export function testsOf(listed: readonly Listed[], bench: RunnerContext, recipe:
       id,
       group: [file, ...test.titles.slice(0, -1)].join(' > '),
       start() {
-        const channel = openChannel(bench, test, recipe.request);
+        const channel = openChannel(context, { ...config.pluginOptions, selected: test });
         return {
-          invocation: { words: recipe.words(test), env: channel.env },
+          invocation: { words: config.buildCommand(test), env: channel.env },
           read(exit) {
             const events = channel.events();
-            const place = { file: test.file, cwd: bench.cwd };
-            return resultOf(recipe.complete?.(events, exit) ?? events, exit, place);
+            const paths = { testFile: test.file, cwd: context.cwd };
+            return toTestResult(config.amendEvents?.(events, exit) ?? events, exit, paths);
           },
         };
       },

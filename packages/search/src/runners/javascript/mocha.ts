@@ -1,29 +1,29 @@
-// mocha, from version 3 on. A run loads every spec file, as `--grep` does: they share one process, and rely on each
-// other's root hooks, globals and chai plugins.
+// The runner for mocha 3 and later. A run loads every spec file, as `--grep` does, because the files
+// share one process and may rely on each other's root hooks, globals and chai plug-ins.
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
-import { parseProgram, withFlags, withoutFlags } from './command-line.js';
-import { writePlugin } from './events.js';
-import { listedIn, listingFailed, runListing, testsOf } from './listing.js';
-import { mochaPlugin } from './mocha-plugin.js';
+import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
+import { installPlugin } from './install-plugin.js';
+import { createListingError, createTests, findListedTests, runListing } from './listing.js';
 
-const program = /^_?mocha$/;
+const programPattern = /^_?mocha$/;
 
 export const mocha: Runner = {
   name: 'mocha',
-  recognizes: (command) => parseProgram(command, program) !== undefined,
-  async list(command, bench) {
-    const { start = [], args = [] } = parseProgram(command, program) ?? {};
-    const plugin = writePlugin(bench, 'mocha', mochaPlugin);
-    const words = (flags: readonly string[]): readonly string[] => [
-      ...start,
-      ...withFlags(withoutFlags(args, ['--watch', '-w']), ['--require', plugin, ...flags]),
+  recognizes: (command) => parseProgramCommand(command, programPattern) !== undefined,
+  async list(command, context) {
+    const { program = [], args = [] } = parseProgramCommand(command, programPattern) ?? {};
+    const plugin = installPlugin(context, 'mocha.cjs');
+    const buildCommand = (flags: readonly string[]): readonly string[] => [
+      ...program,
+      ...addFlags(removeFlags(args, ['--watch', '-w']), ['--require', plugin, ...flags]),
     ];
 
-    let listing = await runListing(words([]), bench);
+    let listing = await runListing(buildCommand([]), context);
     const runner = listing.events.find((event) => event.type === 'runner');
-    if (runner === undefined) throw listingFailed('mocha', listing.exit);
-    // Only mocha knows what its configuration files turn on, and old versions refuse flags that they do not know.
+    if (runner === undefined) throw createListingError('mocha', listing.exit);
+    // Turn off only the modes that mocha reported. Its configuration files may turn them on, and old
+    // versions reject flags that they do not know.
     const { major, modes = [] } = runner;
     const flags = modes.map((mode) => `--no-${mode}`);
     if (modes.includes('watch') && major < 6) {
@@ -31,14 +31,15 @@ export const mocha: Runner = {
         `mocha.opts contains --watch, which mocha ${major} cannot turn off`,
       );
     }
-    if (flags.length > 0) listing = await runListing(words(flags), bench);
-    if (listing.events.at(-1)?.type !== 'ended') throw listingFailed('mocha', listing.exit);
+    if (flags.length > 0) listing = await runListing(buildCommand(flags), context);
+    if (listing.events.at(-1)?.type !== 'ended') throw createListingError('mocha', listing.exit);
 
-    // The hook that closes a connection may belong to a suite that does not run. Before 4, exiting is the default.
+    // Force the exit, because the hook that closes a connection may belong to a suite that does not
+    // run. mocha 3 does so by default.
     if (major >= 4) flags.push('--exit');
-    return testsOf(listedIn(listing.events), bench, {
-      words: () => words(flags),
-      request: { loadsOneFile: modes.includes('parallel') },
+    return createTests(findListedTests(listing.events), context, {
+      buildCommand: () => buildCommand(flags),
+      pluginOptions: { loadsOneFile: modes.includes('parallel') },
     });
   },
 };

@@ -1,8 +1,8 @@
-// The command lines of npm, npx, yarn and pnpm, and the package in which they run.
+// Parses the command lines of npm, npx, yarn and pnpm, and finds the package in which they run.
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { readProjectFile, rethrowIfTooLarge } from '../files.js';
-import { upwardsFrom } from './paths.js';
+import { listAncestors } from './paths.js';
 
 export type Package = {
   readonly root: string;
@@ -11,8 +11,8 @@ export type Package = {
 };
 
 export type ManagerCall = {
-  /** What the script, or the program, is called with begins at this word. */
-  readonly argsAt: number;
+  /** The index of the script's first argument, or of the name of the program. */
+  readonly argsIndex: number;
   /** A flag of the package manager that may change what runs, such as `--workspaces`. */
   readonly unknownFlag: string | undefined;
 } & (
@@ -25,69 +25,71 @@ export type ManagerCall = {
     }
 );
 
-const harmless =
+const harmlessFlagPattern =
   /^(-[sqy]|--(silent|quiet|yes|no|no-install|if-present|ignore-scripts|(prefer-)?offline|loglevel=.*|(no-)?color))$/;
 
-export function parseManager(words: readonly string[], cwd: string): ManagerCall | undefined {
+export function parseManagerCall(words: readonly string[], cwd: string): ManagerCall | undefined {
   const manager = basename(words[0] ?? '');
   if (!/^(npm|npx|yarn|pnpm)$/.test(manager)) return undefined;
   const flags: string[] = [];
-  let at = 1;
+  let index = 1;
   let directory = cwd;
   const skipFlags = (): void => {
-    for (let word = words[at]; word?.startsWith('-') === true; word = words[at]) {
-      at++;
+    for (let word = words[index]; word?.startsWith('-') === true; word = words[index]) {
+      index++;
       if (word === '--') return;
       const [name = '', value] = word.split('=');
       if (/^(--prefix|--cwd|--dir|-C)$/.test(name))
-        directory = resolve(cwd, value ?? words[at++] ?? '');
+        directory = resolve(cwd, value ?? words[index++] ?? '');
       else flags.push(word);
     }
   };
-  const unknownFlag = (): string | undefined => flags.find((flag) => !harmless.test(flag));
-  const program = (): ManagerCall => ({
+  const findUnknownFlag = (): string | undefined =>
+    flags.find((flag) => !harmlessFlagPattern.test(flag));
+  const toProgramCall = (): ManagerCall => ({
     kind: 'program',
-    argsAt: at,
-    unknownFlag: directory === cwd ? unknownFlag() : '--prefix',
+    argsIndex: index,
+    unknownFlag: directory === cwd ? findUnknownFlag() : '--prefix',
   });
 
   skipFlags();
-  if (manager === 'npx') return program();
-  const verb = words[at] ?? '';
-  const isExec = verb === 'exec' || verb === 'x';
-  const isRun = verb === 'run' || verb === 'run-script';
+  if (manager === 'npx') return toProgramCall();
+  const subcommand = words[index] ?? '';
+  const isExec = subcommand === 'exec' || subcommand === 'x';
+  const isRun = subcommand === 'run' || subcommand === 'run-script';
   if (isExec || isRun) {
-    at++;
+    index++;
     skipFlags();
   }
-  if (isExec) return program();
-  const isTest = !isRun && /^(test|t|tst)$/.test(verb);
+  if (isExec) return toProgramCall();
+  const isTest = !isRun && /^(test|t|tst)$/.test(subcommand);
   if (manager === 'npm' && !isRun && !isTest) return undefined;
-  const name = isTest ? 'test' : (words[at] ?? '');
-  const found = findPackage(directory);
-  // yarn and pnpm take the name of a program as well.
-  if (found?.scripts[name] === undefined) return manager === 'npm' ? undefined : program();
-  at++;
+  const name = isTest ? 'test' : (words[index] ?? '');
+  const npmPackage = findPackage(directory);
+  // yarn and pnpm also accept the name of a program.
+  if (npmPackage?.scripts[name] === undefined)
+    return manager === 'npm' ? undefined : toProgramCall();
+  index++;
   if (manager === 'npm') {
     skipFlags();
-    // npm takes every flag before `--` for itself.
-    const rest = words[at - 1] === '--' ? [] : words.slice(at);
+    // npm treats every flag before `--` as its own.
+    const rest = words[index - 1] === '--' ? [] : words.slice(index);
     flags.push(...rest.filter((word) => word.startsWith('-')).slice(0, 1));
-  } else if (words[at] === '--') at++;
-  const isNewYarn = manager === 'yarn' && existsSync(join(found.root, '.yarnrc.yml'));
-  const runsPreAndPost = !flags.includes('--ignore-scripts') && !isNewYarn;
+  } else if (words[index] === '--') index++;
+  const isYarnBerry = manager === 'yarn' && existsSync(join(npmPackage.root, '.yarnrc.yml'));
+  const runsPreAndPost = !flags.includes('--ignore-scripts') && !isYarnBerry;
   return {
     kind: 'script',
     name,
-    package: found,
+    package: npmPackage,
     runsPreAndPost,
-    argsAt: at,
-    unknownFlag: unknownFlag(),
+    argsIndex: index,
+    unknownFlag: findUnknownFlag(),
   };
 }
 
 export function findPackage(directory: string): Package | undefined {
-  const root = upwardsFrom(directory).find((one) => existsSync(join(one, 'package.json')));
+  const root = listAncestors(directory).find((dir) => existsSync(join(dir, 'package.json')));
   if (root === undefined) return undefined;
   try {
     const manifest = JSON.parse(
@@ -99,35 +101,35 @@ export function findPackage(directory: string): Package | undefined {
     return { root, manifest, scripts: Object.fromEntries(scripts) };
   } catch (error) {
     rethrowIfTooLarge(error);
-    // The package manager explains a broken file when the whole command runs.
+    // The package manager reports the broken file when Corral runs the whole command.
     return undefined;
   }
 }
 
-export function binDirectories(directory: string): readonly string[] {
-  return upwardsFrom(directory)
-    .map((one) => join(one, 'node_modules', '.bin'))
-    .filter((one) => existsSync(one));
+export function findBinDirs(directory: string): readonly string[] {
+  return listAncestors(directory)
+    .map((dir) => join(dir, 'node_modules', '.bin'))
+    .filter((dir) => existsSync(dir));
 }
 
-/** What npm sets for a script. */
-export function scriptVariables(
+/** Returns the environment variables that npm sets for a script. */
+export function createScriptEnv(
   { root, manifest, scripts }: Package,
   name: string,
-  startedIn: string,
+  initialCwd: string,
 ): Record<string, string> {
   const flatten = (key: string, value: unknown): [string, string][] => {
     if (value === undefined || value === null) return [];
     if (typeof value !== 'object')
       return [[key, typeof value === 'string' ? value : JSON.stringify(value)]];
-    return Object.entries(value).flatMap(([inner, one]) => flatten(`${key}_${inner}`, one));
+    return Object.entries(value).flatMap(([field, child]) => flatten(`${key}_${field}`, child));
   };
   const fields = ['name', 'version', 'config', 'engines'];
   return {
     ...Object.fromEntries(
       fields.flatMap((field) => flatten(`npm_package_${field}`, manifest[field])),
     ),
-    INIT_CWD: startedIn,
+    INIT_CWD: initialCwd,
     npm_config_local_prefix: root,
     npm_lifecycle_event: name,
     npm_lifecycle_script: scripts[name] ?? '',

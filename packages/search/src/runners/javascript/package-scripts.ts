@@ -1,5 +1,6 @@
-// A runner behind `npm test`, `npx` and the like. The script is resolved once, and the runner is started directly, so
-// that no run pays for npm. Steps before the runner run once, as a build. Steps after it do not run.
+// Supports a test runner that is started by `npm test`, `npx` or a similar command. Corral resolves
+// the script once and starts the runner directly, so that no run waits for npm to start. The steps
+// before the runner run once, as a build. The steps after it do not run.
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
@@ -7,67 +8,70 @@ import { shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, Runner, Test, RunnerContext } from '../runner.js';
-import { shownPath } from './paths.js';
-import { stepsOf } from './script-steps.js';
+import { toDisplayPath } from './paths.js';
+import { resolveSteps } from './script-steps.js';
 import type { Step } from './script-steps.js';
-import { needsShell, unquote, variablesIn } from './shell-script.js';
+import { needsShell, unquote, findVariables } from './shell-script.js';
 
-export function behindPackageScript(runners: readonly Runner[]): Runner {
-  const resolveSteps = (
+export function createPackageScriptRunner(runners: readonly Runner[]): Runner {
+  const resolveCommand = (
     command: readonly string[],
-    where: Pick<RunnerContext, 'cwd' | 'env'>,
+    location: Pick<RunnerContext, 'cwd' | 'env'>,
   ): Step[] =>
-    stepsOf(
+    resolveSteps(
       command.map(shellQuote),
-      { cwd: where.cwd, env: {}, assignments: [], bins: [], scripts: [] },
-      (words, cwd) => runners.some((runner) => runner.recognizes(words, { cwd, env: where.env })),
+      { cwd: location.cwd, env: {}, assignments: [], binDirs: [], scriptStack: [] },
+      (words, cwd) =>
+        runners.some((runner) => runner.recognizes(words, { cwd, env: location.env })),
     );
   return {
     name: 'npm',
-    recognizes(command, where) {
-      if (runners.some((runner) => runner.recognizes(command, where))) return false;
+    recognizes(command, location) {
+      if (runners.some((runner) => runner.recognizes(command, location))) return false;
       try {
-        return resolveSteps(command, where).some((step) => step.isRunner);
+        return resolveCommand(command, location).some((step) => step.isRunner);
       } catch (error) {
-        // There is a runner in it, and `list` says what is in the way.
+        // The script is not supported, and `list` will report why.
         if (error instanceof TestListingError) return true;
         throw error;
       }
     },
-    async list(command, bench) {
-      const steps = resolveSteps(command, bench);
-      const step = onlyRunnerIn(steps, bench);
-      for (const before of steps.slice(0, steps.indexOf(step))) {
-        await build(before, before.words.join(' '), bench);
+    async list(command, context) {
+      const steps = resolveCommand(command, context);
+      const step = findRunnerStep(steps, context);
+      for (const buildStep of steps.slice(0, steps.indexOf(step))) {
+        await runBuildStep(buildStep, buildStep.words.join(' '), context);
       }
-      const words = await expand(step, bench);
-      const inner = benchOf(step, bench);
-      const runner = runners.find((one) => one.recognizes(words, inner));
+      const words = await expandWords(step, context);
+      const stepContext = createStepContext(step, context);
+      const runner = runners.find((candidate) => candidate.recognizes(words, stepContext));
       if (runner === undefined)
         throw new TestListingError(`"${words.join(' ')}" is not a supported test runner`);
-      return (await runner.list(words, inner)).map((test) => testIn(step, test, bench.cwd));
+      return (await runner.list(words, stepContext)).map((test) =>
+        wrapTest(step, test, context.cwd),
+      );
     },
   };
 }
 
-function onlyRunnerIn(steps: readonly Step[], bench: RunnerContext): Step {
-  const [step, second] = steps.filter((one) => one.isRunner);
+function findRunnerStep(steps: readonly Step[], context: RunnerContext): Step {
+  const [step, secondStep] = steps.filter(({ isRunner }) => isRunner);
   if (step === undefined)
     throw new TestListingError('the script does not start a supported test runner');
   const text = step.words.join(' ');
-  if (second !== undefined) {
+  if (secondStep !== undefined) {
     throw new TestListingError(
-      `the script starts two test runners: "${text}" and "${second.words.join(' ')}"`,
+      `the script starts two test runners: "${text}" and "${secondStep.words.join(' ')}"`,
     );
   }
-  if (step.obscuredBy !== undefined) {
+  if (step.untrackedCommand !== undefined) {
     throw new TestListingError(
-      `the script changes the state of its shell with "${step.obscuredBy}" before the tests`,
+      `the script changes the state of its shell with "${step.untrackedCommand}" before the tests`,
     );
   }
-  // Arguments are expanded once, while the variables of the cluster differ from run to run.
+  // Arguments are expanded once, but the variables of the cluster differ from run to run.
   const variable = step.words
-    .flatMap(variablesIn)
+    .flatMap(findVariables)
     .find((name) => !/^(npm_\w+|INIT_CWD|PWD|HOME)$/.test(name));
   if (variable !== undefined) {
     throw new TestListingError(
@@ -75,71 +79,71 @@ function onlyRunnerIn(steps: readonly Step[], bench: RunnerContext): Step {
     );
   }
   const program = unquote(step.words[0] ?? '');
-  const directories = [...step.bins, ...(bench.env['PATH'] ?? '').split(delimiter)];
+  const directories = [...step.binDirs, ...(context.env['PATH'] ?? '').split(delimiter)];
   const mayBeBuilt = program.includes('/') || steps[0] !== step;
-  if (!mayBeBuilt && !directories.some((one) => existsSync(resolve(step.cwd, one, program)))) {
+  if (!mayBeBuilt && !directories.some((dir) => existsSync(resolve(step.cwd, dir, program)))) {
     throw new TestListingError(`${program} is neither in node_modules/.bin nor on PATH`);
   }
   return step;
 }
 
-async function build(
+async function runBuildStep(
   step: Step,
   script: string,
-  bench: RunnerContext,
+  context: RunnerContext,
   stdoutFile?: string,
 ): Promise<void> {
   const invocation = {
     words: ['sh', '-c', script],
     ...(stdoutFile === undefined ? {} : { stdoutFile }),
   };
-  const plain = within({ ...step, preloads: [] }, invocation);
-  const { code, lines } = await bench.compile(plain, { mayWaitForServer: true });
+  const stepInvocation = applyStep({ ...step, preloads: [] }, invocation);
+  const { code, lines } = await context.compile(stepInvocation, { mayWaitForServer: true });
   if (code === 0) return;
   const reason = `"${script}", which runs before the tests, exited with ${code}`;
   throw new TestListingError([reason, ...lines.slice(-8)].join('\n'));
 }
 
-/** After the build, since a glob may match what that has made. */
-async function expand(step: Step, bench: RunnerContext): Promise<readonly string[]> {
+/** Must run after the build steps, because a glob may match their output. */
+async function expandWords(step: Step, context: RunnerContext): Promise<readonly string[]> {
   if (!step.words.some(needsShell)) return step.words.map(unquote);
-  const file = join(bench.scratch, `words-${randomUUID()}`);
-  await build(step, `printf '%s\\0' ${step.words.join(' ')}`, bench, file);
+  const file = join(context.scratch, `words-${randomUUID()}`);
+  await runBuildStep(step, `printf '%s\\0' ${step.words.join(' ')}`, context, file);
   return readOutput(file).split('\0').slice(0, -1);
 }
 
-function benchOf(step: Step, bench: RunnerContext): RunnerContext {
+function createStepContext(step: Step, context: RunnerContext): RunnerContext {
   return {
     cwd: step.cwd,
     env: {
-      ...bench.env,
-      ...variablesOf(step),
-      PATH: [...step.bins, bench.env['PATH']].join(delimiter),
+      ...context.env,
+      ...createStepEnv(step),
+      PATH: [...step.binDirs, context.env['PATH']].join(delimiter),
     },
-    scratch: bench.scratch,
-    exec: (invocation) => bench.exec(within(step, invocation)),
-    compile: (invocation) => bench.compile(within(step, invocation)),
+    scratch: context.scratch,
+    exec: (invocation) => context.exec(applyStep(step, invocation)),
+    compile: (invocation) => context.compile(applyStep(step, invocation)),
   };
 }
 
-function testIn(step: Step, test: Test, cwd: string): Test {
+function wrapTest(step: Step, test: Test, cwd: string): Test {
   return {
     id: test.id,
     group: test.group,
     start() {
       const run = test.start();
       return {
-        invocation: within(step, run.invocation),
+        invocation: applyStep(step, run.invocation),
         read(exit) {
           const { failure, subtests, ...result } = run.read(exit);
           const file =
             failure?.file === undefined
               ? {}
-              : { file: shownPath(resolve(step.cwd, failure.file), cwd) };
+              : { file: toDisplayPath(resolve(step.cwd, failure.file), cwd) };
           return {
             ...result,
             ...(failure && { failure: { ...failure, ...file } }),
-            ...(subtests && { subtests: subtests.map((one) => testIn(step, one, cwd)) }),
+            ...(subtests && { subtests: subtests.map((subtest) => wrapTest(step, subtest, cwd)) }),
           };
         },
       };
@@ -147,30 +151,36 @@ function testIn(step: Step, test: Test, cwd: string): Test {
   };
 }
 
-/** The invocation, in the directory and with the variables that the script gives the step. */
-function within(step: Step, invocation: Invocation): Invocation {
+/** Gives the invocation the directory and the environment that the step has in the script. */
+function applyStep(step: Step, invocation: Invocation): Invocation {
   // A value such as `$ETCD_ENDPOINTS` is known only when the run starts.
-  const late = step.assignments.some(needsShell) ? [...step.assignments] : [];
+  const deferredAssignments = step.assignments.some(needsShell) ? [...step.assignments] : [];
   const preloads = (step.preloads ?? []).map((name) => ` --require ${JSON.stringify(name)}`);
   if (preloads.length > 0)
-    late.push(`NODE_OPTIONS="$NODE_OPTIONS"${shellQuote(preloads.join(''))}`);
-  const script = [...late.map((one) => `${one}; export ${one.split('=')[0]}`), 'exec "$@"'].join(
-    '; ',
-  );
-  const path = [invocation.prepend?.['PATH'] ?? [], ...new Set(step.bins)].flat().join(delimiter);
+    deferredAssignments.push(`NODE_OPTIONS="$NODE_OPTIONS"${shellQuote(preloads.join(''))}`);
+  const script = [
+    ...deferredAssignments.map((assignment) => `${assignment}; export ${assignment.split('=')[0]}`),
+    'exec "$@"',
+  ].join('; ');
+  const path = [invocation.prepend?.['PATH'] ?? [], ...new Set(step.binDirs)]
+    .flat()
+    .join(delimiter);
   return {
     ...invocation,
-    words: late.length === 0 ? invocation.words : ['sh', '-c', script, 'sh', ...invocation.words],
+    words:
+      deferredAssignments.length === 0
+        ? invocation.words
+        : ['sh', '-c', script, 'sh', ...invocation.words],
     cwd: invocation.cwd ?? step.cwd,
-    env: { ...variablesOf(step), ...invocation.env },
+    env: { ...createStepEnv(step), ...invocation.env },
     prepend: { ...invocation.prepend, ...(path === '' ? {} : { PATH: path }) },
   };
 }
 
-function variablesOf({ env, assignments }: Step): Record<string, string> {
+function createStepEnv({ env, assignments }: Step): Record<string, string> {
   const variables = { ...env };
-  for (const one of assignments.filter((text) => !needsShell(text))) {
-    const [name = '', value = ''] = unquote(one).split(/=([^]*)/);
+  for (const assignment of assignments.filter((text) => !needsShell(text))) {
+    const [name = '', value = ''] = unquote(assignment).split(/=([^]*)/);
     variables[name] = value;
   }
   return variables;

@@ -1,24 +1,25 @@
-// Paths as ids and reports show them. Runners report real paths, while the user's directory may be behind a link.
+// Formats paths for test IDs and reports. Runners report real paths, whereas the path of the user's
+// directory may contain a symlink.
 import { realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 
-export function relativePath(file: string, cwd: string): string {
-  return relative(real(cwd), real(resolve(cwd, file)));
+export function toRelativePath(file: string, cwd: string): string {
+  return relative(resolveSymlinks(cwd), resolveSymlinks(resolve(cwd, file)));
 }
 
-/** Relative if below the directory. */
-export function shownPath(file: string, cwd: string): string {
-  const path = relativePath(file, cwd);
+/** Returns a relative path for a file below `cwd`, and an absolute path for any other. */
+export function toDisplayPath(file: string, cwd: string): string {
+  const path = toRelativePath(file, cwd);
   return path.startsWith('../') ? resolve(cwd, file) : path;
 }
 
-/** The directory, and those above it. */
-export function upwardsFrom(directory: string): readonly string[] {
-  const parent = dirname(directory);
-  return parent === directory ? [directory] : [directory, ...upwardsFrom(parent)];
+/** The list starts with `dir` itself. */
+export function listAncestors(dir: string): readonly string[] {
+  const parent = dirname(dir);
+  return parent === dir ? [dir] : [dir, ...listAncestors(parent)];
 }
 
-function real(path: string): string {
+function resolveSymlinks(path: string): string {
   try {
     return realpathSync(path);
   } catch {

@@ -1,4 +1,4 @@
-// The test runners of JavaScript.
+// The supported JavaScript test runners.
 import type { Runner } from '../runner.js';
 import { jest } from './jest.js';
 import { mocha } from './mocha.js';

@@ -1,108 +1,115 @@
-// The commands that a package script comes down to, with nested scripts resolved and launchers taken off.
+// Resolves a package script to the commands that it runs. Follows nested scripts, and strips
+// launchers such as `npx` and `cross-env`.
 import { basename, resolve } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { TestListingError } from '../runner.js';
-import { isCoverageTool, preloadsOf } from './coverage-tools.js';
-import { binDirectories, parseManager, scriptVariables } from './package-managers.js';
+import { isCoverageTool, findNycPreloads } from './coverage-tools.js';
+import { findBinDirs, parseManagerCall, createScriptEnv } from './package-managers.js';
 import type { ManagerCall } from './package-managers.js';
 import { needsShell, splitScript, unquote } from './shell-script.js';
 
-export type Context = {
+export type ShellState = {
   readonly cwd: string;
-  /** What npm sets. */
+  /** The variables that npm sets. */
   readonly env: Readonly<Record<string, string>>;
-  /** `NAME=value`, as written. */
+  /** Shell words of the form `NAME=value`, not yet expanded. */
   readonly assignments: readonly string[];
-  readonly bins: readonly string[];
-  /** The scripts that led here, as `directory name`. */
-  readonly scripts: readonly string[];
-  /** A step before it changed the shell in a way that is not followed here. */
-  readonly obscuredBy?: string;
+  readonly binDirs: readonly string[];
+  /** The scripts that are being resolved, each as `directory name`. Used to detect recursion. */
+  readonly scriptStack: readonly string[];
+  /** An earlier command that changed the state of the shell in a way that Corral does not track. */
+  readonly untrackedCommand?: string;
 };
 
-export type Step = Context & {
-  /** As written, for a shell. */
+export type Step = ShellState & {
+  /** Shell words, still quoted and not yet expanded. */
   readonly words: readonly string[];
   readonly isRunner: boolean;
   readonly preloads?: readonly string[];
 };
 
-export type IsRunner = (words: readonly string[], cwd: string) => boolean;
+export type RunnerPredicate = (words: readonly string[], cwd: string) => boolean;
 
-const assignment = /^[A-Za-z_]\w*=/;
+const assignmentPattern = /^[A-Za-z_]\w*=/;
 
-/** Throws TestListingError only where a runner is involved. Other steps are left to the shell. */
-export function stepsOf(words: readonly string[], context: Context, isRunner: IsRunner): Step[] {
-  const plain = words.map(unquote);
+/** Only commands that lead to a runner are resolved, and the shell runs the others. Throws TestListingError. */
+export function resolveSteps(
+  words: readonly string[],
+  state: ShellState,
+  isRunner: RunnerPredicate,
+): Step[] {
+  const unquotedWords = words.map(unquote);
   const [first = '', ...rest] = words;
-  if (assignment.test(first)) {
-    return stepsOf(rest, { ...context, assignments: [...context.assignments, first] }, isRunner);
+  if (assignmentPattern.test(first)) {
+    return resolveSteps(rest, { ...state, assignments: [...state.assignments, first] }, isRunner);
   }
-  if (isRunner(plain, context.cwd)) return [{ ...context, words, isRunner: true }];
-  const inner = stepsBehindLauncher(words, context, isRunner);
-  return inner.some((step) => step.isRunner) ? inner : [{ ...context, words, isRunner: false }];
+  if (isRunner(unquotedWords, state.cwd)) return [{ ...state, words, isRunner: true }];
+  const innerSteps = resolveLauncher(words, state, isRunner);
+  return innerSteps.some((step) => step.isRunner)
+    ? innerSteps
+    : [{ ...state, words, isRunner: false }];
 }
 
-function stepsBehindLauncher(
+function resolveLauncher(
   words: readonly string[],
-  context: Context,
-  isRunner: IsRunner,
+  state: ShellState,
+  isRunner: RunnerPredicate,
 ): Step[] {
-  const plain = words.map(unquote);
-  if (/^(cross-env(\.js)?|env|exec)$/.test(basename(plain[0] ?? ''))) {
-    // These take `"NAME=a b"` as well, which is no assignment to a shell.
+  const unquotedWords = words.map(unquote);
+  if (/^(cross-env(\.js)?|env|exec)$/.test(basename(unquotedWords[0] ?? ''))) {
+    // These launchers also accept `"NAME=a b"`, which a shell does not treat as an assignment.
     const rest = words.slice(1).map((word) => word.replace(/^(['"])([A-Za-z_]\w*=)/, '$2$1'));
-    const count = rest.findIndex((word) => !assignment.test(word));
+    const count = rest.findIndex((word) => !assignmentPattern.test(word));
     if (count < 0) return [];
-    return stepsOf([...rest.slice(0, count), ...words.slice(count + 1)], context, isRunner);
+    return resolveSteps([...rest.slice(0, count), ...words.slice(count + 1)], state, isRunner);
   }
-  if (isCoverageTool(plain)) return stepsBehindCoverage(words, context, isRunner);
-  const call = parseManager(plain, context.cwd);
+  if (isCoverageTool(unquotedWords)) return resolveCoverageTool(words, state, isRunner);
+  const call = parseManagerCall(unquotedWords, state.cwd);
   if (call === undefined) return [];
-  const args = words.slice(call.argsAt);
+  const args = words.slice(call.argsIndex);
   const steps =
     call.kind === 'script'
-      ? stepsOfCall(call, args, context, isRunner)
-      : stepsOf(
-          plain[0] === 'npx' ? args : withoutSeparator(args),
-          { ...context, bins: [...binDirectories(context.cwd), ...context.bins] },
+      ? resolveScriptCall(call, args, state, isRunner)
+      : resolveSteps(
+          unquotedWords[0] === 'npx' ? args : removeSeparator(args),
+          { ...state, binDirs: [...findBinDirs(state.cwd), ...state.binDirs] },
           isRunner,
         );
   if (call.unknownFlag !== undefined && steps.some((step) => step.isRunner)) {
     throw new TestListingError(
-      `${plain[0]} is called with ${call.unknownFlag}, which may change what it runs`,
+      `${unquotedWords[0]} is called with ${call.unknownFlag}, which may change what it runs`,
     );
   }
   return steps;
 }
 
-function stepsBehindCoverage(
+function resolveCoverageTool(
   words: readonly string[],
-  context: Context,
-  isRunner: IsRunner,
+  state: ShellState,
+  isRunner: RunnerPredicate,
 ): Step[] {
-  // Which flags take a value is the tool's business: the command begins where one is recognized.
-  for (let at = 1; at < words.length; at++) {
-    if (isCoverageTool(words.slice(at).map(unquote))) continue;
-    const steps = stepsOf(withoutSeparator(words.slice(at)), context, isRunner);
+  // Only the tool knows which of its flags take a value, so try each word as the start of the command.
+  for (let index = 1; index < words.length; index++) {
+    if (isCoverageTool(words.slice(index).map(unquote))) continue;
+    const steps = resolveSteps(removeSeparator(words.slice(index)), state, isRunner);
     if (!steps.some((step) => step.isRunner)) continue;
-    const preloads = preloadsOf(words.slice(0, at).map(unquote), context.cwd);
+    const preloads = findNycPreloads(words.slice(0, index).map(unquote), state.cwd);
     return steps.map((step) => ({ ...step, preloads }));
   }
   return [];
 }
 
 /** `npm exec mocha -- -b` and `istanbul cover _mocha -- -b` both run `mocha -b`. */
-function withoutSeparator(words: readonly string[]): readonly string[] {
+function removeSeparator(words: readonly string[]): readonly string[] {
   const isManager = /^(npm|yarn|pnpm)$/.test(words[0] ?? '');
   return isManager || !words.includes('--') ? words : words.toSpliced(words.indexOf('--'), 1);
 }
 
-function stepsOfCall(
+function resolveScriptCall(
   call: ManagerCall & { kind: 'script' },
   args: readonly string[],
-  outer: Context,
-  isRunner: IsRunner,
+  callerState: ShellState,
+  isRunner: RunnerPredicate,
 ): Step[] {
   const { root, scripts } = call.package;
   const names = call.runsPreAndPost
@@ -112,47 +119,52 @@ function stepsOfCall(
     const script = scripts[name];
     if (script === undefined) return [];
     const key = `${root} ${name}`;
-    if (outer.scripts.includes(key))
+    if (callerState.scriptStack.includes(key))
       throw new TestListingError(`the script "${name}" calls itself`);
-    const context = {
-      ...outer,
+    const state = {
+      ...callerState,
       cwd: root,
-      env: { ...outer.env, ...scriptVariables(call.package, name, outer.cwd) },
-      bins: [...binDirectories(root), ...outer.bins],
-      scripts: [...outer.scripts, key],
+      env: { ...callerState.env, ...createScriptEnv(call.package, name, callerState.cwd) },
+      binDirs: [...findBinDirs(root), ...callerState.binDirs],
+      scriptStack: [...callerState.scriptStack, key],
     };
     const text = name === call.name ? [script, ...args].join(' ') : script;
-    return stepsOfScript(text, `the script "${name}"`, context, isRunner);
+    return resolveScript(text, `the script "${name}"`, state, isRunner);
   });
 }
 
-function stepsOfScript(text: string, owner: string, start: Context, isRunner: IsRunner): Step[] {
+function resolveScript(
+  text: string,
+  scriptLabel: string,
+  initialState: ShellState,
+  isRunner: RunnerPredicate,
+): Step[] {
   let commands;
   try {
-    commands = splitScript(text, owner);
+    commands = splitScript(text, scriptLabel);
   } catch (error) {
-    const pieces = text.split(/[&|;<>()\n]+/).map((piece) => piece.trim().split(/\s+/));
-    const steps = pieces.flatMap((words) => stepsOf(words, start, isRunner));
+    const fragments = text.split(/[&|;<>()\n]+/).map((piece) => piece.trim().split(/\s+/));
+    const steps = fragments.flatMap((words) => resolveSteps(words, initialState, isRunner));
     if (steps.some((step) => step.isRunner)) throw error;
-    return [{ ...start, words: ['sh', '-c', shellQuote(text)], isRunner: false }];
+    return [{ ...initialState, words: ['sh', '-c', shellQuote(text)], isRunner: false }];
   }
-  let context = start;
+  let state = initialState;
   return commands.flatMap((words) => {
     const [first = '', ...args] = words;
-    if (first === 'export' && args.every((word) => assignment.test(word))) {
-      context = { ...context, assignments: [...context.assignments, ...args] };
+    if (first === 'export' && args.every((word) => assignmentPattern.test(word))) {
+      state = { ...state, assignments: [...state.assignments, ...args] };
       return [];
     }
     if (first === 'cd' && args.length === 1 && !args.some(needsShell)) {
-      context = { ...context, cwd: resolve(context.cwd, ...args.map(unquote)) };
+      state = { ...state, cwd: resolve(state.cwd, ...args.map(unquote)) };
       return [];
     }
-    const steps = stepsOf(words, context, isRunner);
+    const steps = resolveSteps(words, state, isRunner);
     const changesShell = /^(cd|pushd|export|unset|source|\.|set|eval|ulimit|umask|trap)$/.test(
       first,
     );
-    if (changesShell || words.every((word) => assignment.test(word))) {
-      context = { ...context, obscuredBy: words.join(' ') };
+    if (changesShell || words.every((word) => assignmentPattern.test(word))) {
+      state = { ...state, untrackedCommand: words.join(' ') };
     }
     return steps;
   });

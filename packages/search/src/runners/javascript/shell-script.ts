@@ -1,14 +1,14 @@
-// Splits a script of package.json into its commands, if it is no more than commands joined by `&&`.
-// Words stay as they are written: expanding them is left to the shell.
+// Splits a package.json script into commands. Only commands joined by `&&` are supported. Shell words
+// keep their quotes and are not expanded, because that is left to the shell.
 import { TestListingError } from '../runner.js';
 
 const quoted = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]`;
 const substitution = String.raw`\$\((?:${quoted}|[^()'"\\])*\)|\x60[^\x60]*\x60`;
 const word = String.raw`(?:${quoted}|${substitution}|[^\s'"\\\x60&|;<>()])+`;
 // Corral reads stdout and stderr together, so `2>&1` changes nothing.
-const token = new RegExp(String.raw`(2>&1)|(&&)|(${word})|(\|\||\n|\S)`, 'g');
+const tokenPattern = new RegExp(String.raw`(2>&1)|(&&)|(${word})|(\|\||\n|\S)`, 'g');
 
-const constructs: Readonly<Record<string, string>> = {
+const descriptionByOperator: Readonly<Record<string, string>> = {
   '|': 'a pipe',
   '&': 'a background job',
   '||': 'an alternative (||)',
@@ -19,23 +19,23 @@ const constructs: Readonly<Record<string, string>> = {
   '(': 'a subshell',
 };
 
-/** Throws TestListingError, whose message starts with `owner`. */
-export function splitScript(script: string, owner: string): readonly (readonly string[])[] {
+/** Throws TestListingError, whose message starts with `scriptLabel`. */
+export function splitScript(script: string, scriptLabel: string): readonly (readonly string[])[] {
   const commands: string[][] = [[]];
-  for (const [, , and, text, other] of script.trim().matchAll(token)) {
-    if (other !== undefined) {
+  for (const [, , andOperator, text, unsupported] of script.trim().matchAll(tokenPattern)) {
+    if (unsupported !== undefined) {
       throw new TestListingError(
-        `${owner} contains ${constructs[other] ?? `an unmatched ${other}`}`,
+        `${scriptLabel} contains ${descriptionByOperator[unsupported] ?? `an unmatched ${unsupported}`}`,
       );
     }
     if (text?.startsWith('#') === true) break;
-    if (and !== undefined) commands.push([]);
+    if (andOperator !== undefined) commands.push([]);
     if (text !== undefined) commands.at(-1)?.push(text);
   }
   return commands.filter((words) => words.length > 0);
 }
 
-/** The word without its quotes, and with nothing expanded. */
+/** Removes the quotes from a shell word, and expands nothing. */
 export function unquote(text: string): string {
   return text.replace(new RegExp(quoted, 'g'), (part) => {
     if (part.startsWith('\\')) return part.slice(1);
@@ -44,18 +44,21 @@ export function unquote(text: string): string {
   });
 }
 
-/** Whether the shell would do more than remove its quotes. */
+/** Whether the shell would do more to the word than remove its quotes. */
 export function needsShell(text: string): boolean {
-  return /[$`]/.test(live(text)) || /^~|[*?[{]/.test(text.replace(new RegExp(quoted, 'g'), '_'));
+  return (
+    /[$`]/.test(removeLiteralParts(text)) ||
+    /^~|[*?[{]/.test(text.replace(new RegExp(quoted, 'g'), '_'))
+  );
 }
 
-/** The names of the variables that the word reads. */
-export function variablesIn(text: string): readonly string[] {
-  return [...live(text).matchAll(/\$\{?(\w+)/g)].map(([, name = '']) => name);
+/** Returns the names of the variables that a shell word references. */
+export function findVariables(text: string): readonly string[] {
+  return [...removeLiteralParts(text).matchAll(/\$\{?(\w+)/g)].map(([, name = '']) => name);
 }
 
-/** Without the parts in which `$` has no meaning. */
-function live(text: string): string {
+/** Removes the quoted and escaped parts in which `$` has no special meaning. */
+function removeLiteralParts(text: string): string {
   return text.replace(new RegExp(quoted, 'g'), (part) =>
     part.startsWith('"') ? part.replace(/\\[^]/g, '') : '',
   );

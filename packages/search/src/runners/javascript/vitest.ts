@@ -1,55 +1,55 @@
-// vitest, from version 2 on. A file that fails to load is one unit.
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+// The runner for vitest 2 and later. A file that fails to load is one unit.
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
-import { parseProgram, withFlags, withoutFlags } from './command-line.js';
-import { writePlugin } from './events.js';
-import { byFile, listedIn, listingFailed, runListing, testsOf } from './listing.js';
-import { vitestPlugin, vitestReporter, vitestRunner } from './vitest-plugin.js';
+import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
+import { installPlugin } from './install-plugin.js';
+import {
+  createListingError,
+  createTests,
+  findListedTests,
+  runListing,
+  sortByFile,
+} from './listing.js';
 
-const program = /^vitest$/;
-/** Replaced, whatever the user's flags and configuration say: one test misses any coverage threshold. */
-const switches = ['--watch', '-w', '--run', '--ui', '--coverage', '--coverage.enabled'];
-const fixed = ['--run', '--coverage.enabled=false'];
+const programPattern = /^vitest$/;
+/** These override the user's flags and configuration. A single test misses any coverage threshold. */
+const forcedFlags = ['--run', '--coverage.enabled=false'];
+const overriddenFlags = ['--watch', '-w', '--run', '--ui', '--coverage', '--coverage.enabled'];
 
 export const vitest: Runner = {
   name: 'vitest',
   recognizes(command) {
-    const args = parseProgram(command, program)?.args;
+    const args = parseProgramCommand(command, programPattern)?.args;
     return args !== undefined && !/^(bench|init|list|typecheck)$/.test(args[0] ?? '');
   },
-  async list(command, bench) {
-    const { start = [], args: given = [] } = parseProgram(command, program) ?? {};
-    const plugin = writePlugin(bench, 'vitest', vitestPlugin);
-    const reporter = join(bench.scratch, 'corral-vitest-reporter.mjs');
-    const runner = join(bench.scratch, 'corral-vitest-runner.mjs');
-    writeFileSync(runner, vitestRunner(plugin));
-    writeFileSync(reporter, vitestReporter(plugin, runner));
-    const args = withFlags(
-      withoutFlags(/^(watch|dev)$/.test(given[0] ?? '') ? given.slice(1) : given, switches),
-      [...fixed, `--reporter=${reporter}`],
-    );
+  async list(command, context) {
+    const { program = [], args: userArgs = [] } =
+      parseProgramCommand(command, programPattern) ?? {};
+    installPlugin(context, 'vitest-runner.mjs');
+    const reporter = installPlugin(context, 'vitest-reporter.mjs');
+    const hasWatchCommand = /^(watch|dev)$/.test(userArgs[0] ?? '');
+    const args = addFlags(removeFlags(userArgs.slice(hasWatchCommand ? 1 : 0), overriddenFlags), [
+      ...forcedFlags,
+      `--reporter=${reporter}`,
+    ]);
 
-    const { events, exit } = await runListing(
-      [...start, ...withFlags(args, ['--reporter=default'])],
-      bench,
-    );
-    const {
-      major = 0,
-      modes = [],
-      reporters = [],
-    } = events.find((event) => event.type === 'runner') ?? {};
-    if (modes.includes('browser'))
+    const listingArgs = addFlags(args, ['--reporter=default']);
+    const { events, exit } = await runListing([...program, ...listingArgs], context);
+    const runner = events.find((event) => event.type === 'runner');
+    if (runner?.modes?.includes('browser') === true) {
       throw new TestListingError('vitest runs these tests in a browser');
-    if (major === 1) throw new TestListingError('vitest 1 is not supported');
-    const listed = byFile(listedIn(events));
-    if (listed.length === 0 && exit.code !== 0) throw listingFailed('vitest', exit);
+    }
+    if (runner?.major === 1) throw new TestListingError('vitest 1 is not supported');
+    const tests = sortByFile(findListedTests(events));
+    if (tests.length === 0 && exit.code !== 0) throw createListingError('vitest', exit);
 
-    // A reporter on the command line replaces those of the configuration.
-    const hasReporter = given.some((word) => /^--reporter(=|$)/.test(word));
-    const flags = hasReporter ? [] : reporters.map((name) => `--reporter=${name}`);
-    const ofRun = withFlags(withoutFlags(args, [], ['--shard']), flags);
-    return testsOf(listed, bench, { words: () => [...start, ...ofRun] });
+    // Repeat the configured reporters, because any `--reporter` flag, such as the plug-in's, replaces them.
+    const hasReporterFlag = userArgs.some((arg) => /^--reporter(=|$)/.test(arg));
+    const reporters = hasReporterFlag ? [] : (runner?.reporters ?? []);
+    const runArgs = addFlags(
+      removeFlags(args, [], ['--shard']),
+      reporters.map((name) => `--reporter=${name}`),
+    );
+    return createTests(tests, context, { buildCommand: () => [...program, ...runArgs] });
   },
 };

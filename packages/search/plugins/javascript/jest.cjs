@@ -1,0 +1,153 @@
+// The module for jest's `--testRunner`. It wraps jest-circus to receive its events, because a
+// reporter or a setup file on the command line would replace those of the user's configuration.
+'use strict';
+const { createTitleNormalizer, emit, isSelected, request } = require('./events.cjs');
+const { emitFailure } = require('./failures.cjs');
+
+/** @import { Circus, Config } from '@jest/types' */
+/** @import { FailureDetails } from './failures.cjs' */
+
+/** @typedef {(event: Circus.Event, state: Circus.State) => unknown} EventHandler */
+/** @typedef {{ test: Circus.TestEntry, titles: string[] }} TitledTest */
+/**
+ * @typedef {(
+ *   globalConfig: Config.GlobalConfig,
+ *   config: Config.ProjectConfig,
+ *   environment: { handleTestEvent?: EventHandler },
+ *   runtime: unknown,
+ *   file: string,
+ *   ...rest: unknown[]
+ * ) => Promise<unknown>} TestRunner
+ */
+
+const { selected, circusPath = 'jest-circus/runner' } = request;
+const circusModule = require(circusPath);
+/** @type {TestRunner} */
+const runCircus = circusModule.default || circusModule;
+
+/**
+ * This function is not async, because its frame would then appear in the stacks in jest's output.
+ *
+ * @type {TestRunner}
+ */
+module.exports = (globalConfig, config, environment, runtime, file, ...rest) => {
+  const project = config.displayName ? config.displayName.name : undefined;
+  const userHandler = environment.handleTestEvent;
+  const handleEvent = createEventHandler(file, project);
+  environment.handleTestEvent = (event, state) => {
+    const userResult = userHandler && userHandler.call(environment, event, state);
+    handleEvent(event, state);
+    return userResult;
+  };
+  return runCircus(globalConfig, config, environment, runtime, file, ...rest).catch((error) => {
+    if (!selected) emit({ type: 'test', file, titles: [], project });
+    else if (project === selected.project) emitFailure(error, { kind: 'error', phase: 'set-up' });
+    throw error;
+  });
+};
+
+/**
+ * @param {string} file @param {string | undefined} project
+ * @returns {EventHandler}
+ */
+function createEventHandler(file, project) {
+  /** @type {Circus.TestEntry | undefined} */
+  let target;
+  /**
+   * Failures are emitted at the end of the run, because a retry discards them.
+   *
+   * @type {[unknown, FailureDetails][]}
+   */
+  let failures = [];
+  return (event, state) => {
+    if (event.name === 'run_start') target = selectTest(state, file, project);
+    if (!target) return;
+    switch (event.name) {
+      case 'run_start':
+      case 'test_fn_start':
+        emit({ type: 'running' });
+        break;
+      case 'hook_start':
+        emit({ type: 'running', phase: getHookPhase(event.hook) });
+        break;
+      case 'hook_failure':
+        failures.push([event.error, { kind: 'error', phase: getHookPhase(event.hook) }]);
+        break;
+      case 'test_fn_failure':
+        failures.push([event.error, { kind: 'error' }]);
+        break;
+      case 'error':
+        failures.push([event.error, { kind: 'crash' }]);
+        break;
+      case 'test_retry':
+        emit({ type: 'retried' });
+        failures = [];
+        break;
+      case 'run_finish':
+        // Some failures have no event, such as those of `expect.assertions` and of snapshots.
+        for (const error of target.errors) {
+          failures.push([Array.isArray(error) ? error[0] : error, { kind: 'assertion' }]);
+        }
+        for (const error of state.unhandledErrors) failures.push([error, { kind: 'crash' }]);
+        for (const [error, details] of failures) emitJestFailure(error, details);
+        emit({ type: target.status === 'done' ? 'passed' : 'skipped' });
+        emit({ type: 'ended' });
+    }
+  };
+}
+
+/**
+ * Skips all tests but the selected one, and returns that test if it is in the file. In a listing,
+ * emits the tests that jest would have run.
+ *
+ * @param {Circus.State} state @param {string} file @param {string | undefined} project
+ */
+function selectTest(state, file, project) {
+  const normalizeTitles = createTitleNormalizer();
+  let target;
+  for (const entry of collectTests(state.rootDescribeBlock, [])) {
+    const titles = normalizeTitles(file, entry.titles);
+    if (!selected && wouldRun(entry, state)) emit({ type: 'test', file, titles, project });
+    const isWanted =
+      selected &&
+      project === selected.project &&
+      (selected.titles.length === 0 || isSelected({ file, titles }));
+    if (isWanted) target = entry.test;
+    else entry.test.mode = 'skip';
+  }
+  return target;
+}
+
+/**
+ * @param {Circus.DescribeBlock} block @param {readonly string[]} blockTitles
+ * @returns {TitledTest[]}
+ */
+function collectTests(block, blockTitles) {
+  return block.children.flatMap((child) => {
+    const titles = [...blockTitles, child.name];
+    return child.type === 'test' ? [{ test: child, titles }] : collectTests(child, titles);
+  });
+}
+
+/** @param {TitledTest} entry @param {Circus.State} state */
+function wouldRun({ test, titles }, state) {
+  /** @type {Circus.TestEntry | Circus.DescribeBlock | undefined} */
+  let node = test;
+  for (; node; node = node.parent) {
+    if (node.mode === 'skip' || node.mode === 'todo') return false;
+  }
+  if (state.hasFocusedTests && test.mode !== 'only') return false;
+  return !state.testNamePattern || state.testNamePattern.test(titles.join(' '));
+}
+
+/** @param {Circus.Hook} hook */
+function getHookPhase(hook) {
+  return hook.type.startsWith('before') ? 'set-up' : 'clean-up';
+}
+
+/** @param {unknown} error @param {FailureDetails} details */
+function emitJestFailure(error, details) {
+  if (typeof error === 'string' && error.startsWith('Exceeded timeout of')) {
+    emitFailure(error.split('\n')[0], { ...details, kind: 'timeout' });
+  } else emitFailure(error, details);
+}

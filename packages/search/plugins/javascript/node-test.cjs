@@ -1,0 +1,231 @@
+// The module that `node --test` preloads into the process of each test file.
+//
+// Node has no dry run, and its name patterns cannot distinguish repeated titles. A wrapper around
+// `node:test` would change the source locations in the output. This plug-in therefore obtains the
+// runner's internal objects, which are async resources, and decides in `createSubtest` which tests
+// exist. Node still applies the user's filters to them.
+'use strict';
+const { createHook: createAsyncHook } = require('node:async_hooks');
+const { setInterval } = require('node:timers');
+const { pathToFileURL } = require('node:url');
+const { isMainThread } = require('node:worker_threads');
+const { createTitleNormalizer, emit, exit, request } = require('./events.cjs');
+const { emitFailure, readField } = require('./failures.cjs');
+
+/** @import { FailureDetails } from './failures.cjs' */
+
+/** @typedef {Error & { failureType?: string }} TestError */
+/** @typedef {'before' | 'beforeEach' | 'afterEach' | 'after'} HookName */
+/**
+ * Node's internal class for tests, suites and hooks.
+ *
+ * @typedef {{
+ *   parent: Test | null,
+ *   hooks: Record<HookName, Test[]>,
+ *   error: TestError | null,
+ *   passed: boolean,
+ *   finished: boolean,
+ *   skipped: boolean,
+ *   isTodo: boolean,
+ *   createSubtest(this: Test, TestClass: unknown, ...args: unknown[]): Test,
+ *   createHook(this: Test, name: HookName, fn: () => void, options?: unknown): Test,
+ * }} Test
+ */
+
+const { selected } = request;
+const file = String(process.argv[1]);
+const major = parseInt(process.versions.node, 10);
+const isWholeFile = selected?.titles.length === 0;
+const normalizeTitles = createTitleNormalizer();
+/** Includes the root test. @type {Map<Test, string[]>} */
+const titlesBySuite = new Map();
+/** @type {Test[]} */
+const createdTests = [];
+/** @type {unknown[]} */
+const uncaughtErrors = [];
+/** @type {Test | undefined} */
+let root;
+/** The selected test, once the file has defined it. @type {Test | undefined} */
+let target;
+/** The titles of the suite that is being constructed. @type {string[] | undefined} */
+let pendingSuiteTitles;
+
+// Stay inactive in the parent process, and in the threads and processes that a test starts.
+if (request.path && process.env['NODE_TEST_CONTEXT'] && isMainThread) start();
+
+function start() {
+  delete process.env['CORRAL_TEST_REQUEST'];
+  createAsyncHook({
+    init(_id, type, _triggerId, resource) {
+      if (type === 'Test') onTestConstructed(/** @type {Test} */ (resource));
+    },
+  }).enable();
+  process.on('uncaughtExceptionMonitor', (error) => uncaughtErrors.push(error));
+  if (!selected) {
+    emit({ type: 'runner', major });
+    process.on('exit', listFileIfBroken);
+  } else if (file === selected.file) {
+    emit({ type: 'running' });
+    process.on('exit', (code) => emitResult(process.exitCode ?? code));
+  }
+}
+
+/** @param {Test} test */
+function onTestConstructed(test) {
+  if (root === undefined) {
+    root = test;
+    titlesBySuite.set(root, []);
+    patchTestClass(root);
+    process.on('unhandledRejection', (error) => uncaughtErrors.push(error));
+    exitWhenDone(root);
+  } else if (pendingSuiteTitles) titlesBySuite.set(test, pendingSuiteTitles);
+  pendingSuiteTitles = undefined;
+}
+
+/** @param {Test} rootTest */
+function patchTestClass(rootTest) {
+  const prototype = Object.getPrototypeOf(rootTest);
+  /** @type {Partial<Test>} */
+  const { createSubtest, createHook } = prototype;
+  if (!createSubtest || !createHook) {
+    emit({ type: 'runner', major, modes: ['unknown'] });
+    exit(1);
+    return;
+  }
+  if (!selected) {
+    /** @type {Test['createHook']} */
+    prototype.createHook = function (name, _fn, options) {
+      return createHook.call(this, name, () => {}, options);
+    };
+  }
+  /** @this {Test} @param {unknown} TestClass @param {unknown[]} args */
+  prototype.createSubtest = function (TestClass, ...args) {
+    const create = () => {
+      const test = createSubtest.call(this, TestClass, ...args);
+      createdTests.push(test);
+      return test;
+    };
+    const parentTitles = titlesBySuite.get(this);
+    if (isWholeFile || parentTitles === undefined) return create();
+    const body = args.slice(0, 3).find((arg) => typeof arg === 'function');
+    const name = (typeof args[0] === 'string' && args[0]) || body?.name || '<anonymous>';
+    const titles = normalizeTitles('', [...parentTitles, name]);
+    if (isExcluded(titles)) return { root: rootTest, start: async () => {} };
+    if (TestClass !== rootTest.constructor) {
+      // A suite's function runs inside its constructor, so the titles must be known by then.
+      pendingSuiteTitles = titles;
+      return create();
+    }
+    if (!selected && body) {
+      const listTest = () => {
+        if (!test.isTodo) emit({ type: 'test', file, titles });
+      };
+      args[args.indexOf(body)] = Object.defineProperty(listTest, 'name', { value: body.name });
+    }
+    const test = create();
+    if (selected) target = test;
+    return test;
+  };
+}
+
+/**
+ * Whether the titles belong to neither the selected test nor a suite around it.
+ *
+ * @param {readonly string[]} titles
+ */
+function isExcluded(titles) {
+  if (!selected) return false;
+  return file !== selected.file || titles.some((title, index) => title !== selected.titles[index]);
+}
+
+/**
+ * Exits even if handles are open, because the code that closes a connection may be in a test or
+ * hook that does not run.
+ *
+ * @param {Test} rootTest
+ */
+function exitWhenDone(rootTest) {
+  // Only a CommonJS entry point sets `process.mainModule`. A preloaded module has no `require.main`.
+  let isLoaded = readField(process, 'mainModule') !== undefined;
+  const markLoaded = () => (isLoaded = true);
+  // The module is already in the cache, so the import only waits for its top-level awaits.
+  if (!isLoaded) import(pathToFileURL(file).href).then(markLoaded, markLoaded);
+  const intervalMs = 50;
+  let doneMs = 0;
+  setInterval(() => {
+    const { after } = rootTest.hooks;
+    const isCleanedUp =
+      !target || after.every((hook) => hook.passed) || after.some((hook) => hook.error);
+    const haveTestsFinished = createdTests.every(
+      (test) => test.parent !== rootTest || test.finished,
+    );
+    const isDone = isLoaded && isCleanedUp && haveTestsFinished;
+    doneMs = isDone ? doneMs + intervalMs : 0;
+    if (isDone && !selected) exit();
+    // Wait a second for errors that follow the test, and then let the runner write its report.
+    if (doneMs === 1000) process.emit('beforeExit', 0);
+    if (doneMs === 1200) exit();
+  }, intervalMs).unref();
+}
+
+/** A file that defines no test, or fails to load, is listed as one unit. */
+function listFileIfBroken() {
+  const hasBrokenSuite = createdTests.some(
+    (test) => titlesBySuite.has(test) && test.error?.failureType === 'testCodeFailure',
+  );
+  if (root === undefined || uncaughtErrors.length > 0 || hasBrokenSuite) {
+    emit({ type: 'test', file, titles: [] });
+  }
+}
+
+/**
+ * Emits causes before their effects: Node also fails the tests around a failed one, and cancels
+ * those below it.
+ *
+ * @param {number | string} exitCode
+ */
+function emitResult(exitCode) {
+  const failedTests = createdTests.filter((test) => !test.isTodo && !test.passed);
+  const hasOwnError = (/** @type {Test} */ test) =>
+    !/^(subtestsFailed|cancelledByParent|hookFailed)$/.test(test.error?.failureType ?? '');
+  emitErrors(findHooks('before', 'beforeEach'), 'set-up');
+  emitErrors(failedTests.filter(hasOwnError));
+  emitErrors(findHooks('afterEach', 'after'), 'clean-up');
+  if (exitCode !== 0) {
+    const phase = target || isWholeFile ? undefined : 'set-up';
+    for (const error of uncaughtErrors) emitFailure(error, { kind: 'crash', phase });
+  }
+  emitErrors(failedTests);
+  if (target?.skipped || target?.isTodo) emit({ type: 'skipped' });
+  else if (target?.passed || isWholeFile) emit({ type: 'passed' });
+  if (exitCode === 0 && (!target || target.passed)) emit({ type: 'ended' });
+}
+
+/** @param {HookName[]} names */
+function findHooks(...names) {
+  const tests = root ? [root, ...createdTests] : [];
+  return tests.flatMap((test) => names.flatMap((name) => test.hooks?.[name] ?? []));
+}
+
+/** @param {readonly Test[]} tests @param {FailureDetails['phase']} [phase] */
+function emitErrors(tests, phase) {
+  for (const { error } of tests) {
+    if (error) emitFailure(unwrapError(error), { kind: classifyError(error), phase });
+  }
+}
+
+/**
+ * @param {unknown} error
+ * @returns {unknown}
+ */
+function unwrapError(error) {
+  const cause = readField(error, 'cause');
+  const isWrapper = readField(error, 'code') === 'ERR_TEST_FAILURE' && cause !== undefined;
+  return isWrapper ? unwrapError(cause) : error;
+}
+
+/** @param {TestError} error */
+function classifyError({ failureType = '' }) {
+  if (failureType === 'testTimeoutFailure') return 'timeout';
+  return /^(uncaughtException|unhandledRejection)$/.test(failureType) ? 'crash' : 'error';
+}

@@ -1,0 +1,79 @@
+// The module for vitest's `--reporter`. It narrows the run to the file of the selected test, and
+// installs vitest-runner.mjs in the workers.
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+
+/** @import { TestProject, Vitest } from 'vitest/node' */
+
+// vitest transforms the modules that this file imports, and cannot do that for CommonJS.
+const require = createRequire(import.meta.url);
+/** @type {typeof import('./events.cjs')} */
+const { emit, exit, request } = require('./events.cjs');
+/** @type {typeof import('./failures.cjs')} */
+const { emitFailure } = require('./failures.cjs');
+
+const { selected } = request;
+const terminalReporterPattern = /^(default|basic|verbose|dot|tree|tap|tap-flat|minimal|agent)$/;
+
+export default class CorralReporter {
+  /** @type {Vitest | undefined} */
+  #vitest;
+
+  /** @param {Vitest} vitest */
+  onInit(vitest) {
+    this.#vitest = vitest;
+    const major = parseInt(vitest.version, 10) || 1;
+    const modes = vitest.projects.some(({ config }) => config.browser?.enabled) ? ['browser'] : [];
+    emit({ type: 'runner', major, modes, reporters: findTerminalReporters(vitest) });
+    if (modes.length > 0 || major < 2) exit(0);
+    for (const project of vitest.projects) configureProject(project, dirname(vitest.distPath));
+  }
+
+  onTestRunEnd() {
+    if (!selected) return;
+    for (const error of this.#vitest?.state.getUnhandledErrors() ?? []) {
+      emitFailure(error, { kind: 'crash' });
+    }
+  }
+
+  /** The name of `onTestRunEnd` before vitest 3. */
+  onFinished() {
+    this.onTestRunEnd();
+  }
+}
+
+/**
+ * Returns the configured reporters that write for people, or else the default one.
+ *
+ * @param {Vitest & { server?: Vitest['vite'] }} vitest `vite` is named `server` before vitest 3.
+ */
+function findTerminalReporters(vitest) {
+  /** @type {{ root: string, test?: { reporters?: unknown } }} */
+  const config = (vitest.vite ?? vitest.server).config;
+  const names = [config.test?.reporters]
+    .flat()
+    .map((reporter) => [reporter].flat()[0])
+    .filter((name) => typeof name === 'string')
+    .filter((name) => terminalReporterPattern.test(name));
+  return names.length > 0 ? names : ['default'];
+}
+
+/**
+ * @param {TestProject & { getName?(): string }} project `name` is `getName()` before vitest 3.
+ * @param {string} vitestDir
+ */
+function configureProject(project, vitestDir) {
+  const { config } = project;
+  const runners = { custom: config.runner, builtIn: join(vitestDir, 'dist/runners.js') };
+  config.env = { ...config.env, CORRAL_VITEST_RUNNERS: JSON.stringify(runners) };
+  config.runner = require.resolve('./vitest-runner.mjs');
+  config.bail = 0;
+  const name = (project.getName ? project.getName() : project.name) || undefined;
+  const isWanted = (/** @type {string} */ file) =>
+    !selected || (file === selected.file && name === selected.project);
+  const globTestFiles = project.globTestFiles.bind(project);
+  project.globTestFiles = async (...args) => {
+    const files = await globTestFiles(...args);
+    return { ...files, testFiles: files.testFiles.filter(isWanted), typecheckTestFiles: [] };
+  };
+}
