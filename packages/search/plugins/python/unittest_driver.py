@@ -140,7 +140,7 @@ def keep_only(suite, test):
 
 
 class ReportingResult(unittest.TextTestResult):
-    """May report a failure that corral_test_case has reported already. Only the first one counts."""
+    """May repeat a failure that corral_test_case has reported. Only the first report counts."""
 
     def startTestRun(self):
         start_attempt()

@@ -16,8 +16,10 @@ it.each([
   ['python3 -c -m unittest', undefined],
   ['python3 -m coverage run -m pytest', undefined],
   ['python3 -m', undefined],
-])('takes `%s` for %s', (command, name) => {
-  const where = { cwd: '/', env: {} };
-  const runner = pythonRunners.find((one) => one.recognizes(command.split(' '), where));
+])('detects the runner of `%s` as %s', (command, name) => {
+  const context = { cwd: '/', env: {} };
+  const runner = pythonRunners.find((candidate) =>
+    candidate.recognizes(command.split(' '), context),
+  );
   expect(runner?.name).toBe(name);
 });

@@ -5,12 +5,12 @@ import { TestListingError } from '../../src/runners/runner.js';
 import {
   python,
   hasModules,
-  idsOf,
-  lineOf,
-  listOf,
+  listTestIds,
+  findLine,
+  listTests,
   omitTimes,
   pytestEnv,
-  resultsOf,
+  runEachTest,
 } from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
@@ -37,22 +37,22 @@ describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
       ['b.py::test_three', 'a.py::TestB::test_two'],
     ],
   ])('lists what %j selects', async (args, ids) => {
-    const listed = await idsOf([...pytest, ...args], workbenchIn(project, pytestEnv));
-    expect(listed).toEqual(ids.map((id) => `tests/test_${id}`));
+    const listedIds = await listTestIds([...pytest, ...args], workbenchIn(project, pytestEnv));
+    expect(listedIds).toEqual(ids.map((id) => `tests/test_${id}`));
   });
 
-  it('collects one file for one test, keeps the usual output, and leaves --lf alone', async () => {
-    const bench = workbenchIn(project, pytestEnv);
-    const tests = await listOf([...pytest, '-s', 'tests'], bench);
+  it('collects one file for one test, keeps the usual output, and does not affect --lf', async () => {
+    const context = workbenchIn(project, pytestEnv);
+    const tests = await listTests([...pytest, '-s', 'tests'], context);
     expect(tests.map(({ group }) => group)).toEqual([
       'tests/test_a.py',
       'tests/test_a.py::TestB',
       'tests/test_b.py',
     ]);
-    const output = (await runAlone(tests[0]!, bench)).exit.lines.join('\n');
+    const output = (await runAlone(tests[0]!, context)).exit.lines.join('\n');
     expect(output).toMatch(/^FAILED tests\/test_a\.py::test_one/m);
     expect(output).not.toContain('imported b');
-    expect(existsSync(join(bench.cwd, '.pytest_cache/v/cache/lastfailed'))).toBe(false);
+    expect(existsSync(join(context.cwd, '.pytest_cache/v/cache/lastfailed'))).toBe(false);
   });
 
   it('selects exactly one set of parameters', async () => {
@@ -61,8 +61,8 @@ import os, pytest
 @pytest.mark.parametrize("text", ["a b", "a b]::[c", "größe", os.getcwd() + "/data"])
 def test(text): raise ValueError(os.path.basename(text))
 `;
-    const bench = workbenchIn({ 'in [1]/test_x.py': source }, pytestEnv);
-    const results = await resultsOf(pytest, bench, 'in [1]/test_x.py::');
+    const context = workbenchIn({ 'in [1]/test_x.py': source }, pytestEnv);
+    const results = await runEachTest(pytest, context, 'in [1]/test_x.py::');
     expect(Object.entries(results).map(([id, { failure }]) => [id, failure?.message])).toEqual([
       ['test[a b]', 'ValueError: a b'],
       ['test[a b]::[c]', 'ValueError: a b]::[c'],
@@ -71,7 +71,7 @@ def test(text): raise ValueError(os.path.basename(text))
     ]);
   });
 
-  it('tells how, where and in which phase a test failed', async () => {
+  it('reports the kind, location and phase of a failure', async () => {
     const source = `
 import os, pytest, sys, unittest, library
 @pytest.fixture
@@ -101,34 +101,37 @@ def call():
     except OSError: raise ValueError("no lock")
 `,
     };
-    const at = (mark: string): object => ({ file: 'test_x.py', line: lineOf(source, mark) });
+    const location = (mark: string): object => ({
+      file: 'test_x.py',
+      line: findLine(source, mark),
+    });
     const message = 'ValueError: no lock\ncaused by OSError: refused';
     const error = { kind: 'error', origin: 'application', message };
     const failed = (failure: object): object => ({ status: 'failed', failure });
-    expect(await resultsOf(pytest, workbenchIn(files, pytestEnv), 'test_x.py::')).toEqual({
+    expect(await runEachTest(pytest, workbenchIn(files, pytestEnv), 'test_x.py::')).toEqual({
       test_passes: { status: 'passed' },
       test_asserts: failed({
         kind: 'assertion',
         message: 'AssertionError: assert 1 == 2',
-        ...at('asserts'),
+        ...location('asserts'),
       }),
-      test_raises: failed({ ...error, ...at('raises') }),
+      test_raises: failed({ ...error, ...location('raises') }),
       test_before: failed({ ...error, file: 'conftest.py', line: 3, phase: 'set-up' }),
-      test_after: failed({ ...error, ...at('after'), phase: 'clean-up' }),
+      test_after: failed({ ...error, ...location('after'), phase: 'clean-up' }),
       test_dies: failed({ kind: 'crash', message: 'Fatal Python error: Aborted' }),
       test_skips: { status: 'skipped' },
       test_expected: { status: 'skipped' },
-      'TestOld::test': failed({ ...error, ...at('setUp'), phase: 'set-up' }),
+      'TestOld::test': failed({ ...error, ...location('setUp'), phase: 'set-up' }),
     });
   });
 
-  it('names the tests of an installed package from the package on', async () => {
+  it('starts the IDs of an installed package with its name', async () => {
     const files = {
       'lib/site-packages/pkg/__init__.py': '',
       'lib/site-packages/pkg/test_x.py': 'def test(): pass',
     };
-    const bench = workbenchIn(files, { ...pytestEnv, PYTHONPATH: 'lib/site-packages' });
-    expect(await resultsOf([...pytest, '--pyargs', 'pkg'], bench)).toEqual({
+    const context = workbenchIn(files, { ...pytestEnv, PYTHONPATH: 'lib/site-packages' });
+    expect(await runEachTest([...pytest, '--pyargs', 'pkg'], context)).toEqual({
       'pkg/test_x.py::test': { status: 'passed' },
     });
   });
@@ -138,9 +141,9 @@ def call():
     [[...pytest, 'tests', '-k', 'nothing'], /found no tests/],
     [[...pytest, 'tests', '--collect-only'], /runs no tests/],
     [[python, '-I', '-m', 'pytest'], /ignores PYTHONPATH/],
-  ])('says why it cannot list %j', async (command, reason) => {
-    const bench = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, pytestEnv);
-    const listing = listOf(command, bench);
+  ])('explains why it cannot list %j', async (command, reason) => {
+    const context = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, pytestEnv);
+    const listing = listTests(command, context);
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
@@ -148,8 +151,8 @@ def call():
 
 const plugins = ['xdist', 'pytest_cov', 'pytest_rerunfailures', 'pytest_timeout', 'flaky'];
 
-describe.runIf(hasModules(plugins, 'pytest with plugins'))('pytest with plugins', () => {
-  const secondTime = `
+describe.runIf(hasModules(plugins, 'pytest with plug-ins'))('pytest with plug-ins', () => {
+  const flakySource = `
 import flaky, pytest
 attempts = []
 @DECORATOR
@@ -162,17 +165,17 @@ def test():
     ['pytest_rerunfailures', 'pytest.mark.flaky(reruns=1)'],
     ['flaky.flaky_pytest_plugin', 'flaky.flaky'],
   ])('reports a retry by %s', async (plugin, decorator) => {
-    const bench = workbenchIn(
-      { 'test_x.py': secondTime.replace('DECORATOR', decorator) },
+    const context = workbenchIn(
+      { 'test_x.py': flakySource.replace('DECORATOR', decorator) },
       pytestEnv,
     );
-    expect(await resultsOf([...pytest, '-p', 'xdist.plugin', '-p', plugin], bench)).toEqual({
+    expect(await runEachTest([...pytest, '-p', 'xdist.plugin', '-p', plugin], context)).toEqual({
       'test_x.py::test': { status: 'passed', isRetried: true },
     });
   });
 
   it('runs one test without workers and without coverage', async () => {
-    const bench = workbenchIn({
+    const context = workbenchIn({
       'pytest.ini': '[pytest]\naddopts = -n 2 --cov=. --cov-fail-under=100 -p no:flaky',
       'test_x.py': `
 import os
@@ -181,18 +184,18 @@ def unused():
     pass
 `,
     });
-    const [test] = await listOf(pytest, bench);
-    const { exit, result } = await runAlone(test!, bench);
+    const [test] = await listTests(pytest, context);
+    const { exit, result } = await runAlone(test!, context);
     expect([exit.code, omitTimes(result)]).toEqual([0, { status: 'passed' }]);
-    expect(readdirSync(bench.cwd)).not.toContain('.coverage');
+    expect(readdirSync(context.cwd)).not.toContain('.coverage');
   });
 
   it.each(['signal', 'thread'])('reports a timeout by the %s method', async (method) => {
     const source = 'import threading\ndef test(): threading.Event().wait()';
     const command = [...pytest, '-p', 'pytest_timeout', '-o', 'timeout_func_only=true'];
-    const limit = ['--timeout=0.1', `--timeout-method=${method}`];
-    const bench = workbenchIn({ 'test_x.py': source }, pytestEnv);
-    expect(await resultsOf([...command, ...limit], bench)).toMatchObject({
+    const timeoutArgs = ['--timeout=0.1', `--timeout-method=${method}`];
+    const context = workbenchIn({ 'test_x.py': source }, pytestEnv);
+    expect(await runEachTest([...command, ...timeoutArgs], context)).toMatchObject({
       'test_x.py::test': { status: 'failed', failure: { kind: 'timeout' } },
     });
   });

@@ -1,6 +1,6 @@
 // Checks how both Python runners describe a failure.
 import { describe, expect, it } from 'vitest';
-import { hasModules, lineOf, pytestEnv, python, resultsOf } from './python.js';
+import { hasModules, findLine, pytestEnv, python, runEachTest } from './python.js';
 import { workbenchIn } from './workbench.js';
 
 const application = `
@@ -15,13 +15,13 @@ async def save_async(): save(1)
 describe.each(['unittest', 'pytest'])('a failure under %s', (runner) => {
   const hasRunner = hasModules([runner], `The ${runner} adapter`);
   const prefix = runner === 'pytest' ? 'test_x.py::T::' : 'test_x.T.';
-  const runTests = (source: string): ReturnType<typeof resultsOf> => {
+  const runTests = (source: string): ReturnType<typeof runEachTest> => {
     const files = {
       'test_x.py': source,
       'app.py': application,
       'tests/helpers.py': 'def wait_for_key(): assert False, "no key"',
     };
-    return resultsOf([python, '-m', runner], workbenchIn(files, pytestEnv), prefix);
+    return runEachTest([python, '-m', runner], workbenchIn(files, pytestEnv), prefix);
   };
 
   it.runIf(hasRunner)('has the kind, the origin and the line in the test file', async () => {
@@ -43,7 +43,7 @@ class T(unittest.TestCase):
         origin,
         message: expect.any(String) as unknown,
         file: 'test_x.py',
-        line: lineOf(source, mark),
+        line: findLine(source, mark),
       },
     });
     expect(await runTests(source)).toEqual({
@@ -65,9 +65,9 @@ class T(unittest.IsolatedAsyncioTestCase):
 `;
     const error = { kind: 'error', origin: 'application' };
     expect(await runTests(source)).toMatchObject({
-      test_raises: { failure: { ...error, line: lineOf(source, 'raises') } },
-      test_times_out: { failure: { ...error, line: lineOf(source, 'wait') } },
-      test_asserts: { failure: { kind: 'assertion', line: lineOf(source, 'asserts') } },
+      test_raises: { failure: { ...error, line: findLine(source, 'raises') } },
+      test_times_out: { failure: { ...error, line: findLine(source, 'wait') } },
+      test_asserts: { failure: { kind: 'assertion', line: findLine(source, 'asserts') } },
     });
   });
 
@@ -94,7 +94,7 @@ class T(testtools.TestCase):
 `;
     const failed = (mark: string, failure: object): object => ({
       status: 'failed',
-      failure: { ...failure, file: 'test_x.py', line: lineOf(source, mark) },
+      failure: { ...failure, file: 'test_x.py', line: findLine(source, mark) },
     });
     const error = { kind: 'error', origin: 'application', message: 'OSError: first request' };
     expect(await runTests(source)).toEqual({
@@ -150,7 +150,7 @@ def test_skips():
     except OSError: pytest.skip("no server")
 `;
     const context = workbenchIn({ 'test_x.py': source }, pytestEnv);
-    expect(await resultsOf([python, '-m', 'pytest'], context, 'test_x.py::')).toMatchObject({
+    expect(await runEachTest([python, '-m', 'pytest'], context, 'test_x.py::')).toMatchObject({
       test_fails: { failure: { kind: 'assertion', message: 'Failed: no key' } },
       test_skips: { status: 'skipped' },
     });

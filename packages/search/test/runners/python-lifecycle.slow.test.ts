@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { holdFileVariable } from '../../src/runners/runner.js';
-import { hasModules, listOf, pytestEnv, python } from './python.js';
+import { hasModules, listTests, pytestEnv, python } from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 /** Removes the hold file from a thread or a task once the plug-in waits, and logs the events. */
@@ -90,7 +90,7 @@ describe('the hold', () => {
         `delays the cleanup of ${subject} under ${runner}, and pauses its alarm`,
         async () => {
           const context = createProject(source);
-          const [test] = await listOf([python, '-m', runner], context);
+          const [test] = await listTests([python, '-m', runner], context);
           const { result } = await runAlone(test!, context);
           const read = (name: string): string => readFileSync(join(context.cwd, name), 'utf8');
 
@@ -111,7 +111,7 @@ describe('the hold', () => {
     'is left out, with the phases, for a coroutine whose loop is unknown',
     async () => {
       const context = createProject('async def test(): pass');
-      const [test] = await listOf([python, '-m', 'pytest'], context);
+      const [test] = await listTests([python, '-m', 'pytest'], context);
       expect((await runAlone(test!, context)).result).toEqual({ status: 'passed' });
     },
   );
@@ -133,7 +133,7 @@ class T(unittest.TestCase):
         threading.Thread(target=threading.Event().wait).start()
         ${body}
 `);
-    const [test] = await listOf([python, '-m', runner], context);
+    const [test] = await listTests([python, '-m', runner], context);
     const run = test!.start();
     const exited = context.exec(run.invocation);
     const pidFile = join(context.cwd, 'pid');

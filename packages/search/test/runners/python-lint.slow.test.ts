@@ -5,7 +5,7 @@ import { python, hasModules } from './python.js';
 
 const pluginDirectory = fileURLToPath(new URL('../../plugins/python', import.meta.url));
 
-it.runIf(hasModules(['pyflakes'], 'The lint of the Python plug-ins'))(
+it.runIf(hasModules(['pyflakes'], 'The code of the Python plug-ins'))(
   'pyflakes finds no problem in the Python plug-ins',
   () => {
     const args = ['-m', 'pyflakes', pluginDirectory];

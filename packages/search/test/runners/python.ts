@@ -1,4 +1,4 @@
-// What the tests of the Python runners share.
+// Helpers for the tests of the Python runners.
 import { spawnSync } from 'node:child_process';
 import { reportNotTested } from '@corral/kit/testing';
 import { pythonRunners } from '../../src/runners/python/runners.js';
@@ -11,7 +11,7 @@ export const python = process.env['CORRAL_TEST_PYTHON'] ?? '/usr/bin/python3';
 /** Loading every installed pytest plug-in would take most of the time. */
 export const pytestEnv = { PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' };
 
-/** Prints what is not tested where the interpreter lacks one of the modules. */
+/** Reports the subject as not tested if the interpreter lacks one of the modules. */
 export function hasModules(modules: readonly string[], subject: string): boolean {
   const probe =
     'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))';
@@ -20,28 +20,31 @@ export function hasModules(modules: readonly string[], subject: string): boolean
   return false;
 }
 
-export async function listOf(
+export async function listTests(
   command: readonly string[],
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<readonly Test[]> {
-  const runner = pythonRunners.find((one) => one.recognizes(command, bench));
+  const runner = pythonRunners.find((candidate) => candidate.recognizes(command, context));
   if (runner === undefined) throw new Error(`no runner recognizes ${command.join(' ')}`);
-  return await runner.list(command, bench);
+  return await runner.list(command, context);
 }
 
-export async function idsOf(command: readonly string[], bench: RunnerContext): Promise<string[]> {
-  return (await listOf(command, bench)).map(({ id }) => id);
-}
-
-/** Runs each test alone. The keys are the ids without `prefix`. */
-export async function resultsOf(
+export async function listTestIds(
   command: readonly string[],
-  bench: RunnerContext,
+  context: RunnerContext,
+): Promise<string[]> {
+  return (await listTests(command, context)).map(({ id }) => id);
+}
+
+/** Runs each test alone. Returns the results without their times, by test ID without `prefix`. */
+export async function runEachTest(
+  command: readonly string[],
+  context: RunnerContext,
   prefix = '',
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};
-  for (const test of await listOf(command, bench)) {
-    results[test.id.replace(prefix, '')] = omitTimes((await runAlone(test, bench)).result);
+  for (const test of await listTests(command, context)) {
+    results[test.id.replace(prefix, '')] = omitTimes((await runAlone(test, context)).result);
   }
   return results;
 }
@@ -53,7 +56,7 @@ export function omitTimes(result: TestResult): TestResult {
   return JSON.parse(json) as TestResult;
 }
 
-/** The number of the line that ends with the comment `# mark`. */
-export function lineOf(source: string, mark: string): number {
+/** Returns the number of the line that ends with the comment `# mark`. */
+export function findLine(source: string, mark: string): number {
   return source.split('\n').findIndex((line) => line.endsWith(`# ${mark}`)) + 1;
 }

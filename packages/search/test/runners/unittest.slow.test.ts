@@ -2,11 +2,11 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { TestListingError } from '../../src/runners/runner.js';
-import { python, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
+import { python, hasModules, listTestIds, findLine, listTests, runEachTest } from './python.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 const unittest = [python, '-B', '-m', 'unittest'];
-const moduleWith = (...names: string[]): string =>
+const createFailingModule = (...names: string[]): string =>
   [
     'import unittest',
     'print("imported", __name__)',
@@ -15,9 +15,9 @@ const moduleWith = (...names: string[]): string =>
   ].join('\n');
 const project = {
   'tests/__init__.py': '',
-  'tests/test_a.py': moduleWith('test_one', 'test_one_more'),
-  'tests/test_b.py': moduleWith('test_größe'),
-  'tests/check_c.py': moduleWith('test_one'),
+  'tests/test_a.py': createFailingModule('test_one', 'test_one_more'),
+  'tests/test_b.py': createFailingModule('test_größe'),
+  'tests/check_c.py': createFailingModule('test_one'),
 };
 
 describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () => {
@@ -30,26 +30,26 @@ describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () 
       ['test_b.T.test_größe', 'test_a.T.test_one'],
     ],
   ])('lists what %j selects, and runs each of them', async (args, ids) => {
-    const results = await resultsOf([...unittest, ...args], workbenchIn(project), 'tests.');
+    const results = await runEachTest([...unittest, ...args], workbenchIn(project), 'tests.');
     expect(Object.entries(results).map(([id, { failure }]) => [id, failure?.message])).toEqual(
       ids.map((id) => [id, `AssertionError: ran ${id.split('.').at(-1)}`]),
     );
   });
 
   it('imports one module for one test, keeps the usual output, and writes nothing', async () => {
-    const bench = workbenchIn(project);
-    const [test] = await listOf(unittest, bench);
-    const { exit } = await runAlone(test!, bench);
+    const context = workbenchIn(project);
+    const [test] = await listTests(unittest, context);
+    const { exit } = await runAlone(test!, context);
     expect(test?.group).toBe('tests.test_a.T');
     expect(exit.code).toBe(1);
     expect(exit.lines.filter((line) => /^(imported|FAIL:)/.test(line)).toSorted()).toEqual([
       expect.stringMatching(/^FAIL: test_one \(tests\.test_a\.T/),
       'imported tests.test_a',
     ]);
-    expect(readdirSync(bench.cwd, { recursive: true })).toHaveLength(5);
+    expect(readdirSync(context.cwd, { recursive: true })).toHaveLength(5);
   });
 
-  it('tells how, where and in which phase a test failed', async () => {
+  it('reports the kind, location and phase of a failure', async () => {
     const source = `
 import os, unittest, library
 class Body(unittest.TestCase):
@@ -89,20 +89,23 @@ def call():
     try: raise OSError("refused")
     except OSError as error: raise ValueError("no lock") from error
 `;
-    const bench = workbenchIn({ 'test_x.py': source, 'library.py': library });
-    const at = (mark: string): object => ({ file: 'test_x.py', line: lineOf(source, mark) });
+    const context = workbenchIn({ 'test_x.py': source, 'library.py': library });
+    const location = (mark: string): object => ({
+      file: 'test_x.py',
+      line: findLine(source, mark),
+    });
     const message = 'ValueError: no lock\ncaused by OSError: refused';
     const error = { kind: 'error', origin: 'application', message };
     const failed = (failure: unknown): object => ({ status: 'failed', failure });
-    const unequal = (text: string): object => ({
+    const assertion = (text: string): object => ({
       kind: 'assertion',
       message: `AssertionError: ${text}`,
     });
-    expect(await resultsOf(unittest, bench, 'test_x.')).toEqual({
+    expect(await runEachTest(unittest, context, 'test_x.')).toEqual({
       'Body.test_passes': { status: 'passed' },
-      'Body.test_asserts': failed({ ...unequal('1 != 2'), ...at('asserts') }),
-      'Body.test_raises': failed({ ...error, ...at('raises') }),
-      'Body.test_subtest': failed({ ...unequal('1 != 0'), ...at('subtest') }),
+      'Body.test_asserts': failed({ ...assertion('1 != 2'), ...location('asserts') }),
+      'Body.test_raises': failed({ ...error, ...location('raises') }),
+      'Body.test_subtest': failed({ ...assertion('1 != 0'), ...location('subtest') }),
       'Body.test_cleanup': failed(expect.objectContaining({ ...error, phase: 'clean-up' })),
       'Body.test_dies': failed({
         kind: 'crash',
@@ -112,47 +115,49 @@ def call():
       'Body.test_skips': { status: 'skipped' },
       'Body.test_expected': { status: 'skipped' },
       'Body.test_unexpected': failed({ kind: 'assertion', message: 'Unexpected success' }),
-      'SetUp.test': failed({ ...error, ...at('setUp'), phase: 'set-up' }),
-      'SetUpClass.test': failed({ ...error, ...at('setUpClass'), phase: 'set-up' }),
+      'SetUp.test': failed({ ...error, ...location('setUp'), phase: 'set-up' }),
+      'SetUpClass.test': failed({ ...error, ...location('setUpClass'), phase: 'set-up' }),
       'TearDownClass.test': failed(expect.objectContaining({ phase: 'clean-up' })),
     });
   });
 
-  it("gives a test the surroundings of the user's command", async () => {
-    const bench = workbenchIn({
+  it("gives a test the same environment as the user's command", async () => {
+    const context = workbenchIn({
       'test_x.py': `
 import multiprocessing, os, sys, unittest, __main__
 def double(n): return 2 * n
 class T(unittest.TestCase):
     def test(self):
         with multiprocessing.get_context("spawn").Pool(1) as pool: four = pool.apply(double, [2])
-        print("seen", four, sys.path, sys.argv, sys.flags, sys.warnoptions, __main__.__spec__.name,
+        print("environment", four, sys.path, sys.argv, sys.flags, sys.warnoptions, __main__.__spec__.name,
               [name for name in os.environ if "PYTHON" in name])
 `,
     });
-    const words = [python, '-W', 'error', '-uBm', 'unittest', '-f', 'test_x'];
-    const seen = ({ lines }: { lines: readonly string[] }): unknown =>
-      lines.find((line) => line.startsWith('seen 4'));
-    const [test] = await listOf(words, bench);
-    const { exit, result } = await runAlone(test!, bench);
+    const command = [python, '-W', 'error', '-uBm', 'unittest', '-f', 'test_x'];
+    const findEnvironmentLine = ({ lines }: { lines: readonly string[] }): unknown =>
+      lines.find((line) => line.startsWith('environment 4'));
+    const [test] = await listTests(command, context);
+    const { exit, result } = await runAlone(test!, context);
     expect(result.status).toBe('passed');
-    expect(seen(exit)).toContain('unittest.__main__');
-    expect(seen(exit)).toBe(seen(await bench.exec({ words })));
+    expect(findEnvironmentLine(exit)).toContain('unittest.__main__');
+    expect(findEnvironmentLine(exit)).toBe(
+      findEnvironmentLine(await context.exec({ words: command })),
+    );
   });
 
   it('keeps the result of a process that is killed while it exits', async () => {
-    const bench = workbenchIn({
+    const context = workbenchIn({
       'test_x.py': `
 import atexit, os, unittest
 class T(unittest.TestCase):
     def test(self): atexit.register(os.kill, os.getpid(), 9)
 `,
     });
-    expect(await resultsOf(unittest, bench)).toEqual({ 'test_x.T.test': { status: 'passed' } });
+    expect(await runEachTest(unittest, context)).toEqual({ 'test_x.T.test': { status: 'passed' } });
   });
 
-  it('follows load_tests: namesakes, tests of other modules, and suites that set up', async () => {
-    const bench = workbenchIn({
+  it('supports load_tests with duplicate IDs, imported tests and custom suites', async () => {
+    const context = workbenchIn({
       'cases.py': `
 import unittest
 class T(unittest.TestCase):
@@ -165,42 +170,45 @@ class Suite(unittest.TestSuite):
         cases.T.ready = True
         return super().run(result)
 def load_tests(loader, tests, pattern):
-    made = [cases.T("test"), cases.T("test")]
-    made[0].value, made[1].value = "a", "b"
-    return Suite(made)
+    cases_to_run = [cases.T("test"), cases.T("test")]
+    cases_to_run[0].value, cases_to_run[1].value = "a", "b"
+    return Suite(cases_to_run)
 `,
       'other_test.py': 'from cases import T\nT.value = T.ready = "imported"',
     });
-    expect(await resultsOf(unittest, bench)).toMatchObject({
+    expect(await runEachTest(unittest, context)).toMatchObject({
       'cases.T.test': { failure: { message: 'AssertionError: a True' } },
       'cases.T.test #2': { failure: { message: 'AssertionError: b True' } },
     });
-    expect(await resultsOf([...unittest, 'other_test'], bench)).toMatchObject({
+    expect(await runEachTest([...unittest, 'other_test'], context)).toMatchObject({
       'cases.T.test': { failure: { message: 'AssertionError: imported imported' } },
     });
   });
 
   it('lists a module that cannot be imported as a failing test among the others', async () => {
-    const bench = workbenchIn({ 'test_a.py': moduleWith('test'), 'test_b.py': 'import absent' });
-    expect(await idsOf(unittest, bench)).toEqual([
+    const context = workbenchIn({
+      'test_a.py': createFailingModule('test'),
+      'test_b.py': 'import absent',
+    });
+    expect(await listTestIds(unittest, context)).toEqual([
       'test_a.T.test',
       'unittest.loader._FailedTest.test_b',
     ]);
   });
 
-  it('reports a test that is gone as not run', async () => {
-    const bench = workbenchIn({ 'test_a.py': moduleWith('test_old') });
-    const [test] = await listOf(unittest, bench);
-    writeFileSync(join(bench.cwd, 'test_a.py'), moduleWith('test_new'));
-    expect((await runAlone(test!, bench)).result).toEqual({ status: 'not-run' });
+  it('reports a test that no longer exists as not run', async () => {
+    const context = workbenchIn({ 'test_a.py': createFailingModule('test_old') });
+    const [test] = await listTests(unittest, context);
+    writeFileSync(join(context.cwd, 'test_a.py'), createFailingModule('test_new'));
+    expect((await runAlone(test!, context)).result).toEqual({ status: 'not-run' });
   });
 
   it.each([
     [['absent'], /No module named 'absent'/],
     [['--nonsense'], /exited with 2[^]*--nonsense/],
     [['-k', 'nothing'], /found no tests/],
-  ])('says why it cannot list %j', async (args, reason) => {
-    const listing = listOf([...unittest, ...args], workbenchIn(project));
+  ])('explains why it cannot list %j', async (args, reason) => {
+    const listing = listTests([...unittest, ...args], workbenchIn(project));
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
@@ -209,7 +217,7 @@ def load_tests(loader, tests, pattern):
 const hasTesttools = hasModules(['testtools', 'testscenarios'], 'testtools');
 
 describe.runIf(hasTesttools)('unittest with testtools', () => {
-  it('runs one scenario, and reads the exceptions behind the strings', async () => {
+  it('runs each scenario alone, and reports exceptions instead of formatted text', async () => {
     const source = `
 import testscenarios, testtools
 from testtools.matchers import Equals
@@ -233,12 +241,12 @@ class U(testtools.TestCase):
         kind,
         message: expect.stringContaining(text) as unknown,
         file: 'test_x.py',
-        line: lineOf(source, mark),
+        line: findLine(source, mark),
         phase,
         origin: kind === 'error' ? 'test' : undefined,
       },
     });
-    expect(await resultsOf(unittest, workbenchIn({ 'test_x.py': source }), 'test_x.')).toEqual({
+    expect(await runEachTest(unittest, workbenchIn({ 'test_x.py': source }), 'test_x.')).toEqual({
       'S.test(v1.0)': { status: 'passed' },
       'S.test(a b)': failed('assertion', 'MismatchError: 0 != 1', 'scenario'),
       'T.test_expects': {

@@ -2,43 +2,49 @@
 import { basename } from 'node:path';
 
 export type ModuleCommand = {
-  /** All words before the module's name or `-m`: a launcher, the interpreter and its flags. */
+  /** The part of the command before `-m`: an optional launcher, the interpreter and its flags. */
   readonly interpreter: readonly string[];
-  /** `-I` or `-E`: the interpreter does not read PYTHONPATH. */
+  /** True with `-I` or `-E`, which make the interpreter ignore PYTHONPATH. */
   readonly ignoresEnvironment: boolean;
   readonly module: string;
   readonly args: readonly string[];
 };
 
-const interpreterName = /^(python|pypy)(3(\.\d+t?)?)?$/;
-const launcherName = /^(uv|poetry|pipenv|pdm)$/;
-/** Flags without a value, then at most one with a value: `-B`, `-uWerror`, `-Bm`. */
-const flagGroup = /^-([bBdEIOPqRsSuv]*)(?:([WXm])(.*))?$/;
+const interpreterPattern = /^(python|pypy)(3(\.\d+t?)?)?$/;
+const launcherPattern = /^(uv|poetry|pipenv|pdm)$/;
+/** Matches flags without a value, followed by at most one flag with a value: `-B`, `-uWerror`, `-Bm`. */
+const flagGroupPattern = /^-([bBdEIOPqRsSuv]*)(?:([WXm])(.*))?$/;
 
-/** The index of the program that a launcher such as `uv run` starts, or else 0. */
-export function programIndex(command: readonly string[]): number {
-  if (!launcherName.test(basename(command[0] ?? '')) || command[1] !== 'run') return 0;
+/** Returns the index of the program that a launcher such as `uv run` starts, or 0 without a launcher. */
+export function findProgramIndex(command: readonly string[]): number {
+  if (!launcherPattern.test(basename(command[0] ?? '')) || command[1] !== 'run') return 0;
   // Any other option may have a value that looks like the program: `uv run --with pytest tox`.
-  const option = /^--([\w-]+=.*|frozen|locked|no-sync|offline|all-extras|all-groups|dev|)$/;
-  return command.findIndex((word, at) => at > 1 && !option.test(word));
+  const optionPattern = /^--([\w-]+=.*|frozen|locked|no-sync|offline|all-extras|all-groups|dev|)$/;
+  return command.findIndex((arg, index) => index > 1 && !optionPattern.test(arg));
 }
 
-/** Undefined unless the command is `python [FLAGS] -m MODULE`. */
-export function moduleCommand(command: readonly string[]): ModuleCommand | undefined {
-  const start = programIndex(command);
-  if (!interpreterName.test(basename(command[start] ?? ''))) return undefined;
+/** Returns undefined unless the command is `python [FLAGS] -m MODULE`. */
+export function parseModuleCommand(command: readonly string[]): ModuleCommand | undefined {
+  const start = findProgramIndex(command);
+  if (!interpreterPattern.test(basename(command[start] ?? ''))) return undefined;
   let ignoresEnvironment = false;
-  for (let at = start + 1; at < command.length; at++) {
-    const match = flagGroup.exec(command[at] ?? '');
+  for (let index = start + 1; index < command.length; index++) {
+    const match = flagGroupPattern.exec(command[index] ?? '');
     if (match === null || match[0] === '-') return undefined;
-    const [, plain = '', letter, value = ''] = match;
-    ignoresEnvironment ||= /[EI]/.test(plain);
-    if (letter === 'm') {
-      const interpreter = [...command.slice(0, at), ...(plain === '' ? [] : [`-${plain}`])];
-      const [module = '', ...args] = [...(value === '' ? [] : [value]), ...command.slice(at + 1)];
+    const [, switches = '', flagWithValue, value = ''] = match;
+    ignoresEnvironment ||= /[EI]/.test(switches);
+    if (flagWithValue === 'm') {
+      const interpreter = [
+        ...command.slice(0, index),
+        ...(switches === '' ? [] : [`-${switches}`]),
+      ];
+      const [module = '', ...args] = [
+        ...(value === '' ? [] : [value]),
+        ...command.slice(index + 1),
+      ];
       return { interpreter, ignoresEnvironment, module, args };
     }
-    if (letter !== undefined && value === '') at++;
+    if (flagWithValue !== undefined && value === '') index++;
   }
   return undefined;
 }

@@ -1,35 +1,35 @@
-// pytest, as a program or as `python -m pytest`.
+// The runner for pytest, started as a program or as `python -m pytest`.
 import { basename, dirname } from 'node:path';
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
-import { moduleCommand, programIndex } from './command.js';
+import { parseModuleCommand, findProgramIndex } from './command.js';
 import { installPlugin } from './install-plugin.js';
 import { listTests } from './suite.js';
 
-const programName = /^py\.?test(-3(\.\d+)?)?$/;
+const programPattern = /^py\.?test(-3(\.\d+)?)?$/;
 const pluginName = 'corral_pytest_plugin';
 
 export const pytest: Runner = {
   name: 'pytest',
-  recognizes: (command) => argumentsIndex(command) !== undefined,
-  async list(command, bench) {
-    const at = argumentsIndex(command);
-    if (at === undefined) throw new TestListingError('the command is not pytest');
-    if (moduleCommand(command)?.ignoresEnvironment === true) {
+  recognizes: (command) => findArgumentsIndex(command) !== undefined,
+  async list(command, context) {
+    const index = findArgumentsIndex(command);
+    if (index === undefined) throw new TestListingError('the command is not pytest');
+    if (parseModuleCommand(command)?.ignoresEnvironment === true) {
       throw new TestListingError(
-        "with -I or -E, Python ignores PYTHONPATH and cannot load Corral's plugin",
+        "with -I or -E, Python ignores PYTHONPATH and cannot load Corral's plug-in",
       );
     }
-    const directory = dirname(installPlugin(bench.scratch, `${pluginName}.py`));
-    const words = [...command.slice(0, at), '-p', pluginName, ...command.slice(at)];
-    return await listTests({ words, prepend: { PYTHONPATH: directory } }, bench, 'pytest');
+    const directory = dirname(installPlugin(context.scratch, `${pluginName}.py`));
+    const words = [...command.slice(0, index), '-p', pluginName, ...command.slice(index)];
+    return await listTests({ words, prepend: { PYTHONPATH: directory } }, context, 'pytest');
   },
 };
 
-/** Where pytest's own arguments begin. */
-function argumentsIndex(command: readonly string[]): number | undefined {
-  const at = programIndex(command);
-  if (programName.test(basename(command[at] ?? ''))) return at + 1;
-  const parsed = moduleCommand(command);
+/** Returns the index of pytest's first argument, or undefined if the command is not pytest. */
+function findArgumentsIndex(command: readonly string[]): number | undefined {
+  const index = findProgramIndex(command);
+  if (programPattern.test(basename(command[index] ?? ''))) return index + 1;
+  const parsed = parseModuleCommand(command);
   return parsed?.module === 'pytest' ? command.length - parsed.args.length : undefined;
 }
