@@ -1,4 +1,4 @@
-// Which runner a command is.
+// Finds the runner that recognizes a command.
 import { cargoRunner } from './cargo/runner.js';
 import { ginkgoRunner } from './go-commands/ginkgo.js';
 import { goRunner } from './go-commands/go-test.js';
@@ -8,7 +8,7 @@ import { mavenRunner } from './maven/runner.js';
 import { pythonRunners } from './python/runners.js';
 import type { Runner, RunnerContext } from './runner.js';
 
-const direct = [
+const directRunners = [
   goRunner,
   ginkgoRunner,
   ...pythonRunners,
@@ -16,11 +16,11 @@ const direct = [
   cargoRunner,
   mavenRunner,
 ];
-const runners: readonly Runner[] = [...direct, createPackageScriptRunner(direct)];
+const runners: readonly Runner[] = [...directRunners, createPackageScriptRunner(directRunners)];
 
 export function detectRunner(
   command: readonly string[],
-  where: Pick<RunnerContext, 'cwd' | 'env'>,
+  context: Pick<RunnerContext, 'cwd' | 'env'>,
 ): Runner | undefined {
-  return runners.find((runner) => runner.recognizes(command, where));
+  return runners.find((runner) => runner.recognizes(command, context));
 }

@@ -5,17 +5,17 @@ const projectFileBytesMax = 64 * 1024 * 1024;
 /** Maven's debug log of a large build has tens of megabytes. */
 export const outputBytesMax = 256 * 1024 * 1024;
 
-/** A manifest, a source file or a class file. Throws ClusterError E_FAILED above the limit, or the system's error. */
+/** Reads a manifest, a source file or a class file. Throws ClusterError E_FAILED above the limit, or the system's error. */
 export function readProjectFile(path: string): Buffer {
   return read(path, projectFileBytesMax);
 }
 
-/** A runner's stdout or report. Throws as `readProjectFile` does. */
+/** Reads a runner's stdout or report. Throws as `readProjectFile` does. */
 export function readOutput(path: string): string {
   return read(path, outputBytesMax).toString();
 }
 
-/** For a `catch` that tolerates a missing or incomplete file: an oversize one must not pass for that. */
+/** Keeps a `catch` that tolerates a missing or incomplete file from hiding an oversized one. */
 export function rethrowIfTooLarge(error: unknown): void {
   if (error instanceof ClusterError && error.cause instanceof TooLargeError) throw error;
 }

@@ -1,4 +1,4 @@
-// What a search needs from a test runner: its tests, a command for each, and what became of one.
+// The interface between a search and a test runner: list the tests, start one, and read its result.
 
 /**
  * The environment variable that names the hold file of a run. While that file exists, a runner
@@ -6,22 +6,23 @@
  */
 export const holdFileVariable = 'CORRAL_TRY_HOLD';
 
-/** A process to start. Every one runs with the variables of the cluster. */
+/** A process to start. It always gets the cluster's environment variables. */
 export type Invocation = {
+  /** The program and its arguments. */
   readonly words: readonly string[];
-  /** Default: the directory of the user's command. */
+  /** Defaults to the directory of the user's command. */
   readonly cwd?: string;
-  /** On top of the environment of the user's command. */
+  /** Added to the environment of the user's command. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Values to put in front of variables such as PATH, whose last value only the stage knows. */
+  /** Values to prepend to variables such as PATH, whose final value only the test environment knows. */
   readonly prepend?: Readonly<Record<string, string>>;
-  /** Receives all of stdout, in place of `Exit.lines`. */
+  /** A file that receives all of stdout, which is then missing from `Exit.lines`. */
   readonly stdoutFile?: string;
 };
 
 export type Exit = {
   readonly code: number;
-  /** The last 2,000 lines of stdout and stderr, without colours and empty lines, each cut at 2,000 characters. */
+  /** The last 2,000 lines of stdout and stderr, without colors and empty lines, each truncated to 2,000 characters. */
   readonly lines: readonly string[];
 };
 
@@ -29,77 +30,77 @@ export type RunnerContext = {
   /** The directory of the user's command. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** An empty directory for binaries, plugins and result files. It is removed after the search. */
+  /** An empty directory for binaries, plug-ins and result files. It is removed after the search. */
   readonly scratch: string;
-  /** Runs something that executes the user's code, such as a listing. It counts against `--time`. */
+  /** Runs a process that executes the user's code, such as a listing. It counts against `--time`. */
   exec(invocation: Invocation): Promise<Exit>;
   /** Runs a build step, which does not count against `--time`. */
   compile(invocation: Invocation, options?: { readonly mayWaitForServer?: boolean }): Promise<Exit>;
 };
 
 export type Runner = {
-  /** For people: `go test`. */
+  /** The display name, such as `go test`. */
   readonly name: string;
-  /** By the command line and small files alone: it starts nothing. */
-  recognizes(command: readonly string[], where: Pick<RunnerContext, 'cwd' | 'env'>): boolean;
-  /** The tests that the command would run, with its filters applied, in the runner's order. Throws TestListingError. */
-  list(command: readonly string[], bench: RunnerContext): Promise<readonly Test[]>;
+  /** Decides from the command line and small files, without starting a process. */
+  recognizes(command: readonly string[], context: Pick<RunnerContext, 'cwd' | 'env'>): boolean;
+  /** Lists the tests that the command would run, with its filters applied, in the runner's order. Throws TestListingError. */
+  list(command: readonly string[], context: RunnerContext): Promise<readonly Test[]>;
 };
 
 export type Test = {
-  /** Unique in the suite, and the same on every machine and under every filter: what `--test` takes. */
+  /** The value for `--test`. It is unique in the suite, and independent of the machine and of filters. */
   readonly id: string;
-  /** Tests of a group are alike (file, class, `describe`): a search visits every group before it returns to one. */
+  /** The test's file, class or `describe` block. A search visits every group before it repeats one. */
   readonly group: string;
-  /** This test with those that it may depend on. A search takes that where this one fails alone. */
+  /** This test together with the tests that it may depend on. A search uses it if this test fails alone. */
   readonly parent?: Test | undefined;
-  /** One run of this test alone. Several may be under way at once, so each has its own result file. */
+  /** Prepares a run of only this test. Runs may overlap, so each has its own result file. */
   start(): PreparedRun;
 };
 
 export type PreparedRun = {
   readonly invocation: Invocation;
-  /** The process may have crashed or been killed. Throws only for a report above the size limit. */
+  /** Reads the result, even if the process crashed or was killed. Throws only for a report above the size limit. */
   read(exit: Exit): TestResult;
   /**
    * Polled while the process runs. True once the runner has reported its final result and has run
    * all cleanup, so that only leftover threads or handles can keep the process alive.
    */
   hasFinished?(): boolean;
-  /** Where the running process can be asked what its test is doing. */
+  /** Set if the running process can report what its test is doing. */
   readonly inspector?: Inspector;
 };
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
 
-/** Serves one run. */
+/** Queries the process of one run. */
 export interface Inspector {
-  /** The invocation has started as this process. */
+  /** Called when the invocation has started. */
   attach(pid: number): void;
-  /** The process has exited, and its pid may soon be another's. */
+  /** Called when the process has exited, because its pid may be reused. */
   detach(): void;
-  /** Gets each line of stdout as it comes. False for the lines that only answer `look`: they are not part of the output. */
+  /** Called with each line of stdout. Returns false for responses to `look`, which are not part of the output. */
   keeps(line: string): boolean;
-  /** Describes a moment after the call. Undefined where the process cannot tell now. Never rejects. */
+  /** Samples the activity after the call, or resolves to undefined if that is not possible now. Never rejects. */
   look(): Promise<Activity | undefined>;
 }
 
 export type Activity = {
   readonly phase: Phase;
-  /** For each thread that runs the test's own code, its functions, the innermost first. */
+  /** The function names of each thread that runs the test's own code, innermost first. */
   readonly stacks: readonly (readonly string[])[];
 };
 
 export type TestResult = {
-  /** `not-run`: the runner selected no such test, or ended before it reported on it. */
+  /** `not-run`: the runner selected no such test, or exited before it reported the test. */
   readonly status: 'passed' | 'failed' | 'skipped' | 'not-run';
-  /** The runner ran it more than once, so that a pass proves nothing. */
+  /** The runner ran the test more than once, so a pass proves nothing. */
   readonly isRetried?: boolean;
-  /** The first one, where it failed. */
+  /** The first failure of a failed test. */
   readonly failure?: TestFailure;
-  /** Those that only a run reveals, as Go's subtests. A search takes them in place of this test. */
+  /** Tests that only a run reveals, such as Go's subtests. A search uses them instead of this test. */
   readonly subtests?: readonly Test[];
-  /** Where the runner tells: when each phase began, as wall times in milliseconds, in order. */
+  /** The wall time in milliseconds at which each phase started, in order, if the runner reports it. */
   readonly phases?: readonly { readonly phase: Phase; readonly at: number }[];
 };
 
@@ -109,7 +110,7 @@ export type TestFailure = {
    * `timeout`: the runner's own limit. `crash`: a panic, a signal or an uncaught exception outside the test's own flow.
    */
   readonly kind: 'assertion' | 'error' | 'timeout' | 'crash';
-  /** With the messages of its causes, without stack frames. */
+  /** Includes the messages of the error's causes, but no stack frames. */
   readonly message: string;
   /**
    * Whose code raised the error or panicked, judged by the innermost stack frame that belongs to
@@ -122,14 +123,14 @@ export type TestFailure = {
    * can ignore an error by accident.
    */
   readonly mayIgnoreErrors?: boolean;
-  /** The assertion, or else the innermost place in the test's own file. Relative to the user's directory if below it. */
+  /** The file of the assertion, or of the innermost frame in the test. Relative if inside the user's directory. */
   readonly file?: string;
   readonly line?: number;
-  /** Only where the runner tells: in a hook or fixture, not in the test's body. */
+  /** Set if the runner reports that a hook or fixture failed, rather than the test's body. */
   readonly phase?: Exclude<Phase, 'body'>;
-  /** Where the runner tells: the wall time in milliseconds at which the test gave up. */
+  /** The wall time in milliseconds at which the test failed, if the runner reports it. */
   readonly at?: number;
 };
 
-/** Why the tests of a command cannot be run one at a time. The search says so, and runs the whole command. */
+/** The tests cannot be run one at a time. The search prints the reason, and runs the whole command. */
 export class TestListingError extends Error {}

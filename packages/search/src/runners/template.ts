@@ -1,4 +1,4 @@
-// Any other test runner: a command of the user lists the tests, and the name of one replaces a placeholder.
+// Supports any other test runner: the user's --list command prints the tests, and each name replaces a placeholder.
 import { mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { errorMessage, readLimited } from '@corral/kit';
@@ -11,25 +11,25 @@ const testPlaceholder = '{test}';
 
 const testVariable = 'CORRAL_TEST';
 const shellName = /^(ba|da|a|k|mk|z)?sh$/;
-/** After these, a name could be parsed again as code, or quotes follow other rules. */
+/** After these constructs, the shell could parse a name as code, or quoting follows other rules. */
 const indirection = /\b(eval|ssh|su|trap)\b|sh(\s+-\S+)*\s+-\w*c|\$[('[]|\(\(|`|<<|(^|\s)#/;
 
-/** Recognizes every command: one without a placeholder can read the name from $CORRAL_TEST. */
+/** Recognizes every command, because a command without a placeholder can read the name from $CORRAL_TEST. */
 export function templateRunner(listCommand: string): Runner {
   return {
     name: '--list',
     recognizes: () => true,
-    async list(command, bench) {
-      const wordsFor = templateOf(command);
-      const names = await listNames(listCommand, bench);
-      return names.map((name) => testOf(name, wordsFor(name)));
+    async list(command, context) {
+      const commandFor = compileTemplate(command);
+      const names = await listNames(listCommand, context);
+      return names.map((name) => createTest(name, commandFor(name)));
     },
   };
 }
 
-async function listNames(listCommand: string, bench: RunnerContext): Promise<readonly string[]> {
-  const stdoutFile = join(mkdtempSync(join(bench.scratch, 'list-')), 'tests.txt');
-  const { code, lines } = await bench.exec({ words: ['sh', '-c', listCommand], stdoutFile });
+async function listNames(listCommand: string, context: RunnerContext): Promise<readonly string[]> {
+  const stdoutFile = join(mkdtempSync(join(context.scratch, 'list-')), 'tests.txt');
+  const { code, lines } = await context.exec({ words: ['sh', '-c', listCommand], stdoutFile });
   const subject = `the --list command (${listCommand})`;
   if (code !== 0) {
     throw new TestListingError([`${subject} exited with ${code}`, ...lines.slice(-10)].join('\n'));
@@ -53,55 +53,56 @@ async function listNames(listCommand: string, bench: RunnerContext): Promise<rea
   return [...names];
 }
 
-function testOf(name: string, words: readonly string[]): Test {
+function createTest(name: string, command: readonly string[]): Test {
   return {
     id: name,
     // `module::test`, `Class#test`, `Class.test`, `Test/subtest`
     group: name.replace(/(::|[#./])[^:#./]*$/, ''),
     start: () => ({
-      invocation: { words, env: { [testVariable]: name } },
+      invocation: { words: command, env: { [testVariable]: name } },
       read: ({ code }) => ({ status: code === 0 ? 'passed' : 'failed' }),
     }),
   };
 }
 
-/** Throws TestListingError. */
-function templateOf(command: readonly string[]): (name: string) => readonly string[] {
-  const parts = command.map((word, at) => {
-    if (!word.includes(testPlaceholder) || !isScript(command, at)) {
-      return (name: string) => word.split(testPlaceholder).join(name);
+/** Throws TestListingError if a placeholder cannot be quoted safely. */
+function compileTemplate(command: readonly string[]): (name: string) => readonly string[] {
+  const parts = command.map((arg, index) => {
+    if (!arg.includes(testPlaceholder) || !isScript(command, index)) {
+      return (name: string) => arg.split(testPlaceholder).join(name);
     }
-    const script = withVariable(word);
-    // The shell may be behind a program that drops the environment, such as `sudo`.
+    const script = replaceWithVariable(arg);
+    // The shell may be started by a program that drops the environment, such as `sudo`.
     return (name: string) => `${testVariable}='${name.replaceAll("'", `'\\''`)}'; ${script}`;
   });
   return (name) => parts.map((part) => part(name));
 }
 
-/** Whether that word is the first operand of a shell with `-c`. */
-function isScript(command: readonly string[], at: number): boolean {
+/** Whether the argument at `index` is the first operand of a shell with `-c`. */
+function isScript(command: readonly string[], index: number): boolean {
   let hasOption = false;
-  for (let before = at - 1; before >= 0; before--) {
-    const word = command[before] ?? '';
-    if (shellName.test(basename(word)) && hasOption) return true;
-    const isValue = /^([-+]\w*[oO]|--rcfile|--init-file)$/.test(command[before - 1] ?? '');
-    if (!isValue && !/^[-+]/.test(word)) return false;
-    hasOption ||= /^-[a-zA-Z]*c/.test(word);
+  for (let previous = index - 1; previous >= 0; previous--) {
+    const arg = command[previous] ?? '';
+    if (shellName.test(basename(arg)) && hasOption) return true;
+    const isValue = /^([-+]\w*[oO]|--rcfile|--init-file)$/.test(command[previous - 1] ?? '');
+    if (!isValue && !/^[-+]/.test(arg)) return false;
+    hasOption ||= /^-[a-zA-Z]*c/.test(arg);
   }
   return false;
 }
 
-/** Each placeholder becomes a quoted reference to the variable, whose value a shell does not parse. */
-function withVariable(script: string): string {
+/** Replaces each placeholder with a quoted reference to the variable, whose value a shell does not parse. */
+function replaceWithVariable(script: string): string {
   if (indirection.test(script.slice(0, script.lastIndexOf(testPlaceholder)))) {
     throw new TestListingError(
-      `${testPlaceholder} cannot be quoted safely in this shell script: write "$${testVariable}" instead`,
+      `${testPlaceholder} cannot be substitute safely in this shell script: write "$${testVariable}" instead`,
     );
   }
   const reference = `\${${testVariable}}`;
-  const quoted = (text: string, by: string): string => text.split(testPlaceholder).join(by);
+  const substitute = (text: string, value: string): string =>
+    text.split(testPlaceholder).join(value);
   return script.replace(/\\[^]|'[^']*'|"(?:\\[^]|[^"\\])*"|\{test\}/g, (token) => {
-    if (token.startsWith('"')) return quoted(token, reference);
-    return quoted(token, token.startsWith("'") ? `'"${reference}"'` : `"${reference}"`);
+    if (token.startsWith('"')) return substitute(token, reference);
+    return substitute(token, token.startsWith("'") ? `'"${reference}"'` : `"${reference}"`);
   });
 }

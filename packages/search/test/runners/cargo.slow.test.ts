@@ -1,4 +1,4 @@
-// The adapter for `cargo test`, against the Cargo on PATH.
+// Tests the Cargo runner with the Cargo on PATH.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,9 +16,9 @@ if (!hasCargo)
 
 const manifest = (name: string, more = ''): string =>
   `[package]\nname = "${name}"\nversion = "0.1.0"\nedition = "2021"\n${more}`;
-const list = (command: string, bench: RunnerContext): Promise<readonly Test[]> =>
-  cargoRunner.list(command.split(' '), bench);
-const idsOf = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
+const list = (command: string, context: RunnerContext): Promise<readonly Test[]> =>
+  cargoRunner.list(command.split(' '), context);
+const toIds = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
 
 it.each([
   ['cargo test', true],
@@ -34,7 +34,7 @@ it.each([
 
 describe.skipIf(!hasCargo)('cargo test', () => {
   it("lists what the command would run in a workspace, and runs a test with Cargo's variables", async () => {
-    const bench = workbenchIn(
+    const context = workbenchIn(
       {
         'Cargo.toml': '[workspace]\nmembers = ["a", "b"]',
         '.cargo/config.toml': '[env]\nFROM_CONFIG = "it\'s set"',
@@ -60,35 +60,35 @@ mod tests {
     );
     const cargo = 'cargo test -q --workspace --features a/etcd --message-format short';
 
-    const tests = await list(`${cargo} lock -- --nocapture --test-threads 1`, bench);
+    const tests = await list(`${cargo} lock -- --nocapture --test-threads 1`, context);
 
     expect(tests.map(({ id, group }) => [id, group])).toEqual([
       ['a/src/lib.rs::tests::lock', 'a/src/lib.rs::tests'],
       ['a/src/lib.rs::tests::lock_größe', 'a/src/lib.rs::tests'],
       ['b/tests/it.rs::lock', 'b/tests/it.rs'],
     ]);
-    expect(existsSync(join(bench.cwd, 'a/ran'))).toBe(false);
+    expect(existsSync(join(context.cwd, 'a/ran'))).toBe(false);
     const { invocation } = tests[0]!.start();
-    const exit = await bench.exec({ ...invocation, env: { STAGE: 'run', ...invocation.env } });
+    const exit = await context.exec({ ...invocation, env: { STAGE: 'run', ...invocation.env } });
     expect(exit.lines).toContainEqual(expect.stringContaining("got a it's set run true"));
     expect(exit.lines.at(-1)).toContain(' 1 passed;');
-    expect(existsSync(join(bench.cwd, 'a/ran'))).toBe(true);
-    expect((await runAlone(tests[2]!, bench)).result.failure).toEqual({
+    expect(existsSync(join(context.cwd, 'a/ran'))).toBe(true);
+    expect((await runAlone(tests[2]!, context)).result.failure).toEqual({
       kind: 'assertion',
       message: 'assertion failed: false',
       file: 'b/tests/it.rs',
       line: 1,
     });
 
-    const ignored = await list(`${cargo} -- --ignored`, bench);
-    expect(idsOf(ignored)).toEqual(['a/src/lib.rs::tests::lock_slow']);
-    expect((await runAlone(ignored[0]!, bench)).result).toEqual({ status: 'passed' });
-    expect(idsOf(await list(`${cargo} --lib -- --skip lock`, bench))).toEqual([
+    const ignored = await list(`${cargo} -- --ignored`, context);
+    expect(toIds(ignored)).toEqual(['a/src/lib.rs::tests::lock_slow']);
+    expect((await runAlone(ignored[0]!, context)).result).toEqual({ status: 'passed' });
+    expect(toIds(await list(`${cargo} --lib -- --skip lock`, context))).toEqual([
       'a/src/lib.rs::tests::other',
     ]);
   });
 
-  it('tells why and where a test failed, with and without backtraces', async () => {
+  it('reports why and where a test failed, with and without backtraces', async () => {
     const text = `fn put() -> Result<u8, String> { Err("leader changed".into()) }
 #[test] fn asserts() { println!("Error: logged"); assert!(put().is_ok(), "put: {}\\nsecond", 1); }
 #[test] fn unwraps() { put().unwrap(); }
@@ -102,11 +102,11 @@ mod tests {
 #[test] fn exits() { std::process::exit(3) }
 #[test] #[should_panic] fn panics() { panic!("as expected") }
 #[test] #[should_panic] fn stays_calm() {}`;
-    const bench = workbenchIn({ 'Cargo.toml': manifest('a'), 'src/lib.rs': text });
-    const at = (line: number): object => ({ file: 'src/lib.rs', line });
-    const failed = (kind: string, message: unknown, place = {}): object => ({
+    const context = workbenchIn({ 'Cargo.toml': manifest('a'), 'src/lib.rs': text });
+    const atLine = (line: number): object => ({ file: 'src/lib.rs', line });
+    const failed = (kind: string, message: unknown, location = {}): object => ({
       status: 'failed',
-      failure: { kind, message, ...place, ...(kind === 'error' && { origin: 'application' }) },
+      failure: { kind, message, ...location, ...(kind === 'error' && { origin: 'application' }) },
     });
 
     for (const [args, RUST_BACKTRACE] of [
@@ -114,23 +114,23 @@ mod tests {
       [' -- --nocapture', '1'],
     ] as const) {
       const results: Record<string, TestResult> = {};
-      for (const test of await list(`cargo test${args}`, bench)) {
+      for (const test of await list(`cargo test${args}`, context)) {
         const run = test.start();
         const env = { ...run.invocation.env, RUST_BACKTRACE };
-        results[test.id.split('::')[1]!] = run.read(await bench.exec({ ...run.invocation, env }));
+        results[test.id.split('::')[1]!] = run.read(await context.exec({ ...run.invocation, env }));
       }
 
       expect(results).toMatchObject({
-        asserts: failed('assertion', 'put: 1\nsecond', at(2)),
+        asserts: failed('assertion', 'put: 1\nsecond', atLine(2)),
         unwraps: failed(
           'error',
           'called `Result::unwrap()` on an `Err` value: "leader changed"',
-          at(3),
+          atLine(3),
         ),
-        expects: failed('error', 'put: "leader changed"', at(4)),
+        expects: failed('error', 'put: "leader changed"', atLine(4)),
         returns: failed('error', '"leader changed"'),
-        indexes: failed('crash', expect.stringMatching(/^index out of bounds.*0$/), at(6)),
-        joins: failed('error', 'in a thread: "leader changed"', at(8)),
+        indexes: failed('crash', expect.stringMatching(/^index out of bounds.*0$/), atLine(6)),
+        joins: failed('error', 'in a thread: "leader changed"', atLine(8)),
         exits: failed('crash', expect.stringMatching(/exited with 3$/)),
         panics: { status: 'passed' },
         stays_calm: failed('assertion', 'test did not panic as expected'),
@@ -138,33 +138,33 @@ mod tests {
     }
   });
 
-  it('gives a compile error as the reason why it cannot list', async () => {
-    const bench = workbenchIn({
+  it('rejects the listing with the compile error', async () => {
+    const context = workbenchIn({
       'Cargo.toml': manifest('a'),
       'src/lib.rs': 'fn f() { missing() }',
     });
 
-    const listing = list('cargo test', bench);
+    const listing = list('cargo test', context);
 
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/cannot find function `missing`[^]*src\/lib.rs:1/);
   });
 
-  it("refuses a harness or a runner of the user's own, and runs no test", async () => {
+  it('rejects a custom harness or target runner without running a test', async () => {
     const write = 'std::fs::write("ran", "").unwrap()';
-    const bench = workbenchIn({
+    const context = workbenchIn({
       'Cargo.toml': manifest('a', '[[test]]\nname = "own"\nharness = false'),
       'src/lib.rs': `#[test] fn t() { ${write} }`,
       'tests/own.rs': `fn main() { ${write} }`,
     });
     const host = /^host: (.+)/m.exec(version.stdout)![1]!;
 
-    await expect(list('cargo test', bench)).rejects.toThrow(
+    await expect(list('cargo test', context)).rejects.toThrow(
       'a/tests/own.rs uses a custom test harness',
     );
     await expect(
-      list(`cargo test --lib --config target.${host}.runner="env"`, bench),
+      list(`cargo test --lib --config target.${host}.runner="env"`, context),
     ).rejects.toThrow(/is configured with a runner/);
-    expect(existsSync(join(bench.cwd, 'ran'))).toBe(false);
+    expect(existsSync(join(context.cwd, 'ran'))).toBe(false);
   });
 });

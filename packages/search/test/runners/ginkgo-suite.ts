@@ -1,4 +1,4 @@
-// The source of a Ginkgo suite with every kind of spec that the adapter has to tell apart.
+// The source of a Ginkgo suite with every kind of spec that the runner has to distinguish.
 
 export const entrySource = `package p
 
@@ -130,7 +130,7 @@ var _ = Describe("outcome", func() {
 
 func worker() { started <- true; select {} }
 
-// With PAUSES set, it waits until the test that drives this suite has looked at it.
+// With PAUSES set, pause waits until the test that drives this suite has inspected it.
 func pause(name string) {
 	ran(name)
 	if os.Getenv("PAUSES") != "" {

@@ -1,4 +1,4 @@
-// The adapter for Ginkgo 2, against the real one.
+// Tests the Ginkgo runner with real Ginkgo 2 suites.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,50 +23,52 @@ import { runAlone, workbenchIn } from './workbench.js';
 
 const ginkgo = findGinkgo();
 
-const idsOf = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
-const ranIn = ({ lines }: Exit): string[] =>
+const toIds = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
+const findExecuted = ({ lines }: Exit): string[] =>
   lines.filter((line) => line.startsWith('ran ')).map((line) => line.slice(4));
-const lineOf = (part: string, source = specsSource): number =>
+const findLine = (part: string, source = specsSource): number =>
   source.split('\n').findIndex((line) => line.includes(part)) + 1;
-const at = (part: string): object => ({ file: 'specs_test.go', line: lineOf(part) });
+const locate = (part: string): object => ({ file: 'specs_test.go', line: findLine(part) });
 
-async function list(words: readonly string[], bench: RunnerContext): Promise<readonly Test[]> {
-  const runner = detectRunner(words, bench);
-  if (runner === undefined) throw new Error(`no runner recognizes ${words.join(' ')}`);
-  return runner.list(words, bench);
+async function list(command: readonly string[], context: RunnerContext): Promise<readonly Test[]> {
+  const runner = detectRunner(command, context);
+  if (runner === undefined) throw new Error(`no runner recognizes ${command.join(' ')}`);
+  return runner.list(command, context);
 }
 
-function named(id: string, tests: readonly Test[]): Test {
-  const test = tests.flatMap((one) => [one, one.parent ?? one]).find((one) => one.id === id);
-  if (test === undefined) throw new Error(`no ${id} among ${idsOf(tests).join(', ')}`);
-  return test;
+function findTest(id: string, tests: readonly Test[]): Test {
+  const match = tests.flatMap((test) => [test, test.parent ?? test]).find((test) => test.id === id);
+  if (match === undefined) throw new Error(`no ${id} among ${toIds(tests).join(', ')}`);
+  return match;
 }
 
 describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', () => {
-  let built = '';
+  let buildDirectory = '';
   let binary = '';
 
   beforeAll(async () => {
-    built = realpathSync(mkdtempSync(join(tmpdir(), 'corral-ginkgo-')));
-    for (const [name, text] of Object.entries(suiteFiles)) writeFileSync(join(built, name), text);
-    binary = (await ginkgo?.build(built)) ?? '';
+    buildDirectory = realpathSync(mkdtempSync(join(tmpdir(), 'corral-ginkgo-')));
+    for (const [name, text] of Object.entries(suiteFiles))
+      writeFileSync(join(buildDirectory, name), text);
+    binary = (await ginkgo?.build(buildDirectory)) ?? '';
   });
 
-  afterAll(() => rmSync(built, { recursive: true, force: true }));
+  afterAll(() => rmSync(buildDirectory, { recursive: true, force: true }));
 
-  /** In the directory of the source, where paths are relative. */
-  function benchWith(env: RunnerContext['env'] = {}): RunnerContext {
-    const bench = workbenchIn({}, env);
+  /** Runs in the source directory, so that reported paths are relative. */
+  function createContext(env: RunnerContext['env'] = {}): RunnerContext {
+    const context = workbenchIn({}, env);
     return {
-      ...bench,
-      cwd: built,
-      exec: (invocation) => bench.exec({ ...invocation, cwd: built }),
+      ...context,
+      cwd: buildDirectory,
+      exec: (invocation) => context.exec({ ...invocation, cwd: buildDirectory }),
     };
   }
 
-  async function resultOf(id: string, MODE = ''): Promise<TestResult> {
-    return (await runAlone(named(id, await list([binary], benchWith())), benchWith({ MODE })))
-      .result;
+  async function runById(id: string, MODE = ''): Promise<TestResult> {
+    return (
+      await runAlone(findTest(id, await list([binary], createContext())), createContext({ MODE }))
+    ).result;
   }
 
   /** Runs a test with its inspector, and calls `onPause` wherever the suite waits for a byte on stdin. */
@@ -79,10 +81,10 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       child: ChildProcess,
     ) => Promise<void> | void,
   ): Promise<{ result: TestResult; lines: string[] }> {
-    const run = named(id, await list([binary], benchWith())).start();
+    const run = findTest(id, await list([binary], createContext())).start();
     const { inspector, invocation } = run;
     const [program = '', ...args] = invocation.words;
-    const child = spawn(program, args, { cwd: built, env: { ...invocation.env, ...env } });
+    const child = spawn(program, args, { cwd: buildDirectory, env: { ...invocation.env, ...env } });
     onTestFinished(() => void child.kill('SIGKILL'));
     if (inspector === undefined || child.pid === undefined) throw new Error('nothing to inspect');
     inspector.attach(child.pid);
@@ -97,16 +99,16 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     return { result: run.read({ code: child.exitCode ?? 137, lines }), lines };
   }
 
-  it('has a test for each spec, and one for its outermost Ordered container, which runs exactly that', async () => {
-    const bench = benchWith();
-    const tests = await list([binary, '-ginkgo.skip', 'outcome'], bench);
-    expect(existsSync(join(built, 'plain-ran'))).toBe(false);
+  it('lists each spec and outermost Ordered container as a test that runs only its own specs', async () => {
+    const context = createContext();
+    const tests = await list([binary, '-ginkgo.skip', 'outcome'], context);
+    expect(existsSync(join(buildDirectory, 'plain-ran'))).toBe(false);
 
     const runs = [];
-    for (const test of new Set(tests.flatMap((one) => [one.parent ?? [], one].flat()))) {
-      const { exit, result } = await runAlone(test, bench);
+    for (const test of new Set(tests.flatMap((test) => [test.parent ?? [], test].flat()))) {
+      const { exit, result } = await runAlone(test, context);
       expect(result.status, test.id).toBe('passed');
-      runs.push([test.id, test.group, ranIn(exit).filter((name) => !name.endsWith('Each'))]);
+      runs.push([test.id, test.group, findExecuted(exit).filter((name) => !name.endsWith('Each'))]);
     }
 
     expect(runs).toEqual([
@@ -134,71 +136,73 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     [['-ginkgo.label-filter=fast'], ['cart adds', 'cart repeats #2']],
     [['-ginkgo.focus', 'loop', '--ginkgo.skip=10'], ['cart loop 1']],
     [
-      [`-ginkgo.focus-file=specs_test.go:${lineOf('DescribeTable')}`],
+      [`-ginkgo.focus-file=specs_test.go:${findLine('DescribeTable')}`],
       ['cart table a', 'cart table b'],
     ],
     [['-ginkgo.focus=is paid'], ['order lifecycle later is paid']],
     [['-test.run=Plain'], ['TestPlain']],
-  ])('applies %j and keeps the ids', async (filters, ids) => {
-    const bench = benchWith();
+  ])('applies %j and keeps the IDs', async (filters, ids) => {
+    const context = createContext();
 
-    const tests = await list([binary, '-test.run=Shop', ...filters], bench);
+    const tests = await list([binary, '-test.run=Shop', ...filters], context);
 
-    expect(idsOf(tests)).toEqual(ids);
-    const { exit, result } = await runAlone(named(ids[0] ?? '', tests), bench);
+    expect(toIds(tests)).toEqual(ids);
+    const { exit, result } = await runAlone(findTest(ids[0] ?? '', tests), context);
     expect(result.status).toBe('passed');
-    expect(ranIn(exit).filter((name) => !name.endsWith('Each')).length).toBeLessThanOrEqual(1);
+    expect(findExecuted(exit).filter((name) => !name.endsWith('Each')).length).toBeLessThanOrEqual(
+      1,
+    );
   });
 
   it("finds the suite without its source, and leaves the user's report files alone", async () => {
-    const bench = workbenchIn({});
-    cpSync(binary, join(bench.cwd, 'moved.test'));
+    const context = workbenchIn({});
+    cpSync(binary, join(context.cwd, 'moved.test'));
     const flags = ['-ginkgo.json-report', 'r.json', '-ginkgo.junit-report=r.xml', '-ginkgo.vv'];
 
-    const test = named('cart repeats #2', await list(['./moved.test', ...flags], bench));
+    const test = findTest('cart repeats #2', await list(['./moved.test', ...flags], context));
 
-    expect(ranIn((await runAlone(test, bench)).exit)).toEqual(['second']);
-    expect(['r.json', 'r.xml'].filter((file) => existsSync(join(bench.cwd, file)))).toEqual([]);
+    expect(findExecuted((await runAlone(test, context)).exit)).toEqual(['second']);
+    expect(['r.json', 'r.xml'].filter((file) => existsSync(join(context.cwd, file)))).toEqual([]);
   });
 
   it('does not inspect a binary with the race detector', async () => {
-    const bench = workbenchIn({});
-    cpSync(binary, join(bench.cwd, 'race.test'));
+    const context = workbenchIn({});
+    cpSync(binary, join(context.cwd, 'race.test'));
     // A real build with -race takes a minute. This is the name of the detector's runtime.
-    appendFileSync(join(bench.cwd, 'race.test'), 'ThreadSanitizer');
+    appendFileSync(join(context.cwd, 'race.test'), 'ThreadSanitizer');
 
-    const test = named('cart adds', await list(['./race.test'], bench));
+    const test = findTest('cart adds', await list(['./race.test'], context));
 
     expect(test.start().inspector).toBeUndefined();
   });
 
   it('passes a spec with programmatic focus', async () => {
-    const bench = benchWith({ MODE: 'focused' });
+    const context = createContext({ MODE: 'focused' });
 
-    const tests = await list([binary], bench);
+    const tests = await list([binary], context);
 
-    expect(idsOf(tests)).toEqual(['TestPlain', 'cart is focused']);
-    const { exit, result } = await runAlone(named('cart is focused', tests), bench);
+    expect(toIds(tests)).toEqual(['TestPlain', 'cart is focused']);
+    const { exit, result } = await runAlone(findTest('cart is focused', tests), context);
     expect([exit.code, result.status]).toEqual([0, 'passed']);
   });
 
-  it.each(['own-focus', 'own-report'])('claims nothing of a suite with its %s', async (MODE) => {
-    expect(idsOf(await list([binary], benchWith({ MODE })))).toEqual(['TestPlain', 'TestShop']);
-    await expect(list([binary, '-test.run=Shop'], benchWith({ MODE }))).rejects.toThrow(
+  it.each(['own-focus', 'own-report'])('lists no specs of a suite in mode %s', async (MODE) => {
+    expect(toIds(await list([binary], createContext({ MODE })))).toEqual(['TestPlain', 'TestShop']);
+    await expect(list([binary, '-test.run=Shop'], createContext({ MODE }))).rejects.toThrow(
       'TestShop calls RunSpecs with a configuration that overrides',
     );
-    expect(await resultOf('cart loop 1', MODE)).toEqual({ status: 'not-run' });
+    expect(await runById('cart loop 1', MODE)).toEqual({ status: 'not-run' });
   });
 
-  it("shows Ginkgo's reason for refusing a filter", async () => {
-    await expect(list([binary, '-ginkgo.label-filter=a &&'], benchWith())).rejects.toThrow(
+  it("shows Ginkgo's reason for rejecting a filter", async () => {
+    await expect(list([binary, '-ginkgo.label-filter=a &&'], createContext())).rejects.toThrow(
       /dry run of TestShop exited with 1:.*Syntax Error/s,
     );
   });
 
-  const inEntry = (part: string): object => ({
+  const locateInEntry = (part: string): object => ({
     file: 'entry_test.go',
-    line: lineOf(part, entrySource),
+    line: findLine(part, entrySource),
   });
 
   it.each([
@@ -208,13 +212,17 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       {
         kind: 'assertion',
         message: 'Expected\n    <int>: 1\nto equal\n    <int>: 2',
-        ...at('"fails"'),
+        ...locate('"fails"'),
       },
     ],
     [
       'outcome errs',
       '',
-      { kind: 'error', message: 'Unexpected error:\n    get: refused\noccurred', ...at('"errs"') },
+      {
+        kind: 'error',
+        message: 'Unexpected error:\n    get: refused\noccurred',
+        ...locate('"errs"'),
+      },
     ],
     [
       'outcome panics',
@@ -223,31 +231,31 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
         kind: 'crash',
         origin: 'test',
         message: 'panic: assignment to entry in nil map',
-        ...at('"panics"'),
+        ...locate('"panics"'),
       },
     ],
     [
       'outcome panics in the application',
       '',
-      { kind: 'crash', origin: 'application', ...at('divide(0)') },
+      { kind: 'crash', origin: 'application', ...locate('divide(0)') },
     ],
     ['outcome gets an error', '', { kind: 'error', origin: 'application', mayIgnoreErrors: false }],
     ['outcome gets no error', '', { kind: 'assertion', mayIgnoreErrors: false }],
     ['outcome ignores an error', '', { kind: 'assertion', mayIgnoreErrors: true }],
-    ['outcome flakes', '', { kind: 'assertion', ...at('"flakes"') }],
+    ['outcome flakes', '', { kind: 'assertion', ...locate('"flakes"') }],
     [
       'outcome times out',
       '',
       {
         kind: 'timeout',
         message: expect.stringMatching(/^A spec timeout occurred\n.*<int>: 3$/s) as unknown,
-        ...at('Eventually(ctx'),
+        ...locate('Eventually(ctx'),
       },
     ],
     [
       'outcome crashes',
       '',
-      { kind: 'crash', message: 'panic: address already in use', ...at('"crashes"') },
+      { kind: 'crash', message: 'panic: address already in use', ...locate('"crashes"') },
     ],
     [
       'outcome asserts in a goroutine',
@@ -255,37 +263,37 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       {
         kind: 'crash',
         message: expect.stringMatching(/GinkgoRecover.*\n.*Expect\(4\)/) as unknown,
-        ...at('Expect(4)'),
+        ...locate('Expect(4)'),
       },
     ],
     ['outcome cleans up badly', '', { message: 'left over', phase: 'clean-up' }],
-    ['cart adds', 'before-suite', { phase: 'set-up', ...inEntry('"before-suite"') }],
-    ['cart adds', 'after-suite', { phase: 'clean-up', ...inEntry('"after-suite"') }],
+    ['cart adds', 'before-suite', { phase: 'set-up', ...locateInEntry('"before-suite"') }],
+    ['cart adds', 'after-suite', { phase: 'clean-up', ...locateInEntry('"after-suite"') }],
     ['cart adds', 'fail-after', { message: 'leaked a goroutine' }],
-    ['order lifecycle', 'unpaid', at('"unpaid"')],
-  ])('tells why "%s" fails %s', async (id, mode, failure) => {
-    const result = await resultOf(id, mode);
+    ['order lifecycle', 'unpaid', locate('"unpaid"')],
+  ])('reports why "%s" fails %s', async (id, mode, failure) => {
+    const result = await runById(id, mode);
 
     expect(result).toMatchObject({ status: 'failed', failure });
     expect(result.failure?.phase).toBe('phase' in failure ? failure.phase : undefined);
   });
 
-  it('tells of skipped specs and of retries', async () => {
-    expect(await resultOf('outcome skips')).toEqual({ status: 'skipped' });
-    expect(await resultOf('cart adds', 'skip-suite')).toEqual({ status: 'skipped' });
-    expect(await resultOf('outcome flakes', 'own-retries')).toMatchObject({
+  it('reports skipped specs and retries', async () => {
+    expect(await runById('outcome skips')).toEqual({ status: 'skipped' });
+    expect(await runById('cart adds', 'skip-suite')).toEqual({ status: 'skipped' });
+    expect(await runById('outcome flakes', 'own-retries')).toMatchObject({
       status: 'passed',
       isRetried: true,
     });
   });
 
-  it('tells when each phase began and when the test gave up', async () => {
+  it('reports when each phase started and when the test failed', async () => {
     const before = Date.now();
 
-    const { phases = [], failure } = await resultOf('order lifecycle', 'unpaid');
+    const { phases = [], failure } = await runById('order lifecycle', 'unpaid');
 
     expect(phases.map(({ phase }) => phase)).toEqual(['set-up', 'body', 'clean-up']);
-    const [setUp, body, cleanUp] = phases.map((one) => one.at);
+    const [setUp, body, cleanUp] = phases.map((phase) => phase.at);
     const times = [before, setUp, body, failure?.at, cleanUp, Date.now()].map(Number);
     expect(times).toEqual(times.filter(Number.isFinite).toSorted((a, b) => a - b));
   });
@@ -293,7 +301,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   it.each(['', 'slow-clean-up'])('shows where a stopped spec was waiting %s', async (MODE) => {
     const { result } = await drive('outcome hangs', { MODE }, async (line, look, child) => {
       const isPaused = line.startsWith('paused');
-      // The line arrives before the spec has got from printing it to waiting.
+      // The line arrives before the spec has started to wait.
       const functions = async (): Promise<string> => ((await look())?.stacks ?? []).join();
       if (isPaused)
         await vi.waitUntil(async () => (await functions()).includes('waitForGate'), 10_000);
@@ -304,7 +312,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       kind: 'timeout',
       message:
         'still waiting in [It] when the run was stopped, at the step "waiting for the invoice"',
-      ...at('func waitForGate'),
+      ...locate('func waitForGate'),
     });
   });
 
@@ -322,11 +330,11 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       origin: 'application',
       mayIgnoreErrors: false,
       message: 'Unexpected error:\n    get: refused\noccurred',
-      ...at('"errs"'),
+      ...locate('"errs"'),
     });
   });
 
-  it("shows the stacks of the test's own goroutines, and hides the reports", async () => {
+  it("shows the stacks of the test's testFrames goroutines, and hides the reports", async () => {
     const stacks: string[][] = [];
 
     const { result, lines } = await drive(
@@ -334,10 +342,11 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       { PAUSES: '1' },
       async (_line, look, child) => {
         for (let i = 0; i < 100; i += 1) {
-          const own = (await look())?.stacks.map((stack) =>
+          const testFrames = (await look())?.stacks.map((stack) =>
             stack.filter((name) => /\.(?:pause|worker|controller)$/.test(name)),
           );
-          if (own !== undefined) stacks.push(own.flat().map((name) => name.replace(/.*\./, '')));
+          if (testFrames !== undefined)
+            stacks.push(testFrames.flat().map((name) => name.replace(/.*\./, '')));
         }
         child.stdin?.write('.');
       },
@@ -353,7 +362,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   it.each([
     ['', 'set-up body body body body body body body clean-up'],
     ['unpaid', 'set-up body body body body clean-up'],
-  ])('takes the hooks between Ordered specs for the body %s', async (MODE, expected) => {
+  ])('treats the hooks between Ordered specs as the body %s', async (MODE, expected) => {
     const phases: unknown[] = [];
 
     await drive('order lifecycle', { PAUSES: '1', MODE }, async (_line, look, child) => {
@@ -366,7 +375,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
 });
 
 describe.skipIf(ginkgo === undefined)('packages with Ginkgo suites', () => {
-  const suiteWith = (specs: string, head = ''): string => `${head}package p
+  const createSuiteSource = (specs: string, head = ''): string => `${head}package p
 import ("flag"; "fmt"; "testing"; . "github.com/onsi/ginkgo/v2")
 var shop = flag.String("shop", "none", "")
 func TestIt(t *testing.T) { RunSpecs(t, "Suite") }
@@ -375,61 +384,68 @@ ${specs}`;
   const project = (): RunnerContext =>
     workbenchIn(
       {
-        'a/a_test.go': suiteWith('var _ = It("one", say)\nvar _ = It("two", Label("slow"), say)'),
+        'a/a_test.go': createSuiteSource(
+          'var _ = It("one", say)\nvar _ = It("two", Label("slow"), say)',
+        ),
         'b/plain_test.go': 'package p\nimport "testing"\nfunc TestPlain(t *testing.T) {}',
-        'e2e/e2e_test.go': suiteWith('var _ = It("one", say)', '//go:build e2e\n\n'),
+        'e2e/e2e_test.go': createSuiteSource('var _ = It("one", say)', '//go:build e2e\n\n'),
         'vendor/v/v_test.go': 'not Go',
       },
       ginkgo?.env,
     );
 
-  it('go test names the package where there are several', async () => {
-    const bench = project();
+  it('go test prefixes IDs with the package if there are several', async () => {
+    const context = project();
 
-    const tests = await list('go test -vet=off -tags e2e ./...'.split(' '), bench);
+    const tests = await list('go test -vet=off -tags e2e ./...'.split(' '), context);
 
-    expect(idsOf(tests)).toEqual(['a: one', 'a: two', 'b.TestPlain', 'e2e: one']);
-    expect((await runAlone(named('e2e: one', tests), bench)).result.status).toBe('passed');
+    expect(toIds(tests)).toEqual(['a: one', 'a: two', 'b.TestPlain', 'e2e: one']);
+    expect((await runAlone(findTest('e2e: one', tests), context)).result.status).toBe('passed');
   });
 
   it.each(['go test -vet=off ./...', 'ginkgo -r --vet=off'])(
     '%s keeps a suite that cannot be listed as one Go test',
     async (command) => {
-      const failing = suiteWith('').replace('RunSpecs(', 't.Fatal("no cluster"); RunSpecs(');
-      const bench = workbenchIn(
-        { 'a/a_test.go': suiteWith('var _ = It("one", say)'), 'e2e/e2e_test.go': failing },
+      const failing = createSuiteSource('').replace(
+        'RunSpecs(',
+        't.Fatal("no cluster"); RunSpecs(',
+      );
+      const context = workbenchIn(
+        { 'a/a_test.go': createSuiteSource('var _ = It("one", say)'), 'e2e/e2e_test.go': failing },
         ginkgo?.env,
       );
 
-      const tests = await list(command.split(' '), bench);
+      const tests = await list(command.split(' '), context);
 
-      expect(idsOf(tests)).toEqual(['a: one', 'e2e.TestIt']);
-      const { result } = await runAlone(named('e2e.TestIt', tests), bench);
+      expect(toIds(tests)).toEqual(['a: one', 'e2e.TestIt']);
+      const { result } = await runAlone(findTest('e2e.TestIt', tests), context);
       expect(result.failure?.message).toBe('no cluster');
     },
   );
 
   it('ginkgo -r passes filters and arguments only to the suites, and skips what tags exclude', async () => {
-    const bench = project();
+    const context = project();
     const command = 'ginkgo -r -p --vet off --label-filter !slow -- -shop tea';
 
-    const tests = await list(command.split(' '), bench);
+    const tests = await list(command.split(' '), context);
 
-    expect(idsOf(tests)).toEqual(['a: one', 'b.TestPlain']);
-    expect(ranIn((await runAlone(named('a: one', tests), bench)).exit)).toEqual(['tea']);
-    expect((await runAlone(named('b.TestPlain', tests), bench)).result.status).toBe('passed');
+    expect(toIds(tests)).toEqual(['a: one', 'b.TestPlain']);
+    expect(findExecuted((await runAlone(findTest('a: one', tests), context)).exit)).toEqual([
+      'tea',
+    ]);
+    expect((await runAlone(findTest('b.TestPlain', tests), context)).result.status).toBe('passed');
   });
 
-  it('ginkgo takes tags, skipped packages and precompiled binaries', async () => {
-    const bench = project();
-    await ginkgo?.build(join(bench.cwd, 'a'));
+  it('ginkgo supports tags, skipped packages and precompiled binaries', async () => {
+    const context = project();
+    await ginkgo?.build(join(context.cwd, 'a'));
     const command = 'ginkgo run --vet=off --tags=e2e --skip-package=./b a/suite.test ./b ./e2e/...';
 
-    const tests = await list(command.split(' '), bench);
+    const tests = await list(command.split(' '), context);
 
-    expect(idsOf(tests)).toEqual(['a/suite.test: one', 'a/suite.test: two', 'e2e: one']);
-    const { exit, result } = await runAlone(named('a/suite.test: two', tests), bench);
+    expect(toIds(tests)).toEqual(['a/suite.test: one', 'a/suite.test: two', 'e2e: one']);
+    const { exit, result } = await runAlone(findTest('a/suite.test: two', tests), context);
     expect(result.status).toBe('passed');
-    expect(exit.lines).toContain(`Running Suite: Suite - ${join(bench.cwd, 'a')}`);
+    expect(exit.lines).toContain(`Running Suite: Suite - ${join(context.cwd, 'a')}`);
   });
 });

@@ -1,14 +1,14 @@
-// The adapter for Ginkgo 2, on command lines and on text in the form that Ginkgo prints.
+// Tests the Ginkgo runner with command lines and with text in Ginkgo's output format.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../../src/runners/ginkgo/command.js';
 import { findPrintedFailure } from '../../src/runners/ginkgo/failure.js';
 import { parseSuiteFlags } from '../../src/runners/ginkgo/flags.js';
 import { ProgressInspector } from '../../src/runners/ginkgo/inspector.js';
-import { unitsOf } from '../../src/runners/ginkgo/ordered.js';
-import { goroutinesOfTest } from '../../src/runners/ginkgo/progress.js';
+import { findUnits } from '../../src/runners/ginkgo/ordered.js';
+import { findTestGoroutines } from '../../src/runners/ginkgo/progress.js';
 import { ginkgoRunner } from '../../src/runners/go-commands/ginkgo.js';
-import { keyOf, textOf } from '../../src/runners/ginkgo/specs.js';
+import { toSpecKey, joinTexts } from '../../src/runners/ginkgo/specs.js';
 import type { Spec } from '../../src/runners/ginkgo/specs.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import { detectRunner } from '../../src/runners/detect-runner.js';
@@ -28,7 +28,7 @@ describe('the ginkgo command', () => {
     expect(detectRunner(command.split(' '), { cwd: '/', env: {} })?.name).toBe(name);
   });
 
-  it('sorts its flags into those of the build and those of the suites', () => {
+  it('separates build flags from suite flags', () => {
     const command =
       'go tool ginkgo -r --procs 4 -race --tags e2e --focus=a --junit-report r.xml --skip-package x,y ./a -- -b c';
 
@@ -52,46 +52,46 @@ describe('the ginkgo command', () => {
     ['ginkgo ./missing/...', './missing/... is neither a directory nor a test binary'],
     ['ginkgo -r', './old uses Ginkgo 1'],
   ])('%s cannot be listed', async (command, reason) => {
-    const bench = workbenchIn({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
+    const context = workbenchIn({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
 
-    await expect(ginkgoRunner.list(command.split(' '), bench)).rejects.toEqual(
+    await expect(ginkgoRunner.list(command.split(' '), context)).rejects.toEqual(
       new TestListingError(reason),
     );
   });
 });
 
-describe("a binary's flags", () => {
-  it('lose retries, verbosity and report files', () => {
+describe('parseSuiteFlags', () => {
+  it('drops retries, verbosity and report files', () => {
     const args =
       '-ginkgo.focus a --ginkgo.seed=7 -ginkgo.flake-attempts 3 -ginkgo.succinct -ginkgo.junit-report r -ginkgo.skip b -own';
 
     expect(parseSuiteFlags(args.split(' '))).toEqual({
       focus: ['-ginkgo.focus=a'],
       seed: '7',
-      kept: ['-ginkgo.skip', 'b', '-own'],
+      forwarded: ['-ginkgo.skip', 'b', '-own'],
     });
   });
 
-  it('must run specs', () => {
+  it('rejects a dry run', () => {
     expect(() => parseSuiteFlags(['-ginkgo.dry-run'])).toThrow(TestListingError);
   });
 });
 
 describe('Ordered containers', () => {
-  const specsOf = (names: string): Spec[] =>
+  const createSpecs = (names: string): Spec[] =>
     names.split(' ').map((name) => {
       const path = name.split('/').map((text) => ({ text, file: 'a_test.go', line: 1 }));
-      return { path, key: keyOf(path), text: textOf(path), state: 'passed' };
+      return { path, key: toSpecKey(path), text: joinTexts(path), state: 'passed' };
     });
 
   it('are not confused with a container that one shuffle leaves in order', async () => {
     const shuffles = ['b/1 b/2 a/1 a/2', 'b/2 a/1 a/2 b/1'];
 
-    const units = await unitsOf(specsOf('a/1 a/2 b/1 b/2'), (seed) =>
-      Promise.resolve(specsOf(shuffles[seed - 1] ?? 'a/1 a/2 b/1 b/2')),
+    const units = await findUnits(createSpecs('a/1 a/2 b/1 b/2'), (seed) =>
+      Promise.resolve(createSpecs(shuffles[seed - 1] ?? 'a/1 a/2 b/1 b/2')),
     );
 
-    expect(units.map(({ path }) => textOf(path))).toEqual(['a', 'b 1', 'b 2']);
+    expect(units.map(({ path }) => joinTexts(path))).toEqual(['a', 'b 1', 'b 2']);
   });
 });
 
@@ -124,7 +124,7 @@ describe('the inspector', () => {
     delimiter,
   ];
 
-  function started() {
+  function startInspector() {
     const clock = new ManualClock();
     const signals: number[] = [];
     const inspector = new ProgressInspector([], { clock, signal: (pid) => signals.push(pid) });
@@ -133,31 +133,31 @@ describe('the inspector', () => {
     return { clock, signals, inspector, print };
   }
 
-  function running(): ReturnType<typeof started> {
-    const run = started();
+  function startInSuite(): ReturnType<typeof startInspector> {
+    const run = startInspector();
     run.print(['Running Suite: Shop - /src']);
     return run;
   }
 
-  it("has the stacks of the test's goroutines, without those of controllers and servers", async () => {
-    const { inspector, print } = running();
-    const own = 'shop.init.func2() @a_test.go';
+  it("returns the stacks of the test's goroutines, but not of controllers and servers", async () => {
+    const { inspector, print } = startInSuite();
+    const testCall = 'shop.init.func2() @a_test.go';
     const activity = inspector.look();
 
     print(
       report(
         'It',
-        ...goroutine(10, 'shop.get()', own, 'shop.init in goroutine 5'),
-        ...goroutine(11, own, 'errgroup.(*Group).Go.func1()', 'errgroup.Go in goroutine 9'),
+        ...goroutine(10, 'shop.get()', testCall, 'shop.init in goroutine 5'),
+        ...goroutine(11, testCall, 'errgroup.(*Group).Go.func1()', 'errgroup.Go in goroutine 9'),
         ...goroutine(
           12,
           'sigs.k8s.io/controller-runtime/pkg/manager.(*controllerManager).Start()',
-          own,
+          testCall,
         ),
-        ...goroutine(13, 'k8s.io/apimachinery/pkg/util/wait.BackoffUntil()', own),
-        ...goroutine(14, own, 'net/http.(*conn).serve()', 'net/http.Serve in goroutine 9'),
+        ...goroutine(13, 'k8s.io/apimachinery/pkg/util/wait.BackoffUntil()', testCall),
+        ...goroutine(14, testCall, 'net/http.(*conn).serve()', 'net/http.Serve in goroutine 9'),
         ...goroutine(15, 'shop.Run()', 'shop.init in goroutine 9 @a_test.go'),
-        ...goroutine(16, own, 'shop.evict()', 'shop.Reconcile in goroutine 70'),
+        ...goroutine(16, testCall, 'shop.evict()', 'shop.Reconcile in goroutine 70'),
       ),
     );
 
@@ -171,8 +171,8 @@ describe('the inspector', () => {
     });
   });
 
-  it('keeps the log lines within a report, and a report that it has not asked for', () => {
-    const { inspector, print } = running();
+  it('keeps the log lines within a report, and a report that it did not request', () => {
+    const { inspector, print } = startInSuite();
     const logged = ['  12:00 INFO reconciled', '  \t/src/operator.go:9', 'level=info'];
 
     expect(print(report('It'))).toEqual(report('It'));
@@ -180,20 +180,20 @@ describe('the inspector', () => {
     expect(print([...report('It', ...logged), '    later'])).toEqual([...logged, '    later']);
   });
 
-  it('answers the calls during a probe with the next one', async () => {
-    const { inspector, print, signals } = running();
+  it('serves calls made during a probe with the next probe', async () => {
+    const { inspector, print, signals } = startInSuite();
 
     const looks = [inspector.look(), inspector.look(), inspector.look()];
     expect(signals).toEqual([42]);
     print([...report('BeforeEach'), ...report('DeferCleanup (Each)')]);
 
-    const phases = (await Promise.all(looks)).map((one) => one?.phase);
+    const phases = (await Promise.all(looks)).map((activity) => activity?.phase);
     expect(phases).toEqual(['set-up', 'clean-up', 'clean-up']);
     expect(signals).toEqual([42, 42]);
   });
 
-  it('has no stacks and the last phase between nodes', async () => {
-    const { inspector, print } = running();
+  it('returns no stacks and the previous phase between nodes', async () => {
+    const { inspector, print } = startInSuite();
     const looks = [inspector.look(), inspector.look()];
 
     print([...report('It'), "  You've requested a progress report:", delimiter]);
@@ -202,7 +202,7 @@ describe('the inspector', () => {
   });
 
   it('ends a report whose delimiter Ginkgo has merged with that of a spec', async () => {
-    const { inspector, print } = running();
+    const { inspector, print } = startInSuite();
     const activity = inspector.look();
     const after = [delimiter.trim(), '[AfterSuite]', '    later'];
 
@@ -210,8 +210,8 @@ describe('the inspector', () => {
     expect((await activity)?.stacks).toEqual([]);
   });
 
-  it('does not answer a call with the late report of an earlier one', async () => {
-    const { clock, inspector, print } = running();
+  it('does not resolve a call with the late report of an earlier call', async () => {
+    const { clock, inspector, print } = startInSuite();
     const first = inspector.look();
     await clock.advance(1_000);
     expect(await first).toBeUndefined();
@@ -223,7 +223,7 @@ describe('the inspector', () => {
   });
 
   it('stops waiting after three probes without a report', async () => {
-    const { clock, inspector } = running();
+    const { clock, inspector } = startInSuite();
     for (let i = 0; i < 3; i += 1) {
       void inspector.look();
       await clock.advance(1_000);
@@ -233,7 +233,7 @@ describe('the inspector', () => {
   });
 
   it('sends no signal before the suite, after it, or after the exit', async () => {
-    const [early, ended, exited] = [started(), running(), running()];
+    const [early, ended, exited] = [startInspector(), startInSuite(), startInSuite()];
     ended.print(['Ran 1 of 2 Specs in 0.1 seconds']);
     const pending = [exited.inspector.look(), exited.inspector.look()];
     exited.inspector.detach();
@@ -241,18 +241,18 @@ describe('the inspector', () => {
 
     const looks = [...pending, ...[early, ended, exited].map(({ inspector }) => inspector.look())];
 
-    expect((await Promise.all(looks)).filter((one) => one !== undefined)).toEqual([]);
+    expect((await Promise.all(looks)).filter((activity) => activity !== undefined)).toEqual([]);
     expect([early.signals, ended.signals, exited.signals]).toEqual([[], [], [42]]);
   });
 });
 
 describe('a run without a report', () => {
-  const source = { directory: '/src', cwd: '/src' };
+  const roots = { directory: '/src', cwd: '/src' };
 
-  it('has the place of a failure whose message was never printed', () => {
+  it('reports the location of a failure whose message was never printed', () => {
     const lines = ['  [FAILED] in [BeforeEach] - /src/a_test.go:9 @ 01/02/26 10:00:00.1'];
 
-    expect(findPrintedFailure(lines, source)).toMatchObject({
+    expect(findPrintedFailure(lines, roots)).toMatchObject({
       kind: 'assertion',
       file: 'a_test.go',
       line: 9,
@@ -267,7 +267,7 @@ describe('a run without a report', () => {
     expect(findPrintedFailure(lines, { directory: cwd, cwd })?.kind).toBe('error');
   });
 
-  it('has the assertion of a goroutine, and the errors logged before it', () => {
+  it('reports a failed assertion in a goroutine, and the errors logged before it', () => {
     const lines = [
       '  10:00\tERROR\tlisten tcp :8080: bind: address already in use',
       'panic: Your Test Panicked',
@@ -278,7 +278,7 @@ describe('a run without a report', () => {
       '\t/src/a_test.go:12 +0x63',
     ];
 
-    expect(findPrintedFailure(lines, source)).toEqual({
+    expect(findPrintedFailure(lines, roots)).toEqual({
       kind: 'crash',
       origin: 'test',
       mayIgnoreErrors: true,
@@ -291,7 +291,7 @@ describe('a run without a report', () => {
   });
 });
 
-it("finds the spec's goroutine where Ginkgo has marked that of the node before", () => {
+it("finds the spec's goroutine when Ginkgo has marked the previous node's", () => {
   const node = { name: 'ginkgo/v2/internal.(*Suite).runNode.func3', file: 'suite.go', line: 1 };
   const body = { name: 'shop.init.func1', file: 'shop_test.go', line: 2 };
   const goroutines = [
@@ -299,5 +299,5 @@ it("finds the spec's goroutine where Ginkgo has marked that of the node before",
     { id: '8', isSpec: false, frames: [body, node] },
   ];
 
-  expect(goroutinesOfTest({ goroutines }).map(({ id }) => id)).toContain('8');
+  expect(findTestGoroutines({ goroutines }).map(({ id }) => id)).toContain('8');
 });

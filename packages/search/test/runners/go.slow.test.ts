@@ -1,4 +1,4 @@
-// The adapter for `go test`, against the Go on PATH.
+// Tests the Go runner with the Go on PATH.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,29 +23,29 @@ if (!hasTestify)
   );
 
 const goMod = { 'go.mod': 'module example.com/m\n\ngo 1.19\n' };
-const source = (imports: string, body: string): string =>
+const goFile = (imports: string, body: string): string =>
   `package p\nimport (${imports
     .split(' ')
     .map((name) => `"${name}"`)
     .join('; ')})\n${body}`;
-const lineOf = (text: string, part: string): number =>
+const findLine = (text: string, part: string): number =>
   text.split('\n').findIndex((line) => line.includes(part)) + 1;
-const idsOf = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
-const list = (command: string, bench: RunnerContext): Promise<readonly Test[]> =>
-  goRunner.list(command.split(' '), bench);
+const toIds = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
+const list = (command: string, context: RunnerContext): Promise<readonly Test[]> =>
+  goRunner.list(command.split(' '), context);
 
-async function resultsOf(
+async function runAll(
   tests: readonly Test[],
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<Record<string, TestResult>> {
   const results: Record<string, TestResult> = {};
   for (const test of tests) {
-    results[test.id.replace('example.com/m.', '')] = (await runAlone(test, bench)).result;
+    results[test.id.replace('example.com/m.', '')] = (await runAlone(test, context)).result;
   }
   return results;
 }
 
-const nested = source(
+const nested = goFile(
   'fmt testing',
   `func TestA(t *testing.T) {
   for _, name := range []string{"b", "b", "bb", "with space", "x/y", "(a+|[\\"é\\"]$\\\\", ""} {
@@ -62,9 +62,9 @@ func TestAB(t *testing.T) {}`,
 
 describe.skipIf(!hasGo)('go test', () => {
   it('lists the tests of many packages without running any of their code', async () => {
-    const bench = workbenchIn({
+    const context = workbenchIn({
       ...goMod,
-      'a/store/a_test.go': source(
+      'a/store/a_test.go': goFile(
         'fmt os testing',
         `func TestMain(m *testing.M) { os.WriteFile("ran", nil, 0o644); os.Exit(m.Run()) }
 func TestÄ(t *testing.T) {}
@@ -77,12 +77,12 @@ func Example() {
   // Output: 1
 }`,
       ),
-      'a/store/tagged_test.go': `//go:build other\n\n${source('testing', 'func TestTagged(t *testing.T) {}')}`,
+      'a/store/tagged_test.go': `//go:build other\n\n${goFile('testing', 'func TestTagged(t *testing.T) {}')}`,
       'b/store/b_test.go': 'package p_test\nimport "testing"\nfunc TestB(t *testing.T) {}',
       'none/none.go': 'package none',
     });
 
-    const tests = await list('go test ./...', bench);
+    const tests = await list('go test ./...', context);
 
     expect(tests.map(({ id, group }) => [id, group])).toEqual([
       ['example.com/m/a/store.TestÄ', 'example.com/m/a/store/a_test.go'],
@@ -90,23 +90,23 @@ func Example() {
       ['example.com/m/a/store.Example', 'example.com/m/a/store/a_test.go'],
       ['example.com/m/b/store.TestB', 'example.com/m/b/store/b_test.go'],
     ]);
-    expect(existsSync(join(bench.cwd, 'a/store/ran'))).toBe(false);
-    const results = Object.values(await resultsOf(tests, bench));
+    expect(existsSync(join(context.cwd, 'a/store/ran'))).toBe(false);
+    const results = Object.values(await runAll(tests, context));
     expect(results.map(({ status }) => status)).toEqual(Array(4).fill('passed'));
-    expect(existsSync(join(bench.cwd, 'a/store/ran'))).toBe(true);
+    expect(existsSync(join(context.cwd, 'a/store/ran'))).toBe(true);
     const inside = await list('go test', {
-      ...bench,
-      compile: (step) => bench.compile({ ...step, cwd: 'b/store' }),
+      ...context,
+      compile: (step) => context.compile({ ...step, cwd: 'b/store' }),
     });
-    expect(idsOf(inside)).toEqual(['example.com/m/b/store.TestB']);
+    expect(toIds(inside)).toEqual(['example.com/m/b/store.TestB']);
   });
 
   it('keeps the flags of the command and of GOFLAGS, and runs a test once', async () => {
     const body = `var word = flag.String("word", "", "")
 func TestFlags(t *testing.T) { fmt.Println("got", *word, testing.Short(), flag.Args()) }
 func TestOther(t *testing.T) {}`;
-    const bench = workbenchIn(
-      { ...goMod, 'a_test.go': `//go:build e2e\n\n${source('flag fmt testing', body)}` },
+    const context = workbenchIn(
+      { ...goMod, 'a_test.go': `//go:build e2e\n\n${goFile('flag fmt testing', body)}` },
       { GOFLAGS: '-short' },
     );
     const flags =
@@ -114,11 +114,11 @@ func TestOther(t *testing.T) {}`;
 
     const tests = await goRunner.list(
       ['go', 'test', ...flags.split(' '), "it's two", 'rest'],
-      bench,
+      context,
     );
-    const { exit, result } = await runAlone(tests[0]!, bench);
+    const { exit, result } = await runAlone(tests[0]!, context);
 
-    expect(idsOf(tests)).toEqual(['example.com/m.TestFlags']);
+    expect(toIds(tests)).toEqual(['example.com/m.TestFlags']);
     expect(exit.lines.filter((line) => line.startsWith('got'))).toEqual([
       "got it's two true [rest]",
     ]);
@@ -126,10 +126,10 @@ func TestOther(t *testing.T) {}`;
   });
 
   it('reveals the innermost subtests, and runs each alone', async () => {
-    const bench = workbenchIn({ ...goMod, 'a_test.go': nested });
-    const [parent] = await list('go test', bench);
+    const context = workbenchIn({ ...goMod, 'a_test.go': nested });
+    const [parent] = await list('go test', context);
 
-    const { exit, result } = await runAlone(parent!, bench);
+    const { exit, result } = await runAlone(parent!, context);
 
     expect(exit.lines).toContainEqual(expect.stringMatching(/^--- FAIL: TestA /));
     const names = [
@@ -143,9 +143,9 @@ func TestOther(t *testing.T) {}`;
       'deep/two',
       'deep/one',
     ];
-    expect(idsOf(result.subtests)).toEqual(names.map((name) => `example.com/m.TestA/${name}`));
+    expect(toIds(result.subtests)).toEqual(names.map((name) => `example.com/m.TestA/${name}`));
     for (const [i, subtest] of result.subtests!.entries()) {
-      const alone = await runAlone(subtest, bench);
+      const alone = await runAlone(subtest, context);
       expect(alone.exit.lines.filter((line) => line.startsWith('ran'))).toEqual([
         `ran TestA/${names[i]}`,
       ]);
@@ -155,35 +155,35 @@ func TestOther(t *testing.T) {}`;
   });
 
   it('runs a prebuilt binary, with the parts of its filter that select subtests', async () => {
-    const bench = workbenchIn({ ...goMod, 'a_test.go': nested });
-    await bench.compile({ words: ['go', 'test', '-c', '-o', 'x.test'] });
+    const context = workbenchIn({ ...goMod, 'a_test.go': nested });
+    await context.compile({ words: ['go', 'test', '-c', '-o', 'x.test'] });
     const command = './x.test -test.run A$/bb|TestA$/deep/one|Nothing';
 
-    const tests = await list(command, bench);
-    const { result } = await runAlone(tests[0]!, bench);
+    const tests = await list(command, context);
+    const { result } = await runAlone(tests[0]!, context);
 
-    expect(goRunner.recognizes(command.split(' '), bench)).toBe(true);
-    expect(idsOf(tests)).toEqual(['TestA']);
-    expect(idsOf(result.subtests)).toEqual(['TestA/bb', 'TestA/deep/one']);
-    await expect(list('./x.test -test.bench=.', bench)).rejects.toThrow(/with -bench/);
-    await expect(list('./x.test -unknown', bench)).rejects.toThrow(/not defined: -unknown/);
+    expect(goRunner.recognizes(command.split(' '), context)).toBe(true);
+    expect(toIds(tests)).toEqual(['TestA']);
+    expect(toIds(result.subtests)).toEqual(['TestA/bb', 'TestA/deep/one']);
+    await expect(list('./x.test -test.bench=.', context)).rejects.toThrow(/with -bench/);
+    await expect(list('./x.test -unknown', context)).rejects.toThrow(/not defined: -unknown/);
   });
 
   it.skipIf(!hasSkip)('keeps -skip and -C', async () => {
-    const bench = workbenchIn({ 'm/go.mod': goMod['go.mod'], 'm/a_test.go': nested });
+    const context = workbenchIn({ 'm/go.mod': goMod['go.mod'], 'm/a_test.go': nested });
 
-    const tests = await list('go test -C m -skip AB|A/^[^d]', bench);
-    const { result } = await runAlone(tests[0]!, bench);
+    const tests = await list('go test -C m -skip AB|A/^[^d]', context);
+    const { result } = await runAlone(tests[0]!, context);
 
-    expect(idsOf(tests)).toEqual(['example.com/m.TestA']);
-    expect(idsOf(result.subtests)).toEqual([
+    expect(toIds(tests)).toEqual(['example.com/m.TestA']);
+    expect(toIds(result.subtests)).toEqual([
       'example.com/m.TestA/deep/two',
       'example.com/m.TestA/deep/one',
     ]);
   });
 
-  it('tells why and where a test failed', async () => {
-    const text = source(
+  it('reports why and where a test failed', async () => {
+    const text = goFile(
       'fmt log os testing time',
       `func TestMain(m *testing.M) {
   code := m.Run()
@@ -216,13 +216,13 @@ func Example() {
   // Output: 2
 }`,
     );
-    const bench = workbenchIn({ ...goMod, 'a_test.go': text });
-    const at = (part: string): object => ({ file: 'a_test.go', line: lineOf(text, part) });
-    const others = (await list('go test', bench)).filter(({ id }) => !id.endsWith('Hang'));
+    const context = workbenchIn({ ...goMod, 'a_test.go': text });
+    const locate = (part: string): object => ({ file: 'a_test.go', line: findLine(text, part) });
+    const others = (await list('go test', context)).filter(({ id }) => !id.endsWith('Hang'));
 
-    const results = await resultsOf(
-      [...others, ...(await list('go test -timeout 1s -run Hang', bench))],
-      bench,
+    const results = await runAll(
+      [...others, ...(await list('go test -timeout 1s -run Hang', context))],
+      context,
     );
 
     expect(results['TestSkip']).toEqual({ status: 'skipped' });
@@ -232,11 +232,19 @@ func Example() {
       TestFatal: {
         kind: 'assertion',
         message: 'put: first\nsecond',
-        ...at('t.Fatalf'),
+        ...locate('t.Fatalf'),
       },
-      TestPanic: { kind: 'crash', message: 'panic: assignment to entry in nil map', ...at('m[1]') },
-      TestElsewhere: { kind: 'crash', message: 'panic: in the background', ...at('go func') },
-      TestHang: { kind: 'timeout', message: 'panic: test timed out after 1s', ...at('time.Sleep') },
+      TestPanic: {
+        kind: 'crash',
+        message: 'panic: assignment to entry in nil map',
+        ...locate('m[1]'),
+      },
+      TestElsewhere: { kind: 'crash', message: 'panic: in the background', ...locate('go func') },
+      TestHang: {
+        kind: 'timeout',
+        message: 'panic: test timed out after 1s',
+        ...locate('time.Sleep'),
+      },
       TestExit: { kind: 'crash', message: 'giving up\nthe test binary exited with 1' },
       TestLeak: {
         kind: 'error',
@@ -253,25 +261,25 @@ func Example() {
     ['go test notes', 'off'],
     ['go test -trimpath notes', 'off'],
   ])('attributes each panic of `%s` with GO111MODULE=%s', async (command, GO111MODULE) => {
-    const text = source(
+    const text = goFile(
       'io testing',
       `func TestIndex(t *testing.T) { var notes []int; t.Log(notes[0]) }
 func TestNilArgument(t *testing.T) { io.ReadAll(nil) }
 func TestApplication(t *testing.T) { Read(nil) }
 func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) }`,
     );
-    const bench = workbenchIn({
+    const context = workbenchIn({
       ...(GO111MODULE === 'on' && goMod),
-      'src/notes/notes.go': source('io', 'func Read(r io.Reader) { io.ReadAll(r) }'),
+      'src/notes/notes.go': goFile('io', 'func Read(r io.Reader) { io.ReadAll(r) }'),
       'src/notes/a_test.go': text,
     });
-    const env = { GO111MODULE, ...(GO111MODULE === 'off' && { GOPATH: bench.cwd }) };
+    const env = { GO111MODULE, ...(GO111MODULE === 'off' && { GOPATH: context.cwd }) };
     const tests = await list(command, {
-      ...bench,
-      compile: (step) => bench.compile({ ...step, env: { ...step.env, ...env } }),
+      ...context,
+      compile: (step) => context.compile({ ...step, env: { ...step.env, ...env } }),
     });
 
-    const runs = await Promise.all(tests.map((test) => runAlone(test, bench)));
+    const runs = await Promise.all(tests.map((test) => runAlone(test, context)));
 
     expect(runs.map(({ result }) => result.failure)).toMatchObject(
       ['test', 'test', 'application', 'application'].map((origin, i) => ({
@@ -286,16 +294,16 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
   });
 
   it('does not report an error that the application logs through t.Logf', async () => {
-    const bench = workbenchIn({
+    const context = workbenchIn({
       ...goMod,
-      'notes.go': source('io', 'func Save(logf func(string, ...any)) { logf("put: %v", io.EOF) }'),
-      'a_test.go': source(
+      'notes.go': goFile('io', 'func Save(logf func(string, ...any)) { logf("put: %v", io.EOF) }'),
+      'a_test.go': goFile(
         'testing',
         'func TestA(t *testing.T) {\n  defer Save(t.Logf)\n  Save(t.Logf)\n  t.Fatal("the note is gone")\n}',
       ),
     });
 
-    const { TestA } = await resultsOf(await list('go test', bench), bench);
+    const { TestA } = await runAll(await list('go test', context), context);
 
     expect(TestA?.failure).toMatchObject({
       kind: 'assertion',
@@ -304,8 +312,8 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     });
   });
 
-  it('tells a subtest that its parent did not reach from one that is gone', async () => {
-    const text = source(
+  it('distinguishes a subtest that its parent did not reach from one that no longer exists', async () => {
+    const text = goFile(
       'os testing',
       `func TestA(t *testing.T) {
   if os.Getenv("MODE") == "down" { t.Fatal("cannot connect") }
@@ -313,15 +321,15 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
   t.Run("b"+os.Getenv("MODE"), func(t *testing.T) {})
 }`,
     );
-    const bench = workbenchIn({ ...goMod, 'p/a_test.go': text });
-    const [parent] = await list('go test ./p', bench);
-    const [subtest] = (await runAlone(parent!, bench)).result.subtests!;
-    const resultIf = async (MODE: string): Promise<TestResult> => {
+    const context = workbenchIn({ ...goMod, 'p/a_test.go': text });
+    const [parent] = await list('go test ./p', context);
+    const [subtest] = (await runAlone(parent!, context)).result.subtests!;
+    const runInMode = async (MODE: string): Promise<TestResult> => {
       const run = subtest!.start();
-      return run.read(await bench.exec({ ...run.invocation, env: { MODE } }));
+      return run.read(await context.exec({ ...run.invocation, env: { MODE } }));
     };
 
-    expect(await resultIf('down')).toEqual({
+    expect(await runInMode('down')).toEqual({
       status: 'failed',
       failure: {
         kind: 'assertion',
@@ -332,28 +340,28 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
         phase: 'set-up',
       },
     });
-    expect(await resultIf('skip')).toEqual({ status: 'skipped' });
-    expect(await resultIf('renamed')).toEqual({ status: 'not-run' });
+    expect(await runInMode('skip')).toEqual({ status: 'skipped' });
+    expect(await runInMode('renamed')).toEqual({ status: 'not-run' });
     expect(subtest!.start().read({ code: 137, lines: [] })).toEqual({ status: 'not-run' });
   });
 
-  it.skipIf(!hasTestify)("takes testify's first failure, in GOPATH mode", async () => {
-    const text = source(
+  it.skipIf(!hasTestify)("reports testify's first failure in GOPATH mode", async () => {
+    const text = goFile(
       'errors testing github.com/stretchr/testify/assert',
       `func TestA(t *testing.T) {
   assert.NoError(t, errors.New("leader changed"), "put %d", 1)
   t.Log("later")
 }`,
     );
-    const bench = workbenchIn({ 'src/old/a_test.go': text });
-    const env = { GO111MODULE: 'off', GOPATH: `${bench.cwd}:${debianPath}` };
+    const context = workbenchIn({ 'src/old/a_test.go': text });
+    const env = { GO111MODULE: 'off', GOPATH: `${context.cwd}:${debianPath}` };
 
     const tests = await list('go test old', {
-      ...bench,
-      compile: (step) => bench.compile({ ...step, env: { ...step.env, ...env } }),
+      ...context,
+      compile: (step) => context.compile({ ...step, env: { ...step.env, ...env } }),
     });
 
-    expect((await resultsOf(tests, bench))['old.TestA']?.failure).toEqual({
+    expect((await runAll(tests, context))['old.TestA']?.failure).toEqual({
       kind: 'error',
       origin: 'application',
       mayIgnoreErrors: false,
@@ -363,13 +371,13 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     });
   });
 
-  it('gives a compile error as the reason why it cannot list', async () => {
-    const bench = workbenchIn({
+  it('rejects the listing with the compile error', async () => {
+    const context = workbenchIn({
       ...goMod,
-      'a_test.go': source('testing', 'func TestA(t *testing.T) { missing() }'),
+      'a_test.go': goFile('testing', 'func TestA(t *testing.T) { missing() }'),
     });
 
-    const listing = list('go test -json', bench);
+    const listing = list('go test -json', context);
 
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/a_test.go:3:\d+: undefined: missing/);

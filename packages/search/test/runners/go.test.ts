@@ -1,4 +1,4 @@
-// Which commands the adapter for `go test` takes, and how it reads their filters.
+// Tests which commands the Go runner recognizes, and how it parses their filters.
 import { expect, it } from 'vitest';
 import { parseFilter } from '../../src/runners/go/filter.js';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
@@ -17,9 +17,9 @@ it.each([
   ['./py.test', false],
   ['./missing.test', false],
 ])('%s is recognized: %s', (command, expected) => {
-  const bench = workbenchIn({ 'py.test': '#!/usr/bin/python3\n' });
+  const context = workbenchIn({ 'py.test': '#!/usr/bin/python3\n' });
 
-  expect(goRunner.recognizes(command.split(' '), bench)).toBe(expected);
+  expect(goRunner.recognizes(command.split(' '), context)).toBe(expected);
 });
 
 it.each([
@@ -35,10 +35,10 @@ it.each([
   expect(['TestA', 'TestB'].filter((name) => filter.selects(name)).join(' ')).toBe(expected);
 });
 
-it('keeps the levels of a filter that lie below a subtest', () => {
+it('keeps the levels of a filter that are deeper than the subtest', () => {
   expect(parseFilter({ run: 'A/b/c|B/d/e', skip: '' }).patternFor('TestA/b')).toBe('^TestA$/^b$/c');
 });
 
-it.each(['[[:upper:]]', '\\pL', '('])('refuses the filter %s', (run) => {
+it.each(['[[:upper:]]', '\\pL', '('])('rejects the filter %s', (run) => {
   expect(() => parseFilter({ run, skip: '' })).toThrow(TestListingError);
 });

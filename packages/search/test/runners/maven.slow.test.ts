@@ -1,4 +1,4 @@
-// The adapter for Maven, against the Maven on PATH and Debian's offline repository.
+// Tests the Maven runner with the Maven on PATH and Debian's offline repository.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ if (!hasMaven) {
   );
 }
 
-const newest = (path: string): string =>
+const findNewestVersion = (path: string): string =>
   readdirSync(join(repository, path))
     .filter((version) => /^[\d.]+$/.test(version))
     .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]!;
@@ -33,7 +33,7 @@ const newest = (path: string): string =>
 function dependency(
   group: string,
   artifact: string,
-  version = newest(`${group.replaceAll('.', '/')}/${artifact}`),
+  version = findNewestVersion(`${group.replaceAll('.', '/')}/${artifact}`),
 ): string {
   return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`;
 }
@@ -41,7 +41,7 @@ function dependency(
 function pom(name: string, content: string, surefire = ''): string {
   const plugin = (short: string): string =>
     `<plugin><artifactId>maven-${short}-plugin</artifactId>
-      <version>${newest(`org/apache/maven/plugins/maven-${short}-plugin`)}</version>
+      <version>${findNewestVersion(`org/apache/maven/plugins/maven-${short}-plugin`)}</version>
       <configuration>${short === 'surefire' ? surefire : ''}</configuration></plugin>`;
   return `<project><modelVersion>4.0.0</modelVersion>
     <groupId>x</groupId><artifactId>${name}</artifactId><version>1</version>${content}
@@ -54,31 +54,31 @@ const junit4 = (more = ''): string =>
 const junit5 = (): string =>
   `<dependencies>${dependency('org.junit.jupiter', 'junit-jupiter')}</dependencies>`;
 // Debian's Surefire waits for ten seconds after a JVM that it has forked.
-const list = (args: string, bench: RunnerContext): Promise<readonly Test[]> =>
+const list = (args: string, context: RunnerContext): Promise<readonly Test[]> =>
   mavenRunner.list(
     `mvn -q -o -Dmaven.repo.local=${repository} -DforkCount=0 ${args}`.split(' '),
-    bench,
+    context,
   );
-const idsOf = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
+const toIds = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
 const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1' };
 
-async function resultOf(
+async function runById(
   id: string,
   tests: readonly Test[],
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<TestResult> {
   return (
     await runAlone(
       tests.find((test) => test.id === id)!,
-      bench,
+      context,
     )
   ).result;
 }
 
 describe.skipIf(!hasMaven)('mvn test', () => {
-  it('lists the methods of JUnit 5 without running them, and tells why and where each failed', async () => {
+  it('lists the methods of JUnit 5 without running them, and reports why and where each failed', async () => {
     const file = 'src/test/java/p/LockTest.java';
-    const bench = workbenchIn(
+    const context = workbenchIn(
       {
         'pom.xml': pom('a', junit5(), '<excludes><exclude>**/Slow*</exclude></excludes>'),
         [file]: `package p; import org.junit.jupiter.api.*; import org.junit.jupiter.params.*;
@@ -100,18 +100,18 @@ class LockTest extends BaseTest {
       env,
     );
 
-    const tests = await list('test -Dword=]]>&', bench);
+    const tests = await list('test -Dword=]]>&', context);
 
-    expect(idsOf(tests)).toEqual([
+    expect(toIds(tests)).toEqual([
       'p.LockTest$Inner#fails',
       'p.LockTest#asserts',
       'p.LockTest#each',
       'p.LockTest#inherited',
     ]);
-    const reports = join(bench.cwd, 'target/surefire-reports');
+    const reports = join(context.cwd, 'target/surefire-reports');
     expect(existsSync(reports)).toBe(false);
     const [inner, asserts, each] = await Promise.all(
-      tests.slice(0, 3).map((test) => runAlone(test, bench)),
+      tests.slice(0, 3).map((test) => runAlone(test, context)),
     );
     expect(inner!.result.failure).toEqual({
       kind: 'error',
@@ -137,8 +137,8 @@ class LockTest extends BaseTest {
     expect(readdirSync(reports)).toEqual([]);
   });
 
-  it("runs JUnit 4 in a module, tells of retries, and reveals the methods of a runner's class", async () => {
-    const bench = workbenchIn(
+  it('runs JUnit 4 in a module, reports retries, and reveals the methods of a @RunWith class', async () => {
+    const context = workbenchIn(
       {
         'pom.xml': pom(
           'all',
@@ -167,21 +167,21 @@ public class ATest {
       env,
     );
 
-    const tests = await list('test -Dtest=ATest#fl*,Each* -DfailIfNoTests=false', bench);
+    const tests = await list('test -Dtest=ATest#fl*,Each* -DfailIfNoTests=false', context);
 
-    expect(idsOf(tests)).toEqual(['ATest#flaky', 'EachTest']);
-    expect(await resultOf('ATest#flaky', tests, bench)).toEqual({
+    expect(toIds(tests)).toEqual(['ATest#flaky', 'EachTest']);
+    expect(await runById('ATest#flaky', tests, context)).toEqual({
       status: 'passed',
       isRetried: true,
     });
-    const { subtests = [], failure } = await resultOf('EachTest', tests, bench);
+    const { subtests = [], failure } = await runById('EachTest', tests, context);
     expect(failure).toMatchObject({ kind: 'timeout' });
-    expect(idsOf(subtests).sort()).toEqual(['EachTest#hangs', 'EachTest#other']);
-    expect(await resultOf('EachTest#other', subtests, bench)).toEqual({ status: 'passed' });
+    expect(toIds(subtests).sort()).toEqual(['EachTest#hangs', 'EachTest#other']);
+    expect(await runById('EachTest#other', subtests, context)).toEqual({ status: 'passed' });
   });
 
   it('reports a forked JVM that exits as a crash', async () => {
-    const bench = workbenchIn(
+    const context = workbenchIn(
       {
         'pom.xml': pom('a', junit4(), '<forkCount>1</forkCount>'),
         'src/test/java/ATest.java':
@@ -190,22 +190,22 @@ public class ATest {
       env,
     );
 
-    const tests = await list('test', bench);
+    const tests = await list('test', context);
 
-    expect((await resultOf('ATest#exits', tests, bench)).failure).toEqual({
+    expect((await runById('ATest#exits', tests, context)).failure).toEqual({
       kind: 'crash',
       message: 'The forked VM terminated without properly saying goodbye\nProcess Exit Code: 3',
     });
     expect(tests[0]!.start().read({ code: 137, lines: [] })).toEqual({ status: 'not-run' });
   });
 
-  it('gives a compile error as the reason why it cannot list', async () => {
-    const bench = workbenchIn(
+  it('rejects the listing with the compile error', async () => {
+    const context = workbenchIn(
       { 'pom.xml': pom('a', ''), 'src/test/java/ATest.java': 'class ATest { Missing m; }' },
       env,
     );
 
-    const listing = list('test', bench);
+    const listing = list('test', context);
 
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(/ATest.java:\[1,\d+\] cannot find symbol/);

@@ -1,8 +1,8 @@
-// Which commands the adapter for Maven takes, and how it reads Surefire's patterns.
+// Tests the Maven runner's parsing of commands, Surefire patterns and stack traces.
 import { expect, it } from 'vitest';
 import type { Execution } from '../../src/runners/maven/build.js';
-import { selectionOf } from '../../src/runners/maven/patterns.js';
-import { resultOf } from '../../src/runners/maven/result.js';
+import { selectTests } from '../../src/runners/maven/patterns.js';
+import { toMavenResult } from '../../src/runners/maven/result.js';
 import { mavenRunner } from '../../src/runners/maven/runner.js';
 import { TestListingError } from '../../src/runners/runner.js';
 
@@ -17,7 +17,7 @@ it.each([
   expect(mavenRunner.recognizes(command.split(' '), { cwd: '.', env: {} })).toBe(expected);
 });
 
-const executionWith = (patterns: Partial<Execution>): Execution => ({
+const createExecution = (patterns: Partial<Execution>): Execution => ({
   id: 'default-test',
   module: 'm',
   testClassesDirectory: '',
@@ -40,7 +40,7 @@ it.each<[Partial<Execution>, string]>([
 ])('%j selects %s', (patterns, expected) => {
   const selected = ['p.ATest#put', 'p.ATest#get', 'p.q.TestB#put', 'p.CIT#put'].filter((id) => {
     const [name = '', method = ''] = id.split('#');
-    const selection = selectionOf(executionWith(patterns), name, name);
+    const selection = selectTests(createExecution(patterns), name, name);
     return selection.hasClass() && selection.hasMethod(method);
   });
 
@@ -56,7 +56,7 @@ it.each([
   const problem = { isAssertion: false, type: 'E', trace: ['E', ...lines].join('\n') };
   const testClass = { name: 'ATest', annotations: [], isAbstract: false, parents: [], methods: [] };
 
-  const { failure } = resultOf(
+  const { failure } = toMavenResult(
     [{ className: 'ATest', method: 'reads', isSkipped: false, isRetried: false, problem }],
     { code: 1, lines: [] },
     {
@@ -70,8 +70,8 @@ it.each([
   expect(failure).toMatchObject({ kind: 'error', origin });
 });
 
-it('refuses a regular expression', () => {
-  expect(() => selectionOf(executionWith({ test: ['%regex[.*]'] }), 'A', 'A')).toThrow(
+it('rejects a regular expression', () => {
+  expect(() => selectTests(createExecution({ test: ['%regex[.*]'] }), 'A', 'A')).toThrow(
     TestListingError,
   );
 });

@@ -4,11 +4,11 @@ import { TestListingError } from '../../src/runners/runner.js';
 import { templateRunner } from '../../src/runners/template.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
-describe('a list command and a template', () => {
-  it('takes one name per line of stdout, however long the list is', async () => {
-    const bench = workbenchIn({ names: '\uFEFFa::one\r\n\r\na::two\r\na::one\n  \nb c\n' });
+describe('templateRunner', () => {
+  it('reads one name per line of stdout, however long the list is', async () => {
+    const context = workbenchIn({ names: '\uFEFFa::one\r\n\r\na::two\r\na::one\n  \nb c\n' });
     const runner = templateRunner('echo warning >&2; cat names; seq 3000');
-    const tests = await runner.list(['true'], bench);
+    const tests = await runner.list(['true'], context);
     expect(tests).toHaveLength(3003);
     expect(tests.slice(0, 3).map(({ id, group }) => [id, group])).toEqual([
       ['a::one', 'a'],
@@ -17,10 +17,13 @@ describe('a list command and a template', () => {
     ]);
   });
 
-  it('judges by the exit code', async () => {
-    const bench = workbenchIn({});
-    const tests = await templateRunner('echo a; echo b').list(['test', '{test}', '=', 'a'], bench);
-    const runs = await Promise.all(tests.map((test) => runAlone(test, bench)));
+  it('derives the result from the exit code', async () => {
+    const context = workbenchIn({});
+    const tests = await templateRunner('echo a; echo b').list(
+      ['test', '{test}', '=', 'a'],
+      context,
+    );
+    const runs = await Promise.all(tests.map((test) => runAlone(test, context)));
     expect(runs.map(({ result }) => result)).toEqual([{ status: 'passed' }, { status: 'failed' }]);
   });
 
@@ -34,11 +37,11 @@ describe('a list command and a template', () => {
     [['env', '-i', '/bin/sh', '-c', 'printf "%s\\n" "<{test}>"']],
     [['sh', '-c', 'printf "%s\\n" "<$1>"', 'sh', '{test}']],
     [['sh', '-c', 'printf "%s\\n" "<$CORRAL_TEST>"']],
-  ])('passes a name as plain text through %j', async (command) => {
-    const bench = workbenchIn({ names: name });
-    const [test] = await templateRunner('cat names').list(command, bench);
-    expect((await runAlone(test!, bench)).exit.lines).toEqual([`<${name}>`]);
-    expect(readdirSync(bench.cwd)).toEqual(['names']);
+  ])('passes a name literally through %j', async (command) => {
+    const context = workbenchIn({ names: name });
+    const [test] = await templateRunner('cat names').list(command, context);
+    expect((await runAlone(test!, context)).exit.lines).toEqual([`<${name}>`]);
+    expect(readdirSync(context.cwd)).toEqual(['names']);
   });
 
   it.each([
@@ -48,7 +51,7 @@ describe('a list command and a template', () => {
     ['echo a', 'eval run {test}', /write "\$CORRAL_TEST"/],
     ['echo a', 'bash -c "run {test}"', /write "\$CORRAL_TEST"/],
     ['echo a', 'echo "$(run {test})"', /write "\$CORRAL_TEST"/],
-  ])('refuses the list `%s` with the script `%s`', async (list, script, reason) => {
+  ])('rejects the list command `%s` with the script `%s`', async (list, script, reason) => {
     const listing = templateRunner(list).list(['sh', '-c', script], workbenchIn({}));
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);

@@ -1,4 +1,4 @@
-// A temporary project, and a RunnerContext that starts real processes in it.
+// Creates a temporary project, and a RunnerContext that starts real processes in it.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -24,8 +24,8 @@ import type {
 } from '../../src/runners/runner.js';
 
 /**
- * Writes the files into a new directory, which is removed after the test. Those that begin with `#!` are executable.
- * `env` goes on top of this process's environment.
+ * Writes the files into a new directory, which is removed after the test. Files that start with `#!` are executable.
+ * `env` is added to this process's environment.
  */
 export function workbenchIn(
   files: Record<string, string>,
@@ -41,28 +41,34 @@ export function workbenchIn(
     mkdirSync(dirname(join(cwd, name)), { recursive: true });
     writeFileSync(join(cwd, name), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
   }
-  const where = { cwd, env: { ...process.env, ...env } };
+  const base = { cwd, env: { ...process.env, ...env } };
   let started = 0;
   const exec = (invocation: Invocation): Promise<Exit> =>
-    run(invocation, where, join(root, `output-${++started}`));
-  return { ...where, scratch, exec, compile: exec };
+    run(invocation, base, join(root, `output-${++started}`));
+  return { ...base, scratch, exec, compile: exec };
 }
 
 export async function runAlone(
   test: Test,
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<{ exit: Exit; result: TestResult }> {
   const started = test.start();
-  const exit = await bench.exec(started.invocation);
+  const exit = await context.exec(started.invocation);
   return { exit, result: started.read(exit) };
 }
 
 async function run(
-  { words: [program = '', ...args], cwd = '.', env: own, prepend = {}, stdoutFile }: Invocation,
-  where: Pick<RunnerContext, 'cwd' | 'env'>,
+  {
+    words: [program = '', ...args],
+    cwd = '.',
+    env: extraEnv,
+    prepend = {},
+    stdoutFile,
+  }: Invocation,
+  base: Pick<RunnerContext, 'cwd' | 'env'>,
   outputFile: string,
 ): Promise<Exit> {
-  const env = { ...where.env, ...own };
+  const env = { ...base.env, ...extraEnv };
   for (const [name, value] of Object.entries(prepend)) {
     env[name] = env[name] ? `${value}${delimiter}${env[name]}` : value;
   }
@@ -70,7 +76,7 @@ async function run(
   const output = openSync(outputFile, 'a');
   const stdout = stdoutFile === undefined ? output : openSync(stdoutFile, 'w');
   const child = spawn(program, args, {
-    cwd: resolve(where.cwd, cwd),
+    cwd: resolve(base.cwd, cwd),
     env,
     stdio: ['ignore', stdout, output],
   });

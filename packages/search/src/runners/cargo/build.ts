@@ -1,6 +1,6 @@
 // Builds the test binaries with one call of the user's own `cargo test`.
-// A script stands in as the target's runner, and records how Cargo would start each binary. So a test gets the very
-// variables that Cargo sets, including those of build scripts and of `[env]` in its configuration.
+// A script acts as the target's runner, and records how Cargo would start each binary. That way, a test gets
+// exactly the variables that Cargo sets, including those of build scripts and of `[env]` in its configuration.
 import { existsSync, mkdtempSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { readOutput, readProjectFile } from '../files.js';
@@ -10,11 +10,11 @@ import { requireSuccess } from '../toolchain.js';
 import type { Command } from './command.js';
 
 export type TestBinary = {
-  /** The package, and the target's main file in it: `store/tests/lock.rs`. */
+  /** The package and the target's main file, such as `store/tests/lock.rs`. */
   readonly name: string;
   readonly path: string;
   readonly args: readonly string[];
-  /** The paths in panics are relative to it. */
+  /** The workspace root, to which the paths in panics are relative. */
   readonly workspace: string;
   readonly start: Omit<Invocation, 'words'>;
 };
@@ -31,7 +31,7 @@ type Artifact = {
 };
 
 const recordEnvironment = 'env -0 >"$CORRAL_CARGO_STARTS/before"; exec "$@"';
-// Cargo starts one binary after the other.
+// Cargo starts the binaries sequentially, so the numbering has no race.
 const recordStart = [
   'set -e; n=0',
   'while [ -e "$CORRAL_CARGO_STARTS/$n.env" ]; do n=$((n + 1)); done',
@@ -40,20 +40,23 @@ const recordStart = [
 ].join('; ');
 const setByShell = ['_', 'SHLVL', 'OLDPWD'];
 
-export async function buildBinaries(command: Command, bench: RunnerContext): Promise<TestBinary[]> {
-  const starts = mkdtempSync(join(bench.scratch, 'cargo-'));
+export async function buildBinaries(
+  command: Command,
+  context: RunnerContext,
+): Promise<TestBinary[]> {
+  const starts = mkdtempSync(join(context.scratch, 'cargo-'));
   const stdoutFile = join(starts, 'messages');
   const cargo = [
     ...command.head,
     '--message-format=json-render-diagnostics',
     `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStart])}`,
     ...command.options,
-    // A runner of the user's would win over ours. It must not run the tests here.
+    // A runner that the user has configured takes precedence. `--list` keeps it from running the tests.
     '--',
     '--list',
-    ...command.forHarness,
+    ...command.harnessArgs,
   ];
-  const exit = await bench.compile({
+  const exit = await context.compile({
     words: ['/bin/sh', '-c', recordEnvironment, 'sh', ...cargo],
     env: { CORRAL_CARGO_STARTS: starts },
     stdoutFile,
@@ -65,7 +68,7 @@ export async function buildBinaries(command: Command, bench: RunnerContext): Pro
     .split('\n')
     .filter((line) => line.startsWith('{"reason":"compiler-artifact"'))
     .map((line) => JSON.parse(line) as Artifact);
-  const before = environmentIn(join(starts, 'before'));
+  const before = readEnvironment(join(starts, 'before'));
   const binaries: TestBinary[] = [];
   for (let n = 0; existsSync(join(starts, `${n}.words`)); n += 1) {
     binaries.push(readStart(join(starts, String(n)), artifacts, before));
@@ -83,14 +86,14 @@ function readStart(
   artifacts: readonly Artifact[],
   before: Map<string, string>,
 ): TestBinary {
-  const [cwd = '', path = '', ...args] = wordsIn(`${record}.words`);
-  const after = environmentIn(`${record}.env`);
+  const [cwd = '', path = '', ...args] = readNulSeparated(`${record}.words`);
+  const after = readEnvironment(`${record}.env`);
   const artifact = artifacts.find(({ executable }) => executable === path);
   if (artifact === undefined)
     throw new TestListingError(`Cargo did not report which target ${path} belongs to`);
   const root = dirname(artifact.manifest_path);
   const name = `${after.get('CARGO_PKG_NAME') ?? ''}/${relative(root, artifact.target.src_path)}`;
-  if (hasOwnHarness(artifact)) throw new TestListingError(`${name} uses a custom test harness`);
+  if (hasCustomHarness(artifact)) throw new TestListingError(`${name} uses a custom test harness`);
 
   const env: Record<string, string> = {};
   const prepend: Record<string, string> = {};
@@ -100,13 +103,13 @@ function readStart(
     if (old && value.endsWith(delimiter + old)) prepend[variable] = value.slice(0, -old.length - 1);
     else env[variable] = value;
   }
-  return { name, path, args, workspace: workspaceOf(root), start: { cwd, env, prepend } };
+  return { name, path, args, workspace: findWorkspaceRoot(root), start: { cwd, env, prepend } };
 }
 
-/** Such a binary may ignore `--list`, and run all its tests. Cargo's messages do not tell. */
-function hasOwnHarness({ manifest_path, target }: Artifact): boolean {
-  const kind = target.kind.find((one) => ['bin', 'test', 'bench', 'example'].includes(one));
-  const isOfTarget = (table: string): boolean =>
+/** A custom harness may ignore `--list` and run all tests. Cargo's messages do not show the harness. */
+function hasCustomHarness({ manifest_path, target }: Artifact): boolean {
+  const kind = target.kind.find((name) => ['bin', 'test', 'bench', 'example'].includes(name));
+  const describesTarget = (table: string): boolean =>
     kind === undefined
       ? table.startsWith('[lib]')
       : table.startsWith(`[[${kind}]]`) &&
@@ -114,22 +117,22 @@ function hasOwnHarness({ manifest_path, target }: Artifact): boolean {
   return readProjectFile(manifest_path)
     .toString()
     .split(/^[ \t]*(?=\[)/m)
-    .some((table) => isOfTarget(table) && /^[ \t]*harness\s*=\s*false/m.test(table));
+    .some((table) => describesTarget(table) && /^[ \t]*harness\s*=\s*false/m.test(table));
 }
 
 /** The lock file is at the root of the workspace. */
-function workspaceOf(root: string): string {
+function findWorkspaceRoot(root: string): string {
   for (let directory = root; directory !== dirname(directory); directory = dirname(directory)) {
     if (existsSync(join(directory, 'Cargo.lock'))) return directory;
   }
   return root;
 }
 
-const wordsIn = (file: string): string[] => readOutput(file).split('\0').slice(0, -1);
+const readNulSeparated = (file: string): string[] => readOutput(file).split('\0').slice(0, -1);
 
-function environmentIn(file: string): Map<string, string> {
+function readEnvironment(file: string): Map<string, string> {
   return new Map(
-    wordsIn(file).map((entry) => [
+    readNulSeparated(file).map((entry) => [
       entry.slice(0, entry.indexOf('=')),
       entry.slice(entry.indexOf('=') + 1),
     ]),

@@ -1,40 +1,40 @@
-// The command line of `cargo test`, and the arguments that it passes to Rust's test harness.
+// Parses the command line of `cargo test`, and the arguments that it passes to Rust's test harness.
 import { basename } from 'node:path';
 
 export type Command = {
-  /** Up to and including `test`. */
+  /** The arguments up to and including `test`. */
   readonly head: readonly string[];
-  /** Cargo's options and the filter. They select no doctests, and no format of messages. */
+  /** Cargo's options and the filter. They exclude doctests, and set no message format. */
   readonly options: readonly string[];
-  readonly forHarness: readonly string[];
+  readonly harnessArgs: readonly string[];
 };
 
 const selectsTargets = /^--(?:lib|all-targets|bins?|tests?|examples?|bench(?:es)?)(?:=|$)/;
-const runsNoTests = ['--no-run', '--doc', '--help', '-h', '--list'];
+const otherModeFlags = ['--no-run', '--doc', '--help', '-h', '--list'];
 
 export function parseCommand(command: readonly string[]): Command | undefined {
   if (basename(command[0] ?? '') !== 'cargo') return undefined;
   const verb = command.findIndex(
-    (word, i) =>
-      i > 0 && !/^[+-]/.test(word) && !/^(?:--config|--color|-Z|-C)$/.test(command[i - 1] ?? ''),
+    (arg, i) =>
+      i > 0 && !/^[+-]/.test(arg) && !/^(?:--config|--color|-Z|-C)$/.test(command[i - 1] ?? ''),
   );
   if (command[verb] !== 'test' && command[verb] !== 't') return undefined;
   const end = command.includes('--') ? command.indexOf('--') : command.length;
-  const forHarness = command.slice(end + 1);
-  if (command.some((word) => runsNoTests.includes(word)) || forHarness.includes('--bench')) {
+  const harnessArgs = command.slice(end + 1);
+  if (command.some((arg) => otherModeFlags.includes(arg)) || harnessArgs.includes('--bench')) {
     return undefined;
   }
   const options = command
     .slice(verb + 1, end)
     .filter(
-      (word, i, all) => !word.startsWith('--message-format') && all[i - 1] !== '--message-format',
+      (arg, i, all) => !arg.startsWith('--message-format') && all[i - 1] !== '--message-format',
     );
   // `--tests` is the default selection without the doctests.
-  const targets = options.some((word) => selectsTargets.test(word)) ? [] : ['--tests'];
-  return { head: command.slice(0, verb + 1), options: [...targets, ...options], forHarness };
+  const targets = options.some((arg) => selectsTargets.test(arg)) ? [] : ['--tests'];
+  return { head: command.slice(0, verb + 1), options: [...targets, ...options], harnessArgs };
 }
 
-const withValue = [
+const flagsWithValue = [
   '--skip',
   '--test-threads',
   '--format',
@@ -43,21 +43,24 @@ const withValue = [
   '--shuffle-seed',
   '-Z',
 ];
-/** These change the output that we read, or write a file that parallel runs would share. */
-const dropped = ['--format', '--quiet', '-q', '--logfile', '--list'];
+/** These flags change the output that the runner parses, or write a file that parallel runs would share. */
+const droppedFlags = ['--format', '--quiet', '-q', '--logfile', '--list'];
 
-/** `filters` select the tests of the list; `kept` also goes to the run of one test. */
-export function parseHarnessArgs(args: readonly string[]): { filters: string[]; kept: string[] } {
+/** `filters` apply only to the listing. `forwarded` also applies to the run of one test. */
+export function parseHarnessArgs(args: readonly string[]): {
+  filters: string[];
+  forwarded: string[];
+} {
   const filters: string[] = [];
-  const kept: string[] = [];
+  const forwarded: string[] = [];
   const rest = [...args];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const [name = ''] = word.split('=');
-    const words = withValue.includes(word) ? [word, ...rest.splice(0, 1)] : [word];
-    if (word === '--') filters.push(word, ...rest.splice(0));
-    else if (!word.startsWith('-') || name === '--skip' || name === '--exact')
-      filters.push(...words);
-    else if (!dropped.includes(name)) kept.push(...words);
+  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    const [name = ''] = arg.split('=');
+    const flagAndValue = flagsWithValue.includes(arg) ? [arg, ...rest.splice(0, 1)] : [arg];
+    if (arg === '--') filters.push(arg, ...rest.splice(0));
+    else if (!arg.startsWith('-') || name === '--skip' || name === '--exact')
+      filters.push(...flagAndValue);
+    else if (!droppedFlags.includes(name)) forwarded.push(...flagAndValue);
   }
-  return { filters, kept };
+  return { filters, forwarded };
 }

@@ -1,17 +1,17 @@
-// A command line of the `ginkgo` program: which suites it runs, how it builds them, and what it passes to them.
+// Parses a `ginkgo` command line: which suites it runs, how it builds them, and what it passes to them.
 import { basename } from 'node:path';
 import { TestListingError } from '../runner.js';
 
 export type Command = {
-  /** The `go` to build with. */
+  /** The `go` program to build with. */
   readonly go: string;
   /** Directories, patterns that end with `/...`, and precompiled binaries. */
   readonly targets: readonly string[];
   readonly isRecursive: boolean;
-  /** A suite is left out if its path contains one of these. */
+  /** A suite is skipped if its path contains one of these strings. */
   readonly skippedPackages: readonly string[];
   readonly buildFlags: readonly string[];
-  /** For the binaries that use Ginkgo. */
+  /** Only binaries that use Ginkgo get these arguments. */
   readonly suiteArgs: readonly string[];
 };
 
@@ -19,30 +19,30 @@ const otherCommands =
   /^(?:watch|build|bootstrap|generate|labels|outline|unfocus|version|help|--?h|--?help)$/;
 const packagePath = /(?:^|\/)github\.com\/onsi\/ginkgo\/v2\/ginkgo\/?(?:@.+)?$/;
 
-type Use = 'suite' | 'build' | 'own' | 'none';
-type Flag = { readonly use: Use; readonly takesValue: boolean };
+type Scope = 'suite' | 'build' | 'packages' | 'ignored';
+type Flag = { readonly scope: Scope; readonly takesValue: boolean };
 
-function flagsFor(use: Use, switches: string, withValue: string): [string, Flag][] {
+function defineFlags(scope: Scope, switches: string, withValue: string): [string, Flag][] {
   const entries = (names: string, takesValue: boolean): [string, Flag][] =>
-    (names.match(/\S+/g) ?? []).map((name) => [name, { use, takesValue }]);
+    (names.match(/\S+/g) ?? []).map((name) => [name, { scope, takesValue }]);
   return [...entries(switches, false), ...entries(withValue, true)];
 }
 
 const flags = new Map([
-  ...flagsFor('own', 'r', 'skip-package skipPackage'),
-  ...flagsFor(
+  ...defineFlags('packages', 'r', 'skip-package skipPackage'),
+  ...defineFlags(
     'suite',
     'dry-run dryRun fail-fast failFast trace',
     'seed focus skip focus-file skip-file label-filter sem-ver-filter timeout grace-period source-root',
   ),
-  ...flagsFor(
+  ...defineFlags(
     'build',
     'race asan msan trimpath a buildvcs linkshared modcacherw',
     'tags vet mod gcflags ldflags asmflags gccgoflags buildmode compiler installsuffix',
   ),
-  // Parallelism, order, repeats, reports and profiles mean nothing to a run of one spec.
-  ...flagsFor(
-    'none',
+  // Parallelism, order, repeats, reports and profiles do not apply to a run of one spec.
+  ...defineFlags(
+    'ignored',
     `p randomize-all randomizeAllSpecs randomize-suites randomizeSuites keep-going keepGoing until-it-fails untilItFails
      require-suite requireSuite fail-on-pending failOnPending fail-on-empty no-color noColor v vv succinct progress
      show-node-events github-output silence-skips force-newlines always-emit-ginkgo-writer cover x work
@@ -55,26 +55,26 @@ const flags = new Map([
 ]);
 
 export function isGinkgoRun(command: readonly string[]): boolean {
-  const args = argumentsOf(command);
+  const args = findGinkgoArgs(command);
   return args !== undefined && !otherCommands.test(args[0] ?? '');
 }
 
-function argumentsOf([program = '', ...rest]: readonly string[]): readonly string[] | undefined {
-  // Makefiles often keep it as bin/ginkgo-v2.28.1.
+function findGinkgoArgs([program = '', ...rest]: readonly string[]): readonly string[] | undefined {
+  // Makefiles often install it under a name such as bin/ginkgo-v2.28.1.
   if (/^ginkgo(?:-v?\d[\d.]*)?$/.test(basename(program))) return rest;
   const [verb] = rest;
   if (basename(program) !== 'go' || (verb !== 'run' && verb !== 'tool')) return undefined;
-  const at = rest.findIndex((word, i) => i > 0 && !word.startsWith('-'));
-  const name = rest[at] ?? '';
+  const index = rest.findIndex((arg, i) => i > 0 && !arg.startsWith('-'));
+  const name = rest[index] ?? '';
   const isGinkgo = packagePath.test(name) || (verb === 'tool' && name === 'ginkgo');
-  return isGinkgo ? rest.slice(at + 1) : undefined;
+  return isGinkgo ? rest.slice(index + 1) : undefined;
 }
 
 export function parseCommand(command: readonly string[]): Command {
-  const args = argumentsOf(command) ?? [];
+  const args = findGinkgoArgs(command) ?? [];
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   const rest = args.slice(args[0] === 'run' ? 1 : 0, end);
-  const given: { use: Use; name: string; value: string }[] = [];
+  const parsedFlags: { scope: Scope; name: string; value: string }[] = [];
   while (rest[0]?.startsWith('-') === true) {
     const [, name = '', attached] = /^--?([^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? '') ?? [];
     const flag = flags.get(name);
@@ -85,25 +85,27 @@ export function parseCommand(command: readonly string[]): Command {
     }
     const value = attached ?? (flag.takesValue ? rest.shift() : 'true');
     if (value === undefined) throw new TestListingError(`ginkgo's flag --${name} needs a value`);
-    given.push({ use: flag.use, name, value });
+    parsedFlags.push({ scope: flag.scope, name, value });
   }
-  const late = rest.find((word) => word.startsWith('-'));
-  if (late !== undefined)
-    throw new TestListingError(`ginkgo accepts ${late} only before the packages`);
+  const misplacedFlag = rest.find((arg) => arg.startsWith('-'));
+  if (misplacedFlag !== undefined)
+    throw new TestListingError(`ginkgo accepts ${misplacedFlag} only before the packages`);
 
-  const wordsFor = (use: Use, prefix: string): string[] =>
-    given.filter((flag) => flag.use === use).map(({ name, value }) => `${prefix}${name}=${value}`);
-  const last = (name: RegExp): string =>
-    given.findLast((flag) => name.test(flag.name))?.value ?? '';
+  const formatFlags = (scope: Scope, prefix: string): string[] =>
+    parsedFlags
+      .filter((flag) => flag.scope === scope)
+      .map(({ name, value }) => `${prefix}${name}=${value}`);
+  const findLastValue = (name: RegExp): string =>
+    parsedFlags.findLast((flag) => name.test(flag.name))?.value ?? '';
   const [program = ''] = command;
   return {
     go: basename(program) === 'go' ? program : 'go',
     targets: rest.length > 0 ? rest : ['.'],
-    isRecursive: /^(?:1|t|true)$/i.test(last(/^r$/)),
-    skippedPackages: last(/^skip-?package$/i)
+    isRecursive: /^(?:1|t|true)$/i.test(findLastValue(/^r$/)),
+    skippedPackages: findLastValue(/^skip-?package$/i)
       .split(',')
       .filter(Boolean),
-    buildFlags: wordsFor('build', '-'),
-    suiteArgs: [...wordsFor('suite', '-ginkgo.'), ...args.slice(end + 1)],
+    buildFlags: formatFlags('build', '-'),
+    suiteArgs: [...formatFlags('suite', '-ginkgo.'), ...args.slice(end + 1)],
   };
 }

@@ -1,15 +1,15 @@
-// Ginkgo's flags among the arguments of a test binary: what a listing keeps of them, and what a run of one test keeps.
+// Splits Ginkgo's flags of a test binary into those for the listing and those that a run of one test keeps.
 import { TestListingError } from '../runner.js';
 
 export type SuiteFlags = {
-  /** Ginkgo runs what any of these matches, so a run of one test has its own in their place. */
+  /** Ginkgo runs the specs that match any of these flags, so a run of one test has to replace them. */
   readonly focus: readonly string[];
   readonly seed: string;
-  readonly kept: readonly string[];
+  readonly forwarded: readonly string[];
 };
 
-const focusing = ['focus', 'focus-file'];
-/** Retries, output that nobody reads, and files that every run would overwrite. */
+const focusFlags = ['focus', 'focus-file'];
+/** These flags enable retries, unused output, or files that every run would overwrite. */
 const droppedWithValue =
   /^(?:flake-attempts|flakeAttempts|poll-progress-\w+|\w+-report|reportFile|parallel\.\w+)$/;
 const droppedSwitch =
@@ -17,20 +17,20 @@ const droppedSwitch =
 
 export function parseSuiteFlags(args: readonly string[]): SuiteFlags {
   const focus: string[] = [];
-  const kept: string[] = [];
+  const forwarded: string[] = [];
   let seed = '1';
   const rest = [...args];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const [, name = '', attached] = /^--?ginkgo\.([\w.-]+)(?:=(.*))?$/s.exec(word) ?? [];
+  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    const [, name = '', attached] = /^--?ginkgo\.([\w.-]+)(?:=(.*))?$/s.exec(arg) ?? [];
     const takeValue = (): string => attached ?? rest.shift() ?? '';
     if (/^dry-?run$/i.test(name) && attached !== 'false') {
       throw new TestListingError("with Ginkgo's dry-run flag, the command runs no specs");
     }
-    if (word === '--') kept.push(word, ...rest.splice(0));
-    else if (focusing.includes(name)) focus.push(`-ginkgo.${name}=${takeValue()}`);
+    if (arg === '--') forwarded.push(arg, ...rest.splice(0));
+    else if (focusFlags.includes(name)) focus.push(`-ginkgo.${name}=${takeValue()}`);
     else if (name === 'seed') seed = takeValue();
     else if (droppedWithValue.test(name)) takeValue();
-    else if (!droppedSwitch.test(name)) kept.push(word);
+    else if (!droppedSwitch.test(name)) forwarded.push(arg);
   }
-  return { focus, seed, kept };
+  return { focus, seed, forwarded };
 }

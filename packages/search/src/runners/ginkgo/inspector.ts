@@ -1,51 +1,54 @@
-// Asks a running suite what its spec is doing: on SIGUSR1, Ginkgo prints a progress report to stdout.
+// Samples what a running spec is doing. On SIGUSR1, Ginkgo prints a progress report to stdout.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Activity, Inspector, Phase } from '../runner.js';
 import { onlySpec, toPhase } from './phases.js';
-import { delimiter, goroutinesOfTest, parseProgress } from './progress.js';
+import { delimiter, findTestGoroutines, parseProgress } from './progress.js';
 import type { Progress } from './progress.js';
-import { placeOf } from './specs.js';
+import { formatLocation } from './specs.js';
 import type { Spec } from './specs.js';
 
-/** A report takes a few milliseconds, and a request is held meanwhile. */
-const waitMs = 500;
+/** The timeout is short because the proxy holds a request meanwhile. A report takes a few milliseconds. */
+const reportTimeoutMs = 500;
 const missesMax = 3;
 
 const heading = "You've requested a progress report:";
-/** GinkgoWriter indents log lines by two spaces. Of a report, only these lines may be indented so little. */
+/** GinkgoWriter indents log lines by two spaces. This pattern matches the report's lines, including those with that indentation. */
 const reportLine =
   /^(?: {4}|$| {2}(?:Goroutines of Interest$|goroutine \d+ \[|> |(?:Begin|<< End) (?:Additional|Captured) ))|\((?:Spec|Node) Runtime: /;
 
-/** The calls that one report answers. */
+/** The calls of `look` that share one report. */
 type Probe = {
-  readonly answer: Promise<Activity | undefined>;
-  /** False if it has been settled before. */
+  readonly activity: Promise<Activity | undefined>;
+  /** Returns false if the probe was already settled. */
   settle(activity?: Activity): boolean;
 };
 
-export type Surroundings = { readonly clock: Clock; signal(pid: number): void };
+export type InspectorDependencies = { readonly clock: Clock; signal(pid: number): void };
 
-const real: Surroundings = { clock: systemClock, signal: (pid) => process.kill(pid, 'SIGUSR1') };
+const systemDependencies: InspectorDependencies = {
+  clock: systemClock,
+  signal: (pid) => process.kill(pid, 'SIGUSR1'),
+};
 
 export class ProgressInspector implements Inspector {
   readonly #specs: readonly Spec[];
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: InspectorDependencies;
   #pid: number | undefined;
   #isInSuite = false;
   #hasFailed = false;
   #phase: Phase = 'set-up';
   #misses = 0;
-  /** Stays until its report has come, however late: with two signals under way, a report could belong to either. */
-  #sent: Probe | undefined;
-  #next: Probe | undefined;
+  /** Stays set until its report arrives, however late. With two signals in flight, a report could belong to either. */
+  #sentProbe: Probe | undefined;
+  #nextProbe: Probe | undefined;
   #report: string[] | undefined;
   #isAfterSpecDelimiter = false;
 
-  /** `specs` are those of the test, in order. */
-  constructor(specs: readonly Spec[], surroundings = real) {
+  /** `specs` are the test's specs, in run order. */
+  constructor(specs: readonly Spec[], dependencies = systemDependencies) {
     this.#specs = specs;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
   }
 
   attach(pid: number): void {
@@ -54,21 +57,21 @@ export class ProgressInspector implements Inspector {
 
   detach(): void {
     this.#pid = undefined;
-    this.#giveUp();
+    this.#cancelProbes();
   }
 
   look(): Promise<Activity | undefined> {
     if (this.#pid === undefined || !this.#isInSuite || this.#misses >= missesMax) {
       return Promise.resolve(undefined);
     }
-    const probe = (this.#next ??= this.#newProbe());
-    if (this.#sent === undefined) this.#send();
-    return probe.answer;
+    const probe = (this.#nextProbe ??= this.#createProbe());
+    if (this.#sentProbe === undefined) this.#send();
+    return probe.activity;
   }
 
   keeps(line: string): boolean {
-    if (this.#report !== undefined && this.#takes(this.#report, line)) return false;
-    if (this.#sent !== undefined && this.#report === undefined) {
+    if (this.#report !== undefined && this.#consumeReportLine(this.#report, line)) return false;
+    if (this.#sentProbe !== undefined && this.#report === undefined) {
       if (line.endsWith(heading)) this.#report = [];
       if (line.endsWith(heading) || line === delimiter) return false;
     }
@@ -76,59 +79,60 @@ export class ProgressInspector implements Inspector {
     if (/^ {2}\[(?:FAILED|PANICKED|TIMEDOUT|INTERRUPTED)\] /.test(line)) this.#hasFailed = true;
     if (/^Ran \d+ of \d+ Specs? in /.test(line)) {
       this.#isInSuite = false;
-      this.#giveUp();
+      this.#cancelProbes();
     }
     return true;
   }
 
-  #takes(report: string[], line: string): boolean {
-    // GinkgoWriter writes the indentation of a log line on its own, which may land before ours.
+  #consumeReportLine(report: string[], line: string): boolean {
+    // GinkgoWriter writes the indentation of a log line separately, so it may precede the report's delimiter.
     if (line === delimiter || line === `  ${delimiter}`) {
-      this.#finish(this.#activityIn(parseProgress(report)));
+      this.#finish(this.#toActivity(parseProgress(report)));
       return true;
     }
-    const isOurs = reportLine.test(line);
-    if (isOurs) report.push(line);
-    // The delimiter between two specs has taken the place of the report's own.
-    if (!isOurs && this.#isAfterSpecDelimiter) this.#finish({ phase: this.#phase, stacks: [] });
+    const isReportLine = reportLine.test(line);
+    if (isReportLine) report.push(line);
+    // The delimiter between two specs has replaced the report's closing delimiter.
+    if (!isReportLine && this.#isAfterSpecDelimiter)
+      this.#finish({ phase: this.#phase, stacks: [] });
     else if (line !== '') this.#isAfterSpecDelimiter = line === delimiter.trim();
-    return isOurs;
+    return isReportLine;
   }
 
   #finish(activity: Activity): void {
-    if (this.#sent?.settle(activity) === true) this.#misses = 0;
-    this.#sent = undefined;
+    if (this.#sentProbe?.settle(activity) === true) this.#misses = 0;
+    this.#sentProbe = undefined;
     this.#report = undefined;
     this.#isAfterSpecDelimiter = false;
     this.#send();
   }
 
   #send(): void {
-    if (this.#next === undefined || this.#pid === undefined) return;
-    this.#sent = this.#next;
-    this.#next = undefined;
+    if (this.#nextProbe === undefined || this.#pid === undefined) return;
+    this.#sentProbe = this.#nextProbe;
+    this.#nextProbe = undefined;
     try {
-      this.#surroundings.signal(this.#pid);
+      this.#dependencies.signal(this.#pid);
     } catch {
       this.detach();
     }
   }
 
-  #giveUp(): void {
-    this.#sent?.settle();
-    this.#next?.settle();
-    this.#next = undefined;
+  #cancelProbes(): void {
+    this.#sentProbe?.settle();
+    this.#nextProbe?.settle();
+    this.#nextProbe = undefined;
   }
 
-  #newProbe(): Probe {
+  #createProbe(): Probe {
     let resolve: ((activity: Activity | undefined) => void) | undefined;
-    const timer = this.#surroundings.clock.setTimer(waitMs, () => {
+    const timer = this.#dependencies.clock.setTimer(reportTimeoutMs, () => {
       this.#misses += 1;
-      if (this.#next === probe) this.#next = undefined;
+      if (this.#nextProbe === probe) this.#nextProbe = undefined;
       probe.settle();
     });
     const probe: Probe = {
-      answer: new Promise((given) => (resolve = given)),
+      activity: new Promise((resolver) => (resolve = resolver)),
       settle(activity) {
         const isOpen = resolve !== undefined;
         timer.cancel();
@@ -140,25 +144,25 @@ export class ProgressInspector implements Inspector {
     return probe;
   }
 
-  #activityIn(progress: Progress): Activity {
+  #toActivity(progress: Progress): Activity {
     const { nodeType, spec } = progress;
     if (nodeType !== undefined) {
       const position =
         spec === undefined || this.#specs.length <= 1
           ? onlySpec
           : {
-              isFirst: isShown(this.#specs[0], spec),
-              isLast: this.#hasFailed || isShown(this.#specs.at(-1), spec),
+              isFirst: isSameSpec(this.#specs[0], spec),
+              isLast: this.#hasFailed || isSameSpec(this.#specs.at(-1), spec),
             };
       this.#phase = toPhase(nodeType, position);
     }
-    const stacks = goroutinesOfTest(progress).map(({ frames }) => frames.map(({ name }) => name));
+    const stacks = findTestGoroutines(progress).map(({ frames }) => frames.map(({ name }) => name));
     return { phase: this.#phase, stacks };
   }
 }
 
-function isShown(spec: Spec | undefined, shown: NonNullable<Progress['spec']>): boolean {
+function isSameSpec(spec: Spec | undefined, reported: NonNullable<Progress['spec']>): boolean {
   const it = spec?.path.at(-1);
-  if (it === undefined || placeOf(it) !== shown.place) return false;
-  return shown.text.endsWith(it.text.split('\n').at(-1)?.trim() ?? '');
+  if (it === undefined || formatLocation(it) !== reported.location) return false;
+  return reported.text.endsWith(it.text.split('\n').at(-1)?.trim() ?? '');
 }

@@ -1,7 +1,7 @@
-// Which phase of a test a node of Ginkgo belongs to.
+// Maps a Ginkgo node to the phase of the test.
 import type { Phase } from '../runner.js';
 
-/** Where the node's spec stands in its test. A node of the suite, such as BeforeSuite, is both first and last. */
+/** The position of a node's spec among the specs of a test. A suite node, such as BeforeSuite, is both first and last. */
 export type Position = { readonly isFirst: boolean; readonly isLast: boolean };
 
 export const onlySpec: Position = { isFirst: true, isLast: true };

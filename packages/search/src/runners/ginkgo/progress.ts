@@ -1,24 +1,24 @@
-// Reads a progress report as Ginkgo prints it: the running node, and the stacks of goroutines.
+// Parses a progress report as Ginkgo prints it: the running node, and the stacks of goroutines.
 import { isInTestFile } from '../go/panic.js';
 import type { Frame } from '../go/panic.js';
 
 export type Goroutine = {
   readonly id: string;
   readonly isSpec: boolean;
-  /** The innermost first, without the place that started the goroutine. */
+  /** Innermost first, without the frame that created the goroutine. */
   readonly frames: Frame[];
   parent?: string | undefined;
 };
 
 export type Progress = {
-  /** The spec's full text, and the `file:line` of its It. Undefined in a node of the suite. */
-  spec?: { readonly text: string; readonly place: string };
+  /** The spec's full text, and the `file:line` of its It. Undefined in a suite node. */
+  spec?: { readonly text: string; readonly location: string };
   nodeType?: string;
   step?: string;
   readonly goroutines: Goroutine[];
 };
 
-/** The line before and after a report. Ginkgo leaves it out right after another delimiter. */
+/** The line before and after a report. Ginkgo omits it right after another delimiter. */
 export const delimiter = `  ${'-'.repeat(30)}`;
 
 export function parseProgress(lines: readonly string[]): Progress {
@@ -34,27 +34,27 @@ export function parseProgress(lines: readonly string[]): Progress {
     if (id !== undefined) {
       progress.goroutines.push({ id, isSpec: previous === 'Spec Goroutine', frames: [] });
     } else if (current === undefined) {
-      readHead(progress, previous, text);
+      parseHeading(progress, previous, text);
     } else if (!text.startsWith('> ')) {
-      readFrame(current, previous, text);
+      parseFrame(current, previous, text);
     }
     previous = text;
   }
   return progress;
 }
 
-function readHead(progress: Progress, previous: string, text: string): void {
+function parseHeading(progress: Progress, previous: string, text: string): void {
   const title = /^(.*?) ?\(Spec Runtime: /.exec(previous)?.[1];
   const nodeType = /^In \[([\w ()]+)\]/.exec(text)?.[1];
   const step = /^At \[By Step\] (.*) \(Step Runtime: /.exec(text)?.[1];
-  if (title !== undefined) progress.spec = { text: title, place: text };
+  if (title !== undefined) progress.spec = { text: title, location: text };
   if (nodeType !== undefined) progress.nodeType = nodeType;
   if (step !== undefined) progress.step = step;
 }
 
-/** A frame is a call on one line, and its place on the next. */
-function readFrame(goroutine: Goroutine, call: string, place: string): void {
-  const [, file, line] = /^(.+):(\d+)$/.exec(place) ?? [];
+/** A frame is a call on one line, and its location on the next. */
+function parseFrame(goroutine: Goroutine, call: string, location: string): void {
+  const [, file, line] = /^(.+):(\d+)$/.exec(location) ?? [];
   if (file === undefined) return;
   // Ginkgo drops the words "created by", but only that line has no arguments.
   if (call.endsWith(')')) {
@@ -65,8 +65,8 @@ function readFrame(goroutine: Goroutine, call: string, place: string): void {
   }
 }
 
-/** Loops of controllers and servers, which a test often starts from a function of its own. */
-const background = new RegExp(
+/** Matches the loops of controllers and servers, which a test often starts from its own function. */
+const backgroundLoop = new RegExp(
   [
     String.raw`sigs\.k8s\.io/controller-runtime/pkg/(?:internal/)?(?:manager|controller|source|cache)[./]`,
     String.raw`k8s\.io/client-go/(?:tools/(?:cache|leaderelection)|util/workqueue)\.`,
@@ -75,22 +75,22 @@ const background = new RegExp(
   ].join('|'),
 );
 
-/** Ginkgo marks the first one that it finds, which may be that of the node before, about to end. */
+/** Ginkgo marks only the first such goroutine, which may belong to the previous node and be about to exit. */
 function runsNode({ isSpec, frames }: Goroutine): boolean {
   return isSpec || frames.some(({ name }) => name.includes('internal.(*Suite).runNode.func'));
 }
 
-/** The spec's goroutine, and those that the test has started to run its own code. */
-export function goroutinesOfTest({ goroutines }: Progress): Goroutine[] {
-  const found = goroutines.filter(runsNode);
+/** Returns the spec's goroutine, and the goroutines that the test has started to run its own code. */
+export function findTestGoroutines({ goroutines }: Progress): Goroutine[] {
+  const testGoroutines = goroutines.filter(runsNode);
   // Between nodes no code of the test runs.
-  if (found.length === 0) return [];
+  if (testGoroutines.length === 0) return [];
   for (const goroutine of goroutines) {
     const { frames, parent } = goroutine;
-    if (runsNode(goroutine) || frames.some(({ name }) => background.test(name))) continue;
-    // A helper such as errgroup has the outermost frame itself.
-    const candidates = found.some(({ id }) => id === parent) ? frames : frames.slice(-1);
-    if (candidates.some(isInTestFile)) found.push(goroutine);
+    if (runsNode(goroutine) || frames.some(({ name }) => backgroundLoop.test(name))) continue;
+    // With a helper such as errgroup, the outermost frame is the helper's, not the test's.
+    const candidates = testGoroutines.some(({ id }) => id === parent) ? frames : frames.slice(-1);
+    if (candidates.some(isInTestFile)) testGoroutines.push(goroutine);
   }
-  return found;
+  return testGoroutines;
 }

@@ -1,4 +1,4 @@
-// The file that Ginkgo writes with -ginkgo.json-report, as far as we read it.
+// Reads the fields that Corral needs from the file that -ginkgo.json-report writes.
 import { rmSync } from 'node:fs';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
 
@@ -8,12 +8,12 @@ export type Location = {
   readonly FullStackTrace?: string;
 };
 
-type Moment = { readonly Time?: string };
+type TimelineLocation = { readonly Time?: string };
 
 export type Failure = {
   readonly Message: string;
   readonly Location: Location;
-  readonly TimelineLocation?: Moment;
+  readonly TimelineLocation?: TimelineLocation;
   readonly ForwardedPanic?: string;
   readonly FailureNodeType?: string;
   readonly ProgressReport?: {
@@ -26,7 +26,7 @@ export type Failure = {
   readonly AdditionalFailure?: { readonly Failure: Failure };
 };
 
-/** Of a spec, or of a node of the suite such as BeforeSuite. */
+/** The report of a spec, or of a suite node such as BeforeSuite. */
 export type SpecReport = {
   readonly ContainerHierarchyTexts: readonly string[] | null;
   readonly ContainerHierarchyLocations: readonly Location[] | null;
@@ -40,7 +40,7 @@ export type SpecReport = {
   readonly SpecEvents?: readonly {
     readonly SpecEventType: string;
     readonly NodeType?: string;
-    readonly TimelineLocation: Moment;
+    readonly TimelineLocation: TimelineLocation;
   }[];
 };
 
@@ -51,7 +51,7 @@ export type Report = {
   readonly SpecReports: readonly SpecReport[];
 };
 
-/** Removes the file, which has the stacks of every probe. Undefined if it is missing or incomplete. */
+/** Also removes the file, which holds the stacks of every probe. Returns undefined if it is missing or incomplete. */
 export function takeReport(file: string): Report | undefined {
   try {
     const [report] = JSON.parse(readOutput(file)) as Partial<Report>[];
@@ -65,8 +65,8 @@ export function takeReport(file: string): Report | undefined {
   }
 }
 
-export function parseTime(moment: Moment | undefined): number | undefined {
-  const time = Date.parse(moment?.Time ?? '');
+export function parseTime(location: TimelineLocation | undefined): number | undefined {
+  const time = Date.parse(location?.Time ?? '');
   // Go's zero time is in the year 1.
   return time > 0 ? time : undefined;
 }

@@ -1,4 +1,4 @@
-// What became of the specs of one test.
+// Derives the result of one test from the reports of its specs.
 import { parseOutput } from '../go/output.js';
 import { toGoResult } from '../go/result.js';
 import type { SourceRoots } from '../go/source.js';
@@ -8,87 +8,102 @@ import { onlySpec, toPhase } from './phases.js';
 import type { Position } from './phases.js';
 import { parseTime } from './report.js';
 import type { Report, SpecReport } from './report.js';
-import { isSpec, specOf } from './specs.js';
+import { isSpec, toSpec } from './specs.js';
 import type { Spec } from './specs.js';
 
-export type Expected = {
+export type SpecSelection = {
   /** The Go test that calls RunSpecs. */
   readonly entry: string;
   readonly specs: readonly Spec[];
-  readonly source: SourceRoots;
+  readonly roots: SourceRoots;
 };
 
 const hasRun = ({ State }: SpecReport): boolean => State !== 'skipped' && State !== 'pending';
 const hasFailed = (report: SpecReport): boolean => hasRun(report) && report.State !== 'passed';
 
-export function resultOf(report: Report | undefined, exit: Exit, expected: Expected): TestResult {
-  if (report === undefined) return resultWithoutReport(exit, expected);
-  const keys = new Set(expected.specs.map(({ key }) => key));
-  const isOurs = (one: SpecReport): boolean => keys.has(specOf(one).key);
+export function toSuiteResult(
+  report: Report | undefined,
+  exit: Exit,
+  selection: SpecSelection,
+): TestResult {
+  if (report === undefined) return toResultWithoutReport(exit, selection);
+  const keys = new Set(selection.specs.map(({ key }) => key));
+  const isSelected = (node: SpecReport): boolean => keys.has(toSpec(node).key);
   const specs = report.SpecReports.filter(isSpec);
-  // The suite has overridden our selection, so the run says nothing about this test.
-  if (specs.some((one) => hasRun(one) && !isOurs(one))) return { status: 'not-run' };
+  // The suite has overridden the selection, so the run says nothing about this test.
+  if (specs.some((node) => hasRun(node) && !isSelected(node))) return { status: 'not-run' };
 
-  const ours = specs.filter(isOurs);
-  const ran = ours.filter(hasRun);
-  const positionOf = (one: SpecReport): Position =>
-    isSpec(one)
-      ? { isFirst: one === (ran[0] ?? one), isLast: one === (ran.at(-1) ?? one) || hasFailed(one) }
+  const selected = specs.filter(isSelected);
+  const executed = selected.filter(hasRun);
+  const findPosition = (node: SpecReport): Position =>
+    isSpec(node)
+      ? {
+          isFirst: node === (executed[0] ?? node),
+          isLast: node === (executed.at(-1) ?? node) || hasFailed(node),
+        }
       : onlySpec;
-  const isRetried = ran.some((one) => one.NumAttempts > 1 && !one.MaxMustPassRepeatedly);
-  const details = { phases: phasesOf(report, positionOf), ...(isRetried ? { isRetried } : {}) };
+  const isRetried = executed.some((node) => node.NumAttempts > 1 && !node.MaxMustPassRepeatedly);
+  const details = { phases: findPhases(report, findPosition), ...(isRetried ? { isRetried } : {}) };
 
   const failed = report.SpecReports.find(hasFailed);
   if (failed?.Failure !== undefined) {
     // A hook that fails between two specs is still part of the body.
-    const isLast = !isSpec(failed) || failed === ours.at(-1);
-    const position = { ...positionOf(failed), isLast };
-    const failure = toReportedFailure(failed.State, failed.Failure, position, expected.source);
+    const isLast = !isSpec(failed) || failed === selected.at(-1);
+    const position = { ...findPosition(failed), isLast };
+    const failure = toReportedFailure(failed.State, failed.Failure, position, selection.roots);
     return { status: 'failed', failure, ...details };
   }
   if (exit.code !== 0) {
-    return { status: 'failed', failure: failureOutside(report, exit, expected), ...details };
+    return {
+      status: 'failed',
+      failure: findFailureOutsideNodes(report, exit, selection),
+      ...details,
+    };
   }
   // Skip() leaves a message, unlike a filter.
-  const skipsItself = (one: SpecReport): boolean => one.Failure !== undefined;
-  const isSuiteSkipped = report.SpecReports.some((one) => !isSpec(one) && skipsItself(one));
+  const skipsItself = (node: SpecReport): boolean => node.Failure !== undefined;
+  const isSuiteSkipped = report.SpecReports.some((node) => !isSpec(node) && skipsItself(node));
   const reached = new Set(
-    ours.filter((one) => hasRun(one) || skipsItself(one)).map((one) => specOf(one).key),
+    selected.filter((node) => hasRun(node) || skipsItself(node)).map((node) => toSpec(node).key),
   );
   if (reached.size < keys.size && !isSuiteSkipped) return { status: 'not-run' };
-  return ran.length === 0 ? { status: 'skipped' } : { status: 'passed', ...details };
+  return executed.length === 0 ? { status: 'skipped' } : { status: 'passed', ...details };
 }
 
-function phasesOf(
+function findPhases(
   report: Report,
-  positionOf: (one: SpecReport) => Position,
+  findPosition: (node: SpecReport) => Position,
 ): NonNullable<TestResult['phases']> {
-  const starts = report.SpecReports.flatMap((one) =>
-    (one.SpecEvents ?? []).flatMap(({ SpecEventType, NodeType = '', TimelineLocation }) => {
+  const starts = report.SpecReports.flatMap((node) =>
+    (node.SpecEvents ?? []).flatMap(({ SpecEventType, NodeType = '', TimelineLocation }) => {
       const at = parseTime(TimelineLocation);
       if (SpecEventType !== 'Node' || at === undefined) return [];
-      return [{ phase: toPhase(NodeType, positionOf(one)), at }];
+      return [{ phase: toPhase(NodeType, findPosition(node)), at }];
     }),
   );
   return starts.filter(({ phase }, i) => phase !== starts[i - 1]?.phase);
 }
 
-/** No node has failed: the suite was stopped between two, or the Go test or TestMain failed around it. */
-function failureOutside(report: Report, exit: Exit, expected: Expected): TestFailure {
+/** No node failed, so either the suite was stopped between two nodes, or the Go test or TestMain failed. */
+function findFailureOutsideNodes(
+  report: Report,
+  exit: Exit,
+  selection: SpecSelection,
+): TestFailure {
   const message = report.SpecialSuiteFailureReasons?.join('\n') ?? '';
   if (/Interrupted|Timeout/.test(message)) return { kind: 'timeout', message };
-  const { failure } = resultOfEntry(exit, expected);
+  const { failure } = toEntryResult(exit, selection);
   return failure ?? { kind: 'error', message: `the test binary exited with ${exit.code}` };
 }
 
-function resultWithoutReport(exit: Exit, expected: Expected): TestResult {
-  const failure = exit.code === 0 ? undefined : findPrintedFailure(exit.lines, expected.source);
+function toResultWithoutReport(exit: Exit, selection: SpecSelection): TestResult {
+  const failure = exit.code === 0 ? undefined : findPrintedFailure(exit.lines, selection.roots);
   if (failure !== undefined) return { status: 'failed', failure };
-  const result = resultOfEntry(exit, expected);
+  const result = toEntryResult(exit, selection);
   // Only the report shows that the right spec has run.
   return result.status === 'passed' ? { status: 'not-run' } : result;
 }
 
-function resultOfEntry(exit: Exit, { entry, source }: Expected): TestResult {
-  return toGoResult(entry, parseOutput(exit.lines, entry), exit, source);
+function toEntryResult(exit: Exit, { entry, roots }: SpecSelection): TestResult {
+  return toGoResult(entry, parseOutput(exit.lines, entry), exit, roots);
 }

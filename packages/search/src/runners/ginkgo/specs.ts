@@ -1,4 +1,5 @@
-// The specs of a report, and the flags that select exactly some of them.
+// Reads the specs of a report, and builds the flags that select exactly some of them.
+import { escapeRegExp } from '../go/filter.js';
 import type { Report, SpecReport } from './report.js';
 
 /** A container, or the spec's own It. */
@@ -9,22 +10,22 @@ export type Spec = {
   readonly path: readonly Node[];
   /** Specs with the same key differ in nothing that a flag could select, so they run together. */
   readonly key: string;
-  /** What -ginkgo.focus is matched against, after the suite's description. */
+  /** Ginkgo matches -ginkgo.focus against the suite's description followed by this text. */
   readonly text: string;
   readonly state: string;
 };
 
-export const keyOf = (path: readonly Node[]): string => JSON.stringify(path);
-export const placeOf = ({ file, line }: Node): string => `${file}:${line}`;
+export const toSpecKey = (path: readonly Node[]): string => JSON.stringify(path);
+export const formatLocation = ({ file, line }: Node): string => `${file}:${line}`;
 
-export function textOf(path: readonly Node[]): string {
+export function joinTexts(path: readonly Node[]): string {
   return path
     .map(({ text }) => text)
     .filter((text) => text !== '')
     .join(' ');
 }
 
-export function specOf(report: SpecReport): Spec {
+export function toSpec(report: SpecReport): Spec {
   const texts = [...(report.ContainerHierarchyTexts ?? []), report.LeafNodeText];
   const path = [...(report.ContainerHierarchyLocations ?? []), report.LeafNodeLocation].map(
     ({ FileName = '', LineNumber = 0 }, i) => ({
@@ -33,37 +34,40 @@ export function specOf(report: SpecReport): Spec {
       line: LineNumber,
     }),
   );
-  return { path, key: keyOf(path), text: textOf(path), state: report.State };
+  return { path, key: toSpecKey(path), text: joinTexts(path), state: report.State };
 }
 
 export const isSpec = ({ LeafNodeType }: SpecReport): boolean => LeafNodeType === 'It';
 
-/** In the order of the run, including those that are pending or filtered out. */
-export function specsOf(report: Report): Spec[] {
-  return report.SpecReports.filter(isSpec).map(specOf);
+/** Returns the specs in run order, including pending and filtered ones. */
+export function listSpecs(report: Report): Spec[] {
+  return report.SpecReports.filter(isSpec).map(toSpec);
 }
 
-/** By text, since table entries and specs from a loop share a line. Others with the same text are skipped by line. */
-export function flagsToSelect(
-  wanted: readonly Spec[],
+/** Selects by text, since table entries and specs from a loop share a line. Other specs with the same text are skipped by line. */
+export function toSelectionFlags(
+  selected: readonly Spec[],
   all: readonly Spec[],
   description: string,
 ): string[] {
-  const texts = new Set(wanted.map(({ text }) => text));
-  const ours = new Set(wanted.flatMap(({ path }) => path.map(placeOf)));
+  const texts = new Set(selected.map(({ text }) => text));
+  const selectedLocations = new Set(selected.flatMap(({ path }) => path.map(formatLocation)));
   const skipped = all
     .filter(({ text }) => texts.has(text))
-    .flatMap(({ path }) => path.findLast((node) => !ours.has(placeOf(node))) ?? [])
-    .map(({ file, line }) => `-ginkgo.skip-file=^${quoted(file)}$:${line}`);
+    .flatMap(
+      ({ path }) => path.findLast((node) => !selectedLocations.has(formatLocation(node))) ?? [],
+    )
+    .map(({ file, line }) => `-ginkgo.skip-file=^${escapePattern(file)}$:${line}`);
   return [
-    ...[...texts].map((text) => `-ginkgo.focus=^${quoted(`${description} ${text}`)}$`),
+    ...[...texts].map((text) => `-ginkgo.focus=^${escapePattern(`${description} ${text}`)}$`),
     ...new Set(skipped),
   ];
 }
 
-/** A colon would end the file's name in a filter, and an argument cannot hold a NUL. */
-function quoted(text: string): string {
-  return text
-    .replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')
-    .replace(/[:\p{Cc}]/gu, (char) => `\\x{${char.charCodeAt(0).toString(16)}}`);
+/** A colon would end the file name in a filter, and an argument cannot contain a NUL. */
+function escapePattern(text: string): string {
+  return escapeRegExp(text).replace(
+    /[:\p{Cc}]/gu,
+    (char) => `\\x{${char.charCodeAt(0).toString(16)}}`,
+  );
 }

@@ -1,28 +1,29 @@
-// The Ginkgo 2 suite of a test binary as tests: one for each spec, with its outermost Ordered container as parent.
+// Lists the Ginkgo 2 suite of a test binary. Each spec is a test, whose parent is its outermost Ordered container.
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestBinary } from '../go/build.js';
 import type { Filter } from '../go/filter.js';
+import type { SourceRoots } from '../go/source.js';
 import { TestListingError } from '../runner.js';
 import type { Exit, Invocation, Test, RunnerContext } from '../runner.js';
 import { formatFailedStep } from '../toolchain.js';
-import { candidatesOf, hasRaceDetector } from './entry.js';
+import { findEntryCandidates, hasRaceDetector } from './entry.js';
 import { parseSuiteFlags } from './flags.js';
 import type { SuiteFlags } from './flags.js';
 import { ProgressInspector } from './inspector.js';
-import { unitsOf } from './ordered.js';
+import { findUnits } from './ordered.js';
 import type { Unit } from './ordered.js';
 import { takeReport } from './report.js';
 import type { Report } from './report.js';
-import { resultOf } from './result.js';
-import { flagsToSelect, specsOf, textOf } from './specs.js';
+import { toSuiteResult } from './result.js';
+import { toSelectionFlags, listSpecs, joinTexts } from './specs.js';
 
 export type SuiteOptions = {
   readonly binary: TestBinary;
   readonly filter: Filter;
   /** The user's arguments that a run of one Go test keeps. */
   readonly args: readonly string[];
-  /** Goes before every id and group. */
+  /** The prefix of every test ID and group. */
   readonly prefix: string;
 };
 
@@ -33,94 +34,106 @@ export type Suite = {
 };
 
 /** The suite cannot be listed, but the Go test that runs it can still be run as a whole. */
-export class CannotListSuite extends TestListingError {}
+export class SuiteListingError extends TestListingError {}
 
-/** A focus that no spec has. */
-const nothing = '^$';
+/** A focus pattern that matches no spec. */
+const matchNothing = '^$';
 
-/** Undefined if none of the selected Go tests runs a suite. */
+/** Returns undefined if none of the selected Go tests runs a suite. */
 export async function findSuite(
   options: SuiteOptions,
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<Suite | undefined> {
-  const { names, isFromSource } = await candidatesOf(options.binary);
+  const { names, isFromSource } = await findEntryCandidates(options.binary);
   for (const entry of names.filter((name) => options.filter.selects(name))) {
-    const launcher = new Launcher(entry, options, bench);
+    const launcher = new Launcher(entry, options, context);
     const { report, exit } = await launcher.dryRun(launcher.flags.focus);
-    if (report !== undefined) return { entry, tests: await testsOf(report, launcher, options) };
-    const hasBegun = exit.lines.some((line) => /Running Suite: |Ginkgo detected /.test(line));
-    if (hasBegun || (isFromSource && exit.code !== 0)) throw refusal(entry, exit);
+    if (report !== undefined) return { entry, tests: await listTests(report, launcher, options) };
+    const hasStarted = exit.lines.some((line) => /Running Suite: |Ginkgo detected /.test(line));
+    if (hasStarted || (isFromSource && exit.code !== 0)) throw toListingError(entry, exit);
   }
   return undefined;
 }
 
-async function testsOf(report: Report, launcher: Launcher, options: SuiteOptions): Promise<Test[]> {
-  const { entry, source } = launcher;
-  const all = specsOf(report);
+async function listTests(
+  report: Report,
+  launcher: Launcher,
+  options: SuiteOptions,
+): Promise<Test[]> {
+  const { entry, roots } = launcher;
+  const all = listSpecs(report);
   // A dry run reports the specs that would run as passed.
   if (!all.some(({ state }) => state === 'passed')) return [];
-  const units = await unitsOf(all, async (seed) => {
-    const shuffle = [`-ginkgo.seed=${seed}`, '-ginkgo.randomize-all', `-ginkgo.focus=${nothing}`];
+  const units = await findUnits(all, async (seed) => {
+    const shuffle = [
+      `-ginkgo.seed=${seed}`,
+      '-ginkgo.randomize-all',
+      `-ginkgo.focus=${matchNothing}`,
+    ];
     const { report: shuffled, exit } = await launcher.dryRun(shuffle);
-    if (shuffled?.SuiteConfig.FocusStrings?.join('|') !== nothing) throw refusal(entry, exit);
-    return specsOf(shuffled);
+    if (shuffled?.SuiteConfig.FocusStrings?.join('|') !== matchNothing)
+      throw toListingError(entry, exit);
+    return listSpecs(shuffled);
   });
 
-  // Ginkgo's progress reports race with its own bookkeeping, for which the detector would fail the test.
+  // Ginkgo's progress reports race with its own bookkeeping, for which the race detector would fail the test.
   const isInspectable = !(await hasRaceDetector(options.binary.path));
   const ids = new Set<string>();
-  const testOf = ({ path, specs: listed }: Unit): Test | undefined => {
-    // Numbered before the filters apply, so that they do not change an id.
-    const id = unused(oneLine(textOf(path)) || entry, ids);
+  const createTest = ({ path, specs: listed }: Unit): Test | undefined => {
+    // Duplicates are numbered before filtering, so that filters do not change an ID.
+    const id = claimUniqueId(toSingleLine(joinTexts(path)) || entry, ids);
     const specs = listed.filter(({ state }) => state === 'passed');
     if (specs.length === 0) return undefined;
     return {
       id: `${options.prefix}${id}`,
       // Many suites have a single top-level container.
-      group: `${options.prefix}${oneLine(textOf(path.slice(0, -1))) || id}`,
+      group: `${options.prefix}${toSingleLine(joinTexts(path.slice(0, -1))) || id}`,
       start() {
         const { invocation, file } = launcher.prepare(
-          flagsToSelect(specs, all, report.SuiteDescription),
+          toSelectionFlags(specs, all, report.SuiteDescription),
         );
         return {
           invocation,
           ...(isInspectable ? { inspector: new ProgressInspector(specs) } : {}),
-          read: (exit) => resultOf(takeReport(file), exit, { entry, specs, source }),
+          read: (exit) => toSuiteResult(takeReport(file), exit, { entry, specs, roots }),
         };
       },
     };
   };
-  return units.sort(bySource).flatMap((unit) => {
-    const parent = testOf(unit);
-    const parts = partsOf(unit);
+  return units.sort(compareBySource).flatMap((unit) => {
+    const parent = createTest(unit);
+    const parts = splitBySpec(unit);
     if (parts.length === 1) return parent ?? [];
     // Many containers are Ordered only for a BeforeAll, and their specs pass alone.
-    return parts.flatMap((part) => testOf(part) ?? []).map((test) => ({ ...test, parent }));
+    return parts.flatMap((part) => createTest(part) ?? []).map((test) => ({ ...test, parent }));
   });
 }
 
-function partsOf({ specs }: Unit): Unit[] {
+function splitBySpec({ specs }: Unit): Unit[] {
   const byKey = new Map(specs.map(({ key, path }) => [key, path]));
-  return [...byKey].map(([key, path]) => ({ path, specs: specs.filter((one) => one.key === key) }));
+  return [...byKey].map(([key, path]) => ({
+    path,
+    specs: specs.filter((spec) => spec.key === key),
+  }));
 }
 
 /** Starts the Go test that calls RunSpecs, each time with a new report file. */
 class Launcher {
   readonly entry: string;
   readonly flags: SuiteFlags;
-  readonly source: { readonly directory: string; readonly cwd: string };
+  readonly roots: SourceRoots;
   readonly #options: SuiteOptions;
-  readonly #bench: RunnerContext;
+  readonly #context: RunnerContext;
   readonly #reports: string;
   #runs = 0;
 
-  constructor(entry: string, options: SuiteOptions, bench: RunnerContext) {
+  constructor(entry: string, options: SuiteOptions, context: RunnerContext) {
     this.entry = entry;
     this.flags = parseSuiteFlags(options.args);
-    this.source = { directory: options.binary.directory, cwd: bench.cwd };
+    this.roots = { directory: options.binary.directory, cwd: context.cwd };
     this.#options = options;
-    this.#bench = bench;
-    this.#reports = mkdtempSync(join(bench.scratch, 'ginkgo-'));
+    this.#context = context;
+    this.#reports = mkdtempSync(join(context.scratch, 'ginkgo-'));
   }
 
   prepare(flags: readonly string[]): { invocation: Invocation; file: string } {
@@ -138,7 +151,7 @@ class Launcher {
       '-ginkgo.flake-attempts=1',
       `-ginkgo.json-report=${file}`,
       ...flags,
-      ...this.flags.kept,
+      ...this.flags.forwarded,
     ];
     // Without it, a suite with an FIt exits with 197 although it has passed.
     const env = { ...binary.start.env, GINKGO_EDITOR_INTEGRATION: 'true' };
@@ -147,33 +160,33 @@ class Launcher {
 
   async dryRun(flags: readonly string[]): Promise<{ report: Report | undefined; exit: Exit }> {
     const { invocation, file } = this.prepare(['-ginkgo.dry-run', ...flags]);
-    const exit = await this.#bench.exec(invocation);
+    const exit = await this.#context.exec(invocation);
     return { report: takeReport(file), exit };
   }
 }
 
-function refusal(entry: string, exit: Exit): TestListingError {
+function toListingError(entry: string, exit: Exit): TestListingError {
   if (exit.code !== 0) {
     const message = formatFailedStep(`Ginkgo's dry run of ${entry}`, exit);
     // A mistake on the command line fails every suite, however it is run.
     const isUsage = exit.lines.some((line) => line.includes('Syntax Error Parsing Label Filter'));
-    return isUsage ? new TestListingError(message) : new CannotListSuite(message);
+    return isUsage ? new TestListingError(message) : new SuiteListingError(message);
   }
-  return new CannotListSuite(
+  return new SuiteListingError(
     `${entry} calls RunSpecs with a configuration that overrides -ginkgo.focus or -ginkgo.json-report`,
   );
 }
 
 /** Ginkgo shuffles the top-level containers, and keeps the order within each. */
-function bySource({ path: [a] }: Unit, { path: [b] }: Unit): number {
+function compareBySource({ path: [a] }: Unit, { path: [b] }: Unit): number {
   if (a === undefined || b === undefined) return 0;
   if (a.file !== b.file) return a.file < b.file ? -1 : 1;
   return a.line - b.line || Number(a.text > b.text) - Number(a.text < b.text);
 }
 
-const oneLine = (text: string): string => text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
+const toSingleLine = (text: string): string => text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
 
-function unused(text: string, taken: Set<string>): string {
+function claimUniqueId(text: string, taken: Set<string>): string {
   let id = text;
   for (let number = 2; taken.has(id); number += 1) id = `${text} #${number}`;
   taken.add(id);

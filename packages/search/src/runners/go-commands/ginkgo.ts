@@ -1,54 +1,59 @@
-// The `ginkgo` program. It only builds and starts test binaries, so we do that ourselves, as for `go test`.
+// The runner for the `ginkgo` command. Ginkgo only builds and starts test binaries, so this runner does that itself.
 import { mkdtempSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { readOutput } from '../files.js';
 import { buildBinaries } from '../go/build.js';
 import type { TestBinary } from '../go/build.js';
 import { listBinary } from '../go/prebuilt.js';
-import { testsOfAll } from './go-test.js';
+import { listAllTests } from './go-test.js';
 import { TestListingError } from '../runner.js';
 import type { Runner, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import { isGinkgoRun, parseCommand } from '../ginkgo/command.js';
 import type { Command } from '../ginkgo/command.js';
 import { hasGinkgo } from '../ginkgo/entry.js';
-import { dotted, moduleOf, packagesOf, testSourcesIn } from '../ginkgo/packages.js';
+import {
+  toPackagePath,
+  findModuleRoot,
+  findPackages,
+  readTestSources,
+} from '../ginkgo/packages.js';
 
 export const ginkgoRunner: Runner = {
   name: 'ginkgo',
   recognizes: isGinkgoRun,
-  async list(words, bench) {
-    const command = parseCommand(words);
+  async list(commandLine, context) {
+    const command = parseCommand(commandLine);
     const binaries: TestBinary[] = [];
     // One call of `go` builds only within one module.
     const modules = new Map<string, string[]>();
-    for (const { directory, binary } of packagesOf(command, bench.cwd)) {
+    for (const { directory, binary } of findPackages(command, context.cwd)) {
       if (binary !== undefined) {
-        binaries.push(await precompiled(binary, directory, command, bench));
+        binaries.push(await listPrecompiled(binary, directory, command, context));
         continue;
       }
-      if (imports(directory, /\/onsi\/ginkgo"/)) {
-        throw new TestListingError(`${dotted(bench.cwd, directory)} uses Ginkgo 1`);
+      if (hasImport(directory, /\/onsi\/ginkgo"/)) {
+        throw new TestListingError(`${toPackagePath(context.cwd, directory)} uses Ginkgo 1`);
       }
-      const root = moduleOf(directory) ?? bench.cwd;
+      const root = findModuleRoot(directory) ?? context.cwd;
       modules.set(root, [...(modules.get(root) ?? []), directory]);
     }
     for (const [root, directories] of modules) {
-      binaries.push(...(await build(root, directories, command, bench)));
+      binaries.push(...(await build(root, directories, command, context)));
     }
-    return testsOfAll(binaries, bench);
+    return listAllTests(binaries, context);
   },
 };
 
-async function precompiled(
+async function listPrecompiled(
   path: string,
   directory: string,
   { suiteArgs }: Command,
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<TestBinary> {
-  const name = relative(bench.cwd, path);
+  const name = relative(context.cwd, path);
   if (!(await hasGinkgo(path))) throw new TestListingError(`${name} contains no Ginkgo 2 suite`);
-  const binary = await listBinary([path, ...suiteArgs], within(directory, bench));
+  const binary = await listBinary([path, ...suiteArgs], withDirectory(directory, context));
   return { ...binary, name, directory, start: { cwd: directory, env: { PWD: directory } } };
 }
 
@@ -56,39 +61,39 @@ async function build(
   root: string,
   directories: readonly string[],
   { go, buildFlags, suiteArgs }: Command,
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<TestBinary[]> {
-  const there = within(root, bench);
+  const moduleContext = withDirectory(root, context);
   // Ginkgo skips a package whose files the build tags exclude. `go test` would fail.
-  const stdoutFile = join(mkdtempSync(join(bench.scratch, 'ginkgo-')), 'packages');
+  const stdoutFile = join(mkdtempSync(join(context.scratch, 'ginkgo-')), 'packages');
   const words = [
     go,
     'list',
     '-e',
     '-f={{if or .TestGoFiles .XTestGoFiles .InvalidGoFiles}}{{.Dir}}{{end}}',
     ...buildFlags.filter((flag) => !flag.startsWith('-vet=')),
-    ...directories.map((directory) => dotted(root, directory)),
+    ...directories.map((directory) => toPackagePath(root, directory)),
   ];
-  requireSuccess('go list', await there.compile({ words, stdoutFile }));
+  requireSuccess('go list', await moduleContext.compile({ words, stdoutFile }));
   const packages = readOutput(stdoutFile).split('\n').filter(Boolean);
   if (packages.length === 0) return [];
 
-  const paths = packages.map((directory) => dotted(root, directory));
-  const binaries = await buildBinaries([go, 'test', ...buildFlags, ...paths], there);
+  const paths = packages.map((directory) => toPackagePath(root, directory));
+  const binaries = await buildBinaries([go, 'test', ...buildFlags, ...paths], moduleContext);
   return binaries.map((binary) => ({
     ...binary,
-    args: imports(binary.directory, /\/ginkgo\/v2(?:"|\/dsl\/)/) ? suiteArgs : [],
+    args: hasImport(binary.directory, /\/ginkgo\/v2(?:"|\/dsl\/)/) ? suiteArgs : [],
   }));
 }
 
-function imports(directory: string, path: RegExp): boolean {
-  return testSourcesIn(directory).some((source) => path.test(source));
+function hasImport(directory: string, path: RegExp): boolean {
+  return readTestSources(directory).some((source) => path.test(source));
 }
 
-function within(cwd: string, bench: RunnerContext): RunnerContext {
+function withDirectory(cwd: string, context: RunnerContext): RunnerContext {
   return {
-    ...bench,
-    exec: (invocation) => bench.exec({ ...invocation, cwd }),
-    compile: (invocation) => bench.compile({ ...invocation, cwd }),
+    ...context,
+    exec: (invocation) => context.exec({ ...invocation, cwd }),
+    compile: (invocation) => context.compile({ ...invocation, cwd }),
   };
 }

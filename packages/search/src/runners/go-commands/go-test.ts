@@ -1,5 +1,5 @@
-// `go test` and its prebuilt binaries: each test is one run of its package's binary.
-import { CannotListSuite, findSuite } from '../ginkgo/suite.js';
+// The runner for `go test` and prebuilt test binaries. Each test is one run of its package's binary.
+import { SuiteListingError, findSuite } from '../ginkgo/suite.js';
 import { TestListingError } from '../runner.js';
 import type { Runner, Test, RunnerContext } from '../runner.js';
 import { buildBinaries, isGoTest } from '../go/build.js';
@@ -13,56 +13,56 @@ import { toGoResult, findSubtests } from '../go/result.js';
 export const goRunner: Runner = {
   name: 'go test',
   recognizes: (command, { cwd }) => isGoTest(command) || isTestBinary(command, cwd),
-  async list(command, bench) {
-    if (/(?:^|\s)--?exec=/.test(bench.env['GOFLAGS'] ?? '')) {
+  async list(command, context) {
+    if (/(?:^|\s)--?exec=/.test(context.env['GOFLAGS'] ?? '')) {
       throw new TestListingError('GOFLAGS contains -exec, so another program starts the tests');
     }
     const binaries = isGoTest(command)
-      ? await buildBinaries(command, bench)
-      : [await listBinary(command, bench)];
-    return testsOfAll(binaries, bench);
+      ? await buildBinaries(command, context)
+      : [await listBinary(command, context)];
+    return listAllTests(binaries, context);
   },
 };
 
-export async function testsOfAll(
+export async function listAllTests(
   binaries: readonly TestBinary[],
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<Test[]> {
   const tests: Test[] = [];
   for (const binary of binaries) {
-    tests.push(...(await testsOf(binary, binaries.length > 1, bench)));
+    tests.push(...(await listTests(binary, binaries.length > 1, context)));
   }
   return tests;
 }
 
 /**
- * The specs of a Ginkgo suite take the place of the test that runs them. If they cannot be listed, that test stays, unless
- * it is all that the command runs.
+ * The specs of a Ginkgo suite replace the Go test that runs them. If they cannot be listed, that Go test is
+ * used instead, unless the command runs nothing else.
  */
-async function testsOf(
+async function listTests(
   binary: TestBinary,
-  isOneOfMany: boolean,
-  bench: RunnerContext,
+  hasOtherBinaries: boolean,
+  context: RunnerContext,
 ): Promise<Test[]> {
-  const { cwd } = bench;
-  const { run, skip, kept } = parseFlags(binary.args);
+  const { cwd } = context;
+  const { run, skip, forwarded } = parseFlags(binary.args);
   const filter = parseFilter({ run, skip });
-  const idOf = (name: string): string => (binary.name === '' ? name : `${binary.name}.${name}`);
+  const formatId = (name: string): string => (binary.name === '' ? name : `${binary.name}.${name}`);
 
-  const testNamed = (name: string, group: string): Test => ({
-    id: idOf(name),
+  const createTest = (name: string, group: string): Test => ({
+    id: formatId(name),
     group,
     start: () => ({
       invocation: {
         ...binary.start,
-        // Ours come first: the first argument that is no flag ends the flags.
-        words: [binary.path, '-test.v', `-test.run=${filter.patternFor(name)}`, ...kept],
+        // These flags come first, because Go stops parsing flags at the first positional argument.
+        words: [binary.path, '-test.v', `-test.run=${filter.patternFor(name)}`, ...forwarded],
       },
       read(exit) {
         const output = parseOutput(exit.lines, name);
         const result = toGoResult(name, output, exit, { directory: binary.directory, cwd });
         const subtests = findSubtests(name, output).map((subtest) =>
-          testNamed(subtest, idOf(name)),
+          createTest(subtest, formatId(name)),
         );
         return subtests.length === 0 ? result : { ...result, subtests };
       },
@@ -70,10 +70,10 @@ async function testsOf(
   });
 
   const selected = binary.tests.filter(({ name }) => filter.selects(name));
-  const prefix = isOneOfMany ? `${binary.name || '.'}: ` : '';
-  const suite = await findSuite({ binary, filter, args: kept, prefix }, bench).catch(
+  const prefix = hasOtherBinaries ? `${binary.name || '.'}: ` : '';
+  const suite = await findSuite({ binary, filter, args: forwarded, prefix }, context).catch(
     (error: unknown) => {
-      if (error instanceof CannotListSuite && (isOneOfMany || selected.length > 1))
+      if (error instanceof SuiteListingError && (hasOtherBinaries || selected.length > 1))
         return undefined;
       throw error;
     },
@@ -81,6 +81,6 @@ async function testsOf(
   return selected.flatMap(({ name, file }) =>
     name === suite?.entry
       ? suite.tests
-      : [testNamed(name, [binary.name, file].filter(Boolean).join('/'))],
+      : [createTest(name, [binary.name, file].filter(Boolean).join('/'))],
   );
 }

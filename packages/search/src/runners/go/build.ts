@@ -1,5 +1,5 @@
 // Builds the test binaries of all packages with one call of the user's own `go test`.
-// `-exec` puts a script in the place of each binary, which keeps the binary and the arguments that Go gives it. So Go
+// `-exec` runs a script instead of each binary, which saves the binary and its arguments. That way, Go
 // itself interprets the flags, GOFLAGS and package patterns, and none of the user's code runs.
 import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
@@ -7,86 +7,87 @@ import { readOutput, readProjectFile } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
+import { listTestFiles } from './source.js';
 
 export type TestBinary = {
-  /** The package's import path. Empty where it has none. */
+  /** The package's import path. It is empty for a prebuilt binary. */
   readonly name: string;
   readonly path: string;
   readonly args: readonly string[];
-  /** Where it runs, which is where its source is. */
+  /** The working directory, which is also the directory of the source. */
   readonly directory: string;
   readonly start: Omit<Invocation, 'words'>;
   readonly tests: readonly { readonly name: string; readonly file?: string | undefined }[];
 };
 
-// The generated main file lies beside the binary, and has the table of its tests.
-const keepBinary = [
+// The generated main file is next to the binary, and contains the table of its tests.
+const saveBinaryScript = [
   'set -e',
-  'kept=$(mktemp -d "$CORRAL_GO_BINARIES/XXXXXX")',
-  'ln "$0" "$kept" 2>/dev/null || cp "$0" "$kept"',
-  'cp "${0%/*}/_testmain.go" "$kept"',
-  'printf "%s\\0" "$PWD" "${PATH%%:*}" "${0##*/}" "$@" >"$kept/start"',
+  'saved=$(mktemp -d "$CORRAL_GO_BINARIES/XXXXXX")',
+  'ln "$0" "$saved" 2>/dev/null || cp "$0" "$saved"',
+  'cp "${0%/*}/_testmain.go" "$saved"',
+  'printf "%s\\0" "$PWD" "${PATH%%:*}" "${0##*/}" "$@" >"$saved/start"',
 ].join('; ');
 
-const runsNoPlainTests = /^--?(?:c|i|n|h|help|exec|(?:test\.)?(?:bench|fuzz|list))(?:=|$)/;
+const otherModeFlag = /^--?(?:c|i|n|h|help|exec|(?:test\.)?(?:bench|fuzz|list))(?:=|$)/;
 
 export function isGoTest(command: readonly string[]): boolean {
-  const parts = split(command);
-  return parts !== undefined && !parts.own.some((word) => runsNoPlainTests.test(word));
+  const parts = splitCommand(command);
+  return parts !== undefined && !parts.goArgs.some((arg) => otherModeFlag.test(arg));
 }
 
 export async function buildBinaries(
   command: readonly string[],
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<TestBinary[]> {
-  const parts = split(command);
+  const parts = splitCommand(command);
   if (parts === undefined) throw new TestListingError('the command is not `go test`');
-  const kept = mkdtempSync(join(bench.scratch, 'go-'));
-  const exit = await bench.compile({
+  const saved = mkdtempSync(join(context.scratch, 'go-'));
+  const exit = await context.compile({
     words: [
       ...parts.head,
       '-count=1',
-      `-exec=/bin/sh -c '${keepBinary}'`,
-      // Compile errors would come as JSON.
-      ...parts.own.filter((word) => !/^--?json(?:=|$)/.test(word)),
-      ...parts.forBinary,
+      `-exec=/bin/sh -c '${saveBinaryScript}'`,
+      // With -json, compile errors would be printed as JSON.
+      ...parts.goArgs.filter((arg) => !/^--?json(?:=|$)/.test(arg)),
+      ...parts.binaryArgs,
     ],
-    env: { CORRAL_GO_BINARIES: kept },
+    env: { CORRAL_GO_BINARIES: saved },
   });
-  // Go says "ok" of each package that it has built, though no test has run.
+  // Go prints "ok" for each package that it has built, although no test has run.
   requireSuccess('go test', {
     ...exit,
     lines: exit.lines.filter((line) => !/^(?:ok|\?) /.test(line)),
   });
-  return readdirSync(kept)
-    .map((entry) => readKept(join(kept, entry), bench.cwd))
+  return readdirSync(saved)
+    .map((entry) => readSavedBinary(join(saved, entry), context.cwd))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** `-C DIRECTORY` has to stay the first flag, before or after `test`. */
-function split(
+function splitCommand(
   command: readonly string[],
-): Record<'head' | 'own' | 'forBinary', readonly string[]> | undefined {
+): Record<'head' | 'goArgs' | 'binaryArgs', readonly string[]> | undefined {
   if (!/^go(?:1\.[\w.]+|tip)?$/.test(basename(command[0] ?? ''))) return undefined;
-  const afterChdir = (at: number): number =>
-    at + (/^--?C$/.test(command[at] ?? '') ? 2 : Number(/^--?C=/.test(command[at] ?? '')));
-  const verb = afterChdir(1);
+  const skipChdir = (index: number): number =>
+    index + (/^--?C$/.test(command[index] ?? '') ? 2 : Number(/^--?C=/.test(command[index] ?? '')));
+  const verb = skipChdir(1);
   if (command[verb] !== 'test') return undefined;
-  const start = afterChdir(verb + 1);
-  const args = command.findIndex((word) => /^(?:--?args|--)$/.test(word));
+  const start = skipChdir(verb + 1);
+  const args = command.findIndex((arg) => /^(?:--?args|--)$/.test(arg));
   const end = args === -1 ? command.length : args;
   return {
     head: command.slice(0, start),
-    own: command.slice(start, end),
-    forBinary: command.slice(end),
+    goArgs: command.slice(start, end),
+    binaryArgs: command.slice(end),
   };
 }
 
-function readKept(kept: string, cwd: string): TestBinary {
-  const start = readOutput(join(kept, 'start')).split('\0').slice(0, -1);
+function readSavedBinary(saved: string, cwd: string): TestBinary {
+  const start = readOutput(join(saved, 'start')).split('\0').slice(0, -1);
   const [directory = '', firstInPath = '', file = '', ...args] = start;
-  const main = readOutput(join(kept, '_testmain.go'));
-  const files = filesByFunction(directory);
+  const main = readOutput(join(saved, '_testmain.go'));
+  const files = mapFunctionsToFiles(directory);
   const tests = [...main.matchAll(/^\s*\{"((?:Test|Fuzz|Example)[^"]*)", _x?test\./gm)].map(
     ([, name = '']) => ({ name, file: files.get(name) }),
   );
@@ -94,7 +95,7 @@ function readKept(kept: string, cwd: string): TestBinary {
   const isGoRoot = existsSync(join(firstInPath, '../src/testing/testing.go'));
   return {
     name: /testdeps\.ImportPath = "(.+)"/.exec(main)?.[1] ?? relative(cwd, directory),
-    path: join(kept, file),
+    path: join(saved, file),
     args,
     directory,
     start: {
@@ -106,15 +107,12 @@ function readKept(kept: string, cwd: string): TestBinary {
   };
 }
 
-function filesByFunction(directory: string): Map<string, string> {
-  const files = readdirSync(directory).filter((file) => /^[^._].*_test\.go$/.test(file));
-  return new Map(
-    files.flatMap((file) =>
-      [
-        ...readProjectFile(join(directory, file))
-          .toString()
-          .matchAll(/^func ([^\s(]+)\(/gm),
-      ].map(([, name = '']) => [name, file] as const),
-    ),
-  );
+function mapFunctionsToFiles(directory: string): Map<string, string> {
+  const files = new Map<string, string>();
+  for (const path of listTestFiles(directory)) {
+    const source = readProjectFile(path).toString();
+    for (const [, name = ''] of source.matchAll(/^func ([^\s(]+)\(/gm))
+      files.set(name, basename(path));
+  }
+  return files;
 }

@@ -26,13 +26,13 @@ const errorCondition = new RegExp(
 );
 const expectsNoError =
   /\bExpect\(.*\.(?:(?:NotTo|ToNot|ShouldNot)\((?:\w+\.)?HaveOccurred|(?:To|Should)\((?:\w+\.)?Succeed)\(/;
-/** How testify and Gomega word an error where none was expected. */
+/** The messages of testify and Gomega for an unexpected error. */
 const errorMessages = [
   /^(?:Received unexpected error|Unexpected error|Expected success, but got an error):$/m,
   /^Expected nil, but got: &?[\w.]*err/im,
   /^Expected\n\s+<[^>\n]*err[^]*\nto be nil$/im,
 ];
-/** How assertion libraries word a nil error where one was expected. */
+/** The messages of assertion libraries for an error that was unexpectedly nil. */
 const nilMessage =
   /got nil|(?:not to|to not) be nil|<nil>: nil|^in chain: *$|^\.\.\. \w+ = nil$|\bexpected an error\W*$/im;
 

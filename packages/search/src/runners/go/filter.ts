@@ -1,33 +1,33 @@
-// Go's -run and -skip: alternatives, each with one regular expression for each level of a test's name.
+// Implements Go's -run and -skip. A filter has alternatives, each with a pattern for each level of a test's name.
 import { TestListingError } from '../runner.js';
 
 export type Filter = {
   /** Whether the command runs this top-level test. */
   selects(name: string): boolean;
-  /** The -run that selects this test alone, and of its subtests those that the user's -run does. */
+  /** Returns a -run value that selects only this test, and those of its subtests that the user's -run selects. */
   patternFor(name: string): string;
 };
 
 type Level = { readonly source: string; readonly pattern: RegExp };
 
 export function parseFilter({ run, skip }: { run: string; skip: string }): Filter {
-  const wanted = alternativesOf(run);
-  const skipped = skip === '' ? [] : alternativesOf(skip);
-  const matching = (alternatives: readonly Level[][], parts: readonly string[]): Level[][] =>
+  const included = parseAlternatives(run);
+  const skipped = skip === '' ? [] : parseAlternatives(skip);
+  const findMatching = (alternatives: readonly Level[][], parts: readonly string[]): Level[][] =>
     alternatives.filter((levels) =>
       parts.every((part, i) => levels[i]?.pattern.test(part) ?? true),
     );
   return {
-    // Go asks only the first matching alternative of -skip whether it means the whole test.
+    // Go skips the whole test only if the first matching alternative of -skip has a single level.
     selects: (name) =>
-      matching(wanted, [name]).length > 0 && matching(skipped, [name])[0]?.length !== 1,
+      findMatching(included, [name]).length > 0 && findMatching(skipped, [name])[0]?.length !== 1,
     patternFor(name) {
       const parts = name.split('/');
-      const exact = parts.map((part) => `^${quoted(part)}$`);
-      const below = matching(wanted, parts).map((levels) =>
+      const exact = parts.map((part) => `^${escapeRegExp(part)}$`);
+      const deeperLevels = findMatching(included, parts).map((levels) =>
         levels.slice(parts.length).map(({ source }) => source),
       );
-      const patterns = (below.length > 0 ? below : [[]]).map((rest) =>
+      const patterns = (deeperLevels.length > 0 ? deeperLevels : [[]]).map((rest) =>
         [...exact, ...rest].join('/'),
       );
       return [...new Set(patterns)].join('|');
@@ -35,10 +35,10 @@ export function parseFilter({ run, skip }: { run: string; skip: string }): Filte
   };
 }
 
-const quoted = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
+export const escapeRegExp = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
 /** `|` and `/` split only outside of brackets and parentheses, as in Go's package testing. */
-function alternativesOf(filter: string): Level[][] {
+function parseAlternatives(filter: string): Level[][] {
   const alternatives: Level[][] = [];
   let levels: Level[] = [];
   let source = '';
@@ -53,30 +53,30 @@ function alternativesOf(filter: string): Level[][] {
       source += token;
       continue;
     }
-    levels.push(levelOf(source));
+    levels.push(parseLevel(source));
     source = '';
     if (token === '|') {
       alternatives.push(levels);
       levels = [];
     }
   }
-  return [...alternatives, [...levels, levelOf(source)]];
+  return [...alternatives, [...levels, parseLevel(source)]];
 }
 
-/** Refuses the syntax that JavaScript would read differently. */
-function levelOf(source: string): Level {
-  const refusal = new TestListingError(
+/** Rejects syntax that JavaScript would interpret differently. */
+function parseLevel(source: string): Level {
+  const error = new TestListingError(
     `the filter ${source} is invalid, or uses Go-specific regular expression syntax`,
   );
-  if (/\\[pPQ]|\\x\{|\[:\^?\w+:\]/.test(source)) throw refusal;
+  if (/\\[pPQ]|\\x\{|\[:\^?\w+:\]/.test(source)) throw error;
   const translated = source
     .replace(/^\(\?i\)/, '')
     .replace(/\\./g, (escape) => ({ '\\A': '^', '\\z': '$' })[escape] ?? escape)
-    // Go does so in names and in filters.
+    // Go replaces whitespace in both names and filters.
     .replace(/\s/g, '_');
   try {
     return { source, pattern: new RegExp(translated, source.startsWith('(?i)') ? 'i' : '') };
   } catch {
-    throw refusal;
+    throw error;
   }
 }

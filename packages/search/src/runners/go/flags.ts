@@ -1,15 +1,15 @@
-// The arguments of a test binary: its filters, and what a run of one test keeps.
+// Splits the arguments of a test binary into filters and the arguments that a run of one test keeps.
 import { TestListingError } from '../runner.js';
 
 export type Flags = {
   readonly run: string;
   readonly skip: string;
-  readonly kept: readonly string[];
+  readonly forwarded: readonly string[];
 };
 
 const otherModes = ['bench', 'fuzz', 'list'];
-/** Repeats, and files that parallel runs would share. */
-const dropped = [
+/** These flags repeat tests, or name files that parallel runs would share. */
+const droppedFlags = [
   'count',
   'coverprofile',
   'gocoverdir',
@@ -20,17 +20,17 @@ const dropped = [
   'mutexprofile',
   'trace',
 ];
-const withValue = new Set(['run', 'skip', 'cpu', ...otherModes, ...dropped]);
+const flagsWithValue = new Set(['run', 'skip', 'cpu', ...otherModes, ...droppedFlags]);
 
 export function parseFlags(args: readonly string[]): Flags {
   const values = new Map<string, string>();
-  const kept: string[] = [];
+  const forwarded: string[] = [];
   const rest = [...args];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const [, name = '', value] = /^--?test\.(\w+)(?:=(.*))?$/s.exec(word) ?? [];
-    if (word === '--') kept.push(word, ...rest.splice(0));
-    else if (withValue.has(name)) values.set(name, value ?? rest.shift() ?? '');
-    else if (name !== 'v') kept.push(word);
+  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    const [, name = '', value] = /^--?test\.(\w+)(?:=(.*))?$/s.exec(arg) ?? [];
+    if (arg === '--') forwarded.push(arg, ...rest.splice(0));
+    else if (flagsWithValue.has(name)) values.set(name, value ?? rest.shift() ?? '');
+    else if (name !== 'v') forwarded.push(arg);
   }
   const mode = otherModes.find((name) => values.get(name));
   if (mode !== undefined)
@@ -41,6 +41,10 @@ export function parseFlags(args: readonly string[]): Flags {
   return {
     run: values.get('run') ?? '',
     skip,
-    kept: [...(skip ? [`-test.skip=${skip}`] : []), ...(cpu ? [`-test.cpu=${cpu}`] : []), ...kept],
+    forwarded: [
+      ...(skip ? [`-test.skip=${skip}`] : []),
+      ...(cpu ? [`-test.cpu=${cpu}`] : []),
+      ...forwarded,
+    ],
   };
 }

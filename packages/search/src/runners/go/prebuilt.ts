@@ -1,4 +1,4 @@
-// A binary that `go test -c` has built. Without its source, only the binary can list its tests.
+// Supports a binary that `go test -c` has built. Without its source, only the binary can list its tests.
 import { closeSync, mkdtempSync, openSync, readSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readOutput } from '../files.js';
@@ -7,7 +7,7 @@ import { requireSuccess } from '../toolchain.js';
 import type { TestBinary } from './build.js';
 import { parseFlags } from './flags.js';
 
-/** ELF and Mach-O: `py.test` is a script. */
+/** The magic numbers of ELF and Mach-O. The name is not enough, because `py.test` is a script. */
 const executableMagics = ['7f454c46', 'cffaedfe'];
 
 export function isTestBinary([program = '']: readonly string[], cwd: string): boolean {
@@ -28,18 +28,18 @@ export function isTestBinary([program = '']: readonly string[], cwd: string): bo
 
 export async function listBinary(
   [program = '', ...args]: readonly string[],
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Promise<TestBinary> {
-  const path = resolve(bench.cwd, program);
-  const stdoutFile = join(mkdtempSync(join(bench.scratch, 'go-')), 'list');
-  const words = [path, '-test.list=.', ...parseFlags(args).kept];
-  const exit = await bench.exec({ words, stdoutFile });
+  const path = resolve(context.cwd, program);
+  const stdoutFile = join(mkdtempSync(join(context.scratch, 'go-')), 'list');
+  const words = [path, '-test.list=.', ...parseFlags(args).forwarded];
+  const exit = await context.exec({ words, stdoutFile });
   const lines = exit.code === 127 ? [] : readOutput(stdoutFile).split('\n').filter(Boolean);
   requireSuccess(`${program} -test.list`, { ...exit, lines: [...lines, ...exit.lines] });
-  // TestMain may print, too.
+  // TestMain may print other lines.
   const names = lines.filter((line) =>
     /^(?:Test|Fuzz|Example)(?!\p{Ll})[\p{L}\p{N}_]*$/u.test(line),
   );
   const tests = [...new Set(names)].map((name) => ({ name }));
-  return { name: '', path, args, directory: bench.cwd, start: {}, tests };
+  return { name: '', path, args, directory: context.cwd, start: {}, tests };
 }

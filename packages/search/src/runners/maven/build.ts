@@ -7,10 +7,10 @@ import { readOutput } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
-import { defines, wordsWith } from './command.js';
+import { definesProperty, toCommandLine } from './command.js';
 import type { Command } from './command.js';
 
-/** Of Surefire's goal, in one module. */
+/** An execution of Surefire's goal in one module. */
 export type Execution = {
   readonly id: string;
   readonly module: string;
@@ -21,36 +21,36 @@ export type Execution = {
   readonly test: readonly string[];
   readonly includes: readonly string[];
   readonly excludes: readonly string[];
-  /** Tags, categories or engines select among the tests. */
+  /** Whether tags, categories or engines filter the tests. */
   readonly hasGroups: boolean;
 };
 
 export type Build = {
   readonly executions: readonly Execution[];
   readonly hasModules: boolean;
-  /** Unique also among searches in the same project. */
+  /** Returns a name that is unique even among concurrent searches in the same project. */
   nextRunName(): string;
 };
 
-const unsupported = [
+const unsupportedSettings = [
   'includesFile',
   'excludesFile',
   'suiteXmlFiles',
   'dependenciesToScan',
   'disableXmlReport',
 ];
-const groups = ['groups', 'excludedGroups', 'includeJUnit5Engines', 'excludeJUnit5Engines'];
+const groupSettings = ['groups', 'excludedGroups', 'includeJUnit5Engines', 'excludeJUnit5Engines'];
 const heading =
   /^\[INFO\] --- (?:maven-)?surefire(?:-plugin)?:((\d+)\.(\d+)\S*):test \((.+)\) @ (\S+) ---/;
 
-export async function build(command: Command, bench: RunnerContext): Promise<Build> {
-  const directory = mkdtempSync(join(bench.scratch, 'corral-'));
+export async function build(command: Command, context: RunnerContext): Promise<Build> {
+  const directory = mkdtempSync(join(context.scratch, 'corral-'));
   const name = basename(directory);
   const stdoutFile = join(directory, 'log');
-  // Not `skipTests`, which many POMs set themselves.
+  // `skipTests` would not work, because many POMs set it themselves.
   const properties = { 'maven.test.skip.exec': 'true', 'surefire.reportNameSuffix': name };
-  const words = [...wordsWith(command, properties), '-X', ...command.phases];
-  const exit = await bench.compile({ words, stdoutFile });
+  const words = [...toCommandLine(command, properties), '-X', ...command.phases];
+  const exit = await context.compile({ words, stdoutFile });
   const log = existsSync(stdoutFile) ? stripVTControlCharacters(readOutput(stdoutFile)) : '';
   const errors = log.match(/^\[ERROR\] .*\S/gm) ?? [];
   requireSuccess(command.program, { ...exit, lines: [...errors, ...exit.lines] });
@@ -62,14 +62,14 @@ export async function build(command: Command, bench: RunnerContext): Promise<Bui
   let runs = 0;
   return {
     executions: sections.flatMap(
-      (section) => executionIn(section, command, name, hasModules) ?? [],
+      (section) => parseExecution(section, command, name, hasModules) ?? [],
     ),
     hasModules,
     nextRunName: () => `${name}-${++runs}`,
   };
 }
 
-function executionIn(
+function parseExecution(
   section: string,
   command: Command,
   suffix: string,
@@ -90,22 +90,22 @@ function executionIn(
       .split(',')
       .map((entry) => entry.trim())
       .filter(Boolean);
-  const refuse = (reason: string): never => {
+  const reject = (reason: string): never => {
     throw new TestListingError(`in ${module}, ${reason}`);
   };
 
-  if (!isSet('testClassesDirectory')) refuse("Maven's log does not show Surefire's configuration");
+  if (!isSet('testClassesDirectory')) reject("Maven's log does not show Surefire's configuration");
   if (isSet('skip') || isSet('skipTests') || !existsSync(text('testClassesDirectory')))
     return undefined;
   if (Number(major) === 2 && Number(minor) < 19) {
-    refuse(`Surefire ${version} cannot select every test: use 2.19 or later`);
+    reject(`Surefire ${version} cannot select every test: use 2.19 or later`);
   }
-  const setting = unsupported.find(isSet);
-  if (setting !== undefined) refuse(`Surefire is configured with ${setting}`);
-  if (text('reportNameSuffix') !== suffix) refuse('the POM sets reportNameSuffix for Surefire');
-  if (isSet('test') && !defines(command, 'test')) refuse('the POM sets test for Surefire');
+  const setting = unsupportedSettings.find(isSet);
+  if (setting !== undefined) reject(`Surefire is configured with ${setting}`);
+  if (text('reportNameSuffix') !== suffix) reject('the POM sets reportNameSuffix for Surefire');
+  if (isSet('test') && !definesProperty(command, 'test')) reject('the POM sets test for Surefire');
   if (hasModules && /:test-jar:tests:/.test(text('projectArtifactMap'))) {
-    refuse('the tests depend on a test-jar, which Maven finds only after compiling');
+    reject('the tests depend on a test-jar, which Maven finds only after compiling');
   }
   return {
     id,
@@ -116,6 +116,6 @@ function executionIn(
     test: list('test'),
     includes: list('includes'),
     excludes: list('excludes'),
-    hasGroups: groups.some(isSet),
+    hasGroups: groupSettings.some(isSet),
   };
 }

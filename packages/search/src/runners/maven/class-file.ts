@@ -1,4 +1,4 @@
-// The parts of a Java class file that show its tests (The Java Virtual Machine Specification, chapter 4).
+// Parses the parts of a Java class file that show its tests (The Java Virtual Machine Specification, chapter 4).
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readProjectFile } from '../files.js';
@@ -14,13 +14,13 @@ export type ClassFile = Member & {
   readonly methods: readonly Member[];
 };
 
-/** By name. */
+/** Maps class names to classes. */
 export type Classes = ReadonlyMap<string, ClassFile>;
 
 const abstractFlag = 0x400;
 const utf8Tag = 1;
 const classTag = 7;
-/** The bytes of the other constants, by tag. Those of 8 bytes take two places in the pool. */
+/** The sizes of the other constants in bytes, by tag. An 8-byte constant takes two entries in the pool. */
 const constantSizes: Readonly<Record<number, number>> = {
   3: 4,
   4: 4,
@@ -45,13 +45,13 @@ export function classesIn(directory: string): Classes {
       .filter((file) => file.endsWith('.class'))
       .sort()
       .map((file) => parseClassFile(readProjectFile(join(directory, file))))
-      .map((one) => [one.name, one]),
+      .map((classFile) => [classFile.name, classFile]),
   );
 }
 
 function parseClassFile(bytes: Buffer): ClassFile {
-  let at = 8;
-  const take = (size: number): Buffer => bytes.subarray(at, (at += size));
+  let offset = 8;
+  const take = (size: number): Buffer => bytes.subarray(offset, (offset += size));
   const u2 = (): number => take(2).readUInt16BE();
   const repeat = <T>(read: () => T): T[] => Array.from({ length: u2() }, read);
 
@@ -66,42 +66,42 @@ function parseClassFile(bytes: Buffer): ClassFile {
       throw new TestListingError(`a class file contains the unknown constant pool tag ${tag}`);
     else index += take(size).length === 8 ? 1 : 0;
   }
-  const text = (index = u2()): string => texts.get(index) ?? '';
-  const className = (): string => text(classes.get(u2()) ?? 0).replaceAll('/', '.');
+  const readText = (index = u2()): string => texts.get(index) ?? '';
+  const readClassName = (): string => readText(classes.get(u2()) ?? 0).replaceAll('/', '.');
 
   function skipValue(): void {
     const tag = take(1).toString();
-    if (tag === '@') annotation();
+    if (tag === '@') readAnnotation();
     else if (tag === '[') repeat(skipValue);
     else take(tag === 'e' ? 4 : 2);
   }
-  function annotation(): string {
-    const type = text().slice(1, -1).replaceAll('/', '.');
+  function readAnnotation(): string {
+    const type = readText().slice(1, -1).replaceAll('/', '.');
     repeat(() => {
       u2();
       skipValue();
     });
     return type;
   }
-  function annotationsInAttributes(): string[] {
+  function readAnnotations(): string[] {
     return repeat(() => {
-      const name = text();
+      const name = readText();
       const size = take(4).readUInt32BE();
-      if (name === 'RuntimeVisibleAnnotations') return repeat(annotation);
+      if (name === 'RuntimeVisibleAnnotations') return repeat(readAnnotation);
       take(size);
       return [];
     }).flat();
   }
-  function member(): Member {
-    const [, name] = [u2(), text(), u2()];
-    return { name, annotations: annotationsInAttributes() };
+  function readMember(): Member {
+    const [, name] = [u2(), readText(), u2()];
+    return { name, annotations: readAnnotations() };
   }
 
   const isAbstract = (u2() & abstractFlag) !== 0;
-  const name = className();
-  const parents = [className(), ...repeat(className)];
-  // The fields.
-  repeat(member);
-  const methods = repeat(member);
-  return { name, isAbstract, parents, methods, annotations: annotationsInAttributes() };
+  const name = readClassName();
+  const parents = [readClassName(), ...repeat(readClassName)];
+  // Skip the fields.
+  repeat(readMember);
+  const methods = repeat(readMember);
+  return { name, isAbstract, parents, methods, annotations: readAnnotations() };
 }

@@ -1,4 +1,4 @@
-// Surefire's XML reports.
+// Reads Surefire's XML reports.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
@@ -9,9 +9,9 @@ export type Problem = {
   readonly trace: string;
 };
 
-export type Case = {
+export type TestCase = {
   readonly className: string;
-  /** Undefined for what Surefire reports of the class itself, such as a failure of @BeforeAll. */
+  /** Undefined if the report is about the class itself, such as a failure of @BeforeAll. */
   readonly method: string | undefined;
   readonly isSkipped: boolean;
   readonly isRetried: boolean;
@@ -27,18 +27,18 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 /** Reads the reports of one run, and removes its files from the user's project. */
-export function takeReports(directory: string, runName: string): Case[] {
+export function takeReports(directory: string, runName: string): TestCase[] {
   try {
-    const isOfRun = (file: string): boolean =>
+    const belongsToRun = (file: string): boolean =>
       file.replace(/(?:-output)?\.\w+$/, '').endsWith(`-${runName}`);
     return readdirSync(directory)
-      .filter(isOfRun)
+      .filter(belongsToRun)
       .sort()
       .flatMap((file) => {
         const path = join(directory, file);
         try {
           const xml = file.endsWith('.xml') ? readOutput(path) : '';
-          return casesIn(xml.replaceAll(`(${runName})`, ''));
+          return parseTestCases(xml.replaceAll(`(${runName})`, ''));
         } finally {
           rmSync(path, { force: true });
         }
@@ -50,13 +50,13 @@ export function takeReports(directory: string, runName: string): Case[] {
   }
 }
 
-function casesIn(xml: string): Case[] {
-  // From here on, every `<` begins a tag.
-  const plain = xml.replace(/<!\[CDATA\[([^]*?)\]\]>/g, (_, text: string) =>
+function parseTestCases(xml: string): TestCase[] {
+  // From here on, every `<` starts a tag.
+  const escaped = xml.replace(/<!\[CDATA\[([^]*?)\]\]>/g, (_, text: string) =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'),
   );
-  return elements(plain, 'testcase').map(({ attribute, content }) => {
-    const [problem] = elements(content, 'failure|error');
+  return findElements(escaped, 'testcase').map(({ attribute, content }) => {
+    const [problem] = findElements(content, 'failure|error');
     const className = attribute('classname');
     // Parameters follow the name in one of several kinds of brackets.
     const method = /^[\p{L}\p{N}_$]+(?=$|[[({])/u.exec(attribute('name'))?.[0];
@@ -68,7 +68,7 @@ function casesIn(xml: string): Case[] {
       problem: problem && {
         isAssertion: problem.name === 'failure',
         type: problem.attribute('type'),
-        trace: decoded(problem.content) || problem.attribute('message'),
+        trace: decodeEntities(problem.content) || problem.attribute('message'),
       },
     };
   });
@@ -80,7 +80,7 @@ type Element = {
   readonly attribute: (name: string) => string;
 };
 
-function elements(xml: string, names: string): Element[] {
+function findElements(xml: string, names: string): Element[] {
   const pattern = new RegExp(
     `<(${names})((?:\\s+[\\w:-]+="[^"]*")*)\\s*(?:/>|>([^]*?)</\\1>)`,
     'g',
@@ -88,11 +88,14 @@ function elements(xml: string, names: string): Element[] {
   return [...xml.matchAll(pattern)].map(([, name = '', attributes = '', content = '']) => ({
     name,
     content,
-    attribute: (key) => decoded(new RegExp(`\\s${key}="([^"]*)"`).exec(attributes)?.[1] ?? ''),
+    attribute: (key) =>
+      decodeEntities(new RegExp(`\\s${key}="([^"]*)"`).exec(attributes)?.[1] ?? ''),
   }));
 }
 
-const decoded = (text: string): string =>
-  text.replace(/&(?:#(\d+|x[\da-fA-F]+)|(\w+));/g, (whole, code?: string, name?: string) =>
-    code === undefined ? (entities[name ?? ''] ?? whole) : String.fromCodePoint(Number(`0${code}`)),
+const decodeEntities = (text: string): string =>
+  text.replace(/&(?:#(\d+|x[\da-fA-F]+)|(\w+));/g, (entity, code?: string, name?: string) =>
+    code === undefined
+      ? (entities[name ?? ''] ?? entity)
+      : String.fromCodePoint(Number(`0${code}`)),
   );

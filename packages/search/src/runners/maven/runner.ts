@@ -1,24 +1,24 @@
-// `mvn test` with Surefire: each test method is one run of Surefire's goal, on classes that were compiled once.
+// The runner for `mvn test` with Surefire. Each test method is one run of Surefire's goal, on classes that were compiled once.
 import { TestListingError } from '../runner.js';
 import type { Runner, Test, RunnerContext } from '../runner.js';
 import { build } from './build.js';
 import type { Build, Execution } from './build.js';
 import { classesIn } from './class-file.js';
-import { parseCommand, wordsForOne } from './command.js';
+import { parseCommand, toSingleTestCommandLine } from './command.js';
 import type { Command } from './command.js';
 import { takeReports } from './report.js';
-import { resultOf } from './result.js';
-import { testClassesOf } from './test-classes.js';
+import { toMavenResult } from './result.js';
+import { findTestClasses } from './test-classes.js';
 
 export const mavenRunner: Runner = {
   name: 'Maven',
   recognizes: (command) => parseCommand(command) !== undefined,
-  async list(words, bench) {
-    const command = parseCommand(words);
+  async list(commandLine, context) {
+    const command = parseCommand(commandLine);
     if (command === undefined) throw new TestListingError('the command is not a plain `mvn test`');
-    const built = await build(command, bench);
-    const tests = built.executions.flatMap((execution) =>
-      testsOf(execution, built, command, bench),
+    const buildResult = await build(command, context);
+    const tests = buildResult.executions.flatMap((execution) =>
+      listTests(execution, buildResult, command, context),
     );
     const ids = new Set<string>();
     for (const { id } of tests) {
@@ -30,47 +30,55 @@ export const mavenRunner: Runner = {
   },
 };
 
-function testsOf(
+function listTests(
   execution: Execution,
-  built: Build,
+  buildResult: Build,
   command: Command,
-  bench: RunnerContext,
+  context: RunnerContext,
 ): Test[] {
   const classes = classesIn(execution.testClassesDirectory);
   // Maven's own JVM lives for seconds, too short for the optimizing compiler to pay off.
-  const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${bench.env['MAVEN_OPTS'] ?? ''}`.trim() };
+  const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${context.env['MAVEN_OPTS'] ?? ''}`.trim() };
 
-  const testOf = (className: string, method: string | undefined, selector: string): Test => ({
+  const createTest = (className: string, method: string | undefined, selector: string): Test => ({
     id: method === undefined ? className : `${className}#${method}`,
     group: className,
     start() {
-      const runName = built.nextRunName();
+      const runName = buildResult.nextRunName();
       return {
-        invocation: { words: wordsForOne(command, built, execution, { selector, runName }), env },
+        invocation: {
+          words: toSingleTestCommandLine(command, buildResult, execution, { selector, runName }),
+          env,
+        },
         read(exit) {
           const cases = takeReports(execution.reportsDirectory, runName);
-          const result = resultOf(cases, exit, {
+          const result = toMavenResult(cases, exit, {
             ...execution,
             className,
             classes,
-            cwd: bench.cwd,
+            cwd: context.cwd,
           });
           if (method !== undefined) return result;
-          const ran = cases.filter((one) => one.className === className && !one.isSkipped);
-          const methods = new Set(ran.flatMap((one) => one.method ?? []));
+          const executed = cases.filter(
+            (testCase) => testCase.className === className && !testCase.isSkipped,
+          );
+          const methods = new Set(executed.flatMap((testCase) => testCase.method ?? []));
           if (methods.size === 0) return result;
-          return { ...result, subtests: [...methods].map((name) => methodTest(className, name)) };
+          return {
+            ...result,
+            subtests: [...methods].map((name) => createMethodTest(className, name)),
+          };
         },
       };
     },
   });
-  // JUnit 4 puts the parameters' name behind that of the method.
-  const methodTest = (className: string, method: string): Test =>
-    testOf(className, method, `${className}#${method}+${method}[*]`);
+  // JUnit 4 appends the name of the parameter set to the method name.
+  const createMethodTest = (className: string, method: string): Test =>
+    createTest(className, method, `${className}#${method}+${method}[*]`);
 
-  return testClassesOf(execution, classes).flatMap(({ name, methods, selector }) =>
+  return findTestClasses(execution, classes).flatMap(({ name, methods, selector }) =>
     methods === undefined
-      ? [testOf(name, undefined, selector)]
-      : methods.map((method) => methodTest(name, method)),
+      ? [createTest(name, undefined, selector)]
+      : methods.map((method) => createMethodTest(name, method)),
   );
 }

@@ -1,65 +1,72 @@
-// The test classes that Surefire would run, and their test methods, from the compiled classes alone.
+// Finds the test classes that Surefire would run, and their test methods, from the compiled classes alone.
 import type { Execution } from './build.js';
 import type { ClassFile, Classes, Member } from './class-file.js';
-import { selectionOf } from './patterns.js';
+import { selectTests } from './patterns.js';
 
 export type TestClass = {
   readonly name: string;
-  /** Undefined where only a run of the class shows them. */
+  /** Undefined if only a run of the class can reveal the methods. */
   readonly methods: readonly string[] | undefined;
   readonly selector: string;
 };
 
-const marksTest =
+const testAnnotation =
   /^org\.junit\.(?:.*\.)?(?:Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)$/;
-const disables = /^org\.junit\.(?:Ignore|jupiter\.api\.Disabled)$/;
-const nested = 'org.junit.jupiter.api.Nested';
-/** Any other annotation may mark a test, and any other parent may have some. */
-const isKnown = /^(?:java|kotlin|org\.junit(?!\.runner\.RunWith|\.platform\.suite))\./;
+const disablingAnnotation = /^org\.junit\.(?:Ignore|jupiter\.api\.Disabled)$/;
+const nestedAnnotation = 'org.junit.jupiter.api.Nested';
+/** Any other annotation may mark a test, and any other superclass may declare tests. */
+const knownName = /^(?:java|kotlin|org\.junit(?!\.runner\.RunWith|\.platform\.suite))\./;
 
-export function testClassesOf(execution: Execution, classes: Classes): TestClass[] {
-  return [...classes.values()].flatMap((one) => {
-    const enclosing = withEnclosing(one, classes);
-    const outermost = enclosing.at(-1) ?? one;
-    const selection = selectionOf(execution, one.name, outermost.name);
+export function findTestClasses(execution: Execution, classes: Classes): TestClass[] {
+  return [...classes.values()].flatMap((classFile) => {
+    const enclosing = listEnclosingClasses(classFile, classes);
+    const outermost = enclosing.at(-1) ?? classFile;
+    const selection = selectTests(execution, classFile.name, outermost.name);
     if (outermost.isAbstract || enclosing.some(isDisabled) || !selection.hasClass()) return [];
-    const { methods, areAll } = testMethodsOf(one, classes);
-    // Surefire applies the groups.
-    const needsRun = !areAll || (execution.hasGroups && methods.length > 0);
+    const { methods, isComplete } = findTestMethods(classFile, classes);
+    // Only Surefire can evaluate group filters.
+    const needsRun = !isComplete || (execution.hasGroups && methods.length > 0);
     const selected = needsRun ? undefined : methods.filter((method) => selection.hasMethod(method));
-    return [{ name: one.name, methods: selected, selector: selection.selector }];
+    return [{ name: classFile.name, methods: selected, selector: selection.selector }];
   });
 }
 
 const isDisabled = ({ annotations }: Member): boolean =>
-  annotations.some((name) => disables.test(name));
+  annotations.some((name) => disablingAnnotation.test(name));
 
 /** A @Nested class runs as a part of the class around it. */
-function withEnclosing(one: ClassFile, classes: Classes): ClassFile[] {
-  const outer = one.annotations.includes(nested) && classes.get(one.name.replace(/\$[^$]*$/, ''));
-  return outer && outer !== one ? [one, ...withEnclosing(outer, classes)] : [one];
+function listEnclosingClasses(classFile: ClassFile, classes: Classes): ClassFile[] {
+  const outer =
+    classFile.annotations.includes(nestedAnnotation) &&
+    classes.get(classFile.name.replace(/\$[^$]*$/, ''));
+  return outer && outer !== classFile
+    ? [classFile, ...listEnclosingClasses(outer, classes)]
+    : [classFile];
 }
 
-function testMethodsOf(one: ClassFile, classes: Classes): { methods: string[]; areAll: boolean } {
-  const lineage = new Set([one]);
+function findTestMethods(
+  classFile: ClassFile,
+  classes: Classes,
+): { methods: string[]; isComplete: boolean } {
+  const lineage = new Set([classFile]);
   for (const { parents } of lineage) {
     for (const parent of parents.flatMap((name) => classes.get(name) ?? [])) lineage.add(parent);
   }
   const members = [...lineage].flatMap(({ methods }) => methods);
   const tests = members.filter(({ annotations }) =>
-    annotations.some((name) => marksTest.test(name)),
+    annotations.some((name) => testAnnotation.test(name)),
   );
-  // An override decides, and comes first.
+  // An overriding method takes precedence, and comes first in `tests`.
   const methods = [...new Set(tests.map(({ name }) => name))].filter(
-    (name) => !isDisabled(tests.find((test) => test.name === name) ?? one),
+    (name) => !isDisabled(tests.find((test) => test.name === name) ?? classFile),
   );
-  const foreign = [
+  const externalNames = [
     ...[...lineage].flatMap(({ parents }) => parents.filter((name) => !classes.has(name))),
     ...members.flatMap(({ annotations }) => annotations),
-    // Frameworks annotate classes in many ways. Only these bring tests of their own.
+    // Frameworks annotate classes in many ways. Only JUnit's and TestNG's annotations can add tests.
     ...[...lineage].flatMap(({ annotations }) =>
       annotations.filter((name) => /^org\.(?:junit|testng)\./.test(name)),
     ),
   ];
-  return { methods, areAll: foreign.every((name) => isKnown.test(name)) };
+  return { methods, isComplete: externalNames.every((name) => knownName.test(name)) };
 }
