@@ -11,6 +11,7 @@
 // These are captured at startup, because tests may replace them with stubs.
 const { appendFileSync } = require('fs');
 const exit = process.exit.bind(process);
+const now = Date.now;
 const startDir = process.cwd();
 
 /** @type {PluginRequest} */
@@ -57,4 +58,4 @@ function isSelected(test) {
   );
 }
 
-module.exports = { createTitleNormalizer, emit, exit, isSelected, request, startDir };
+module.exports = { createTitleNormalizer, emit, exit, isSelected, now, request, startDir };

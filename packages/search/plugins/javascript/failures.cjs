@@ -5,9 +5,23 @@ const { emit } = require('./events.cjs');
 
 /** @import { FailedEvent } from '../../src/runners/javascript/events.js' */
 
-/** @typedef {Pick<FailedEvent, 'kind' | 'phase'>} FailureDetails */
+/** @typedef {Pick<FailedEvent, 'kind' | 'phase' | 'at'>} FailureDetails */
 
 const errorsMax = 10;
+
+/** These match the messages of checks that failed only because the checked code threw or rejected. */
+const wrappedErrorPatterns = [
+  // `ifError`, `doesNotThrow` and `doesNotReject` of node:assert
+  /^(ifError got|Got) unwanted (exception|rejection)/,
+  // `.resolves` of vitest and of jest
+  /promise rejected ("[^]*" )?instead of resolv/,
+  // `.not.toThrow()` of vitest and `.not.throw()` of chai
+  / to not throw an error but /,
+  // `.not.toThrow()` of jest
+  /^expect\(received\)\.not\.toThrow\w*\(\)/,
+  // chai-as-promised
+  /expected promise (to be fulfilled|not to be rejected) but it was rejected/,
+];
 
 /**
  * A failed check overrides `details.kind`. For example, a check that fails in a callback reaches the
@@ -15,20 +29,53 @@ const errorsMax = 10;
  *
  * @param {unknown} error @param {FailureDetails} details
  */
-function emitFailure(error, { kind, phase }) {
+function emitFailure(error, details) {
+  if (!isFailedCheck(error)) emitFailedEvent(error, details);
+  else if (!wrapsError(error)) emitFailedEvent(error, { ...details, kind: 'assertion' });
+  else {
+    // jest keeps only the text of the wrapped error, and so does vitest for node:assert.
+    const wrappedError = [readField(error, 'cause'), readField(error, 'actual')].find((value) =>
+      readString(value, 'stack'),
+    );
+    const checkStack = readString(error, 'stack');
+    emitFailedEvent(wrappedError || formatMessage(error), {
+      ...details,
+      kind: 'error',
+      checkStack,
+    });
+  }
+}
+
+/** @param {unknown} error @param {FailureDetails & Pick<FailedEvent, 'checkStack'>} details */
+function emitFailedEvent(error, details) {
   const errors = collectCauses(error);
   emit({
+    ...details,
     type: 'failed',
-    kind: isFailedCheck(error) ? 'assertion' : kind,
     message: errors.map(formatMessage).join('\ncaused by: '),
-    stack: errors.map((cause) => readString(cause, 'stack')).join('\n'),
-    phase,
+    stacks: errors.map((cause) => readString(cause, 'stack')),
   });
 }
 
 /** @param {unknown} error */
 function isFailedCheck(error) {
-  return /Assert/.test(readString(error, 'name')) || Boolean(readField(error, 'matcherResult'));
+  // vitest serializes errors, which turns `constructor` into a string that contains the class name.
+  const errorClass = readField(error, 'constructor');
+  const className = typeof errorClass === 'string' ? errorClass : readString(errorClass, 'name');
+  return (
+    /^Assert(ion)?Error\b/.test(readString(error, 'name')) ||
+    /\bJest(Assertion|Extend)Error\b/.test(className) ||
+    Boolean(readField(error, 'matcherResult')) ||
+    // vitest throws a plain Error for snapshots and for `expect.assertions`.
+    Boolean(readField(error, 'diffOptions')) ||
+    /^expected (any )?number of assertion/.test(readString(error, 'message'))
+  );
+}
+
+/** @param {unknown} failedCheck */
+function wrapsError(failedCheck) {
+  const message = readString(failedCheck, 'message').replace(/\u001b\[[\d;]*m/g, '');
+  return wrappedErrorPatterns.some((pattern) => pattern.test(message));
 }
 
 /**

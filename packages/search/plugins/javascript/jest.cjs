@@ -1,8 +1,9 @@
 // The module for jest's `--testRunner`. It wraps jest-circus to receive its events, because a
 // reporter or a setup file on the command line would replace those of the user's configuration.
 'use strict';
-const { createTitleNormalizer, emit, isSelected, request } = require('./events.cjs');
+const { createTitleNormalizer, emit, isSelected, now, request } = require('./events.cjs');
 const { emitFailure } = require('./failures.cjs');
+const { holdCleanup } = require('./hold.cjs');
 
 /** @import { Circus, Config } from '@jest/types' */
 /** @import { FailureDetails } from './failures.cjs' */
@@ -37,11 +38,14 @@ module.exports = (globalConfig, config, environment, runtime, file, ...rest) => 
   environment.handleTestEvent = (event, state) => {
     const userResult = userHandler && userHandler.call(environment, event, state);
     handleEvent(event, state);
-    return userResult;
+    // jest awaits the handler of these events, and no timeout is running at that point.
+    const hasBodyEnded = event.name === 'test_fn_success' || event.name === 'test_fn_failure';
+    return hasBodyEnded ? Promise.all([userResult, new Promise(holdCleanup)]) : userResult;
   };
   return runCircus(globalConfig, config, environment, runtime, file, ...rest).catch((error) => {
     if (!selected) emit({ type: 'test', file, titles: [], project });
-    else if (project === selected.project) emitFailure(error, { kind: 'error', phase: 'set-up' });
+    else if (project === selected.project)
+      emitFailure(error, { kind: 'error', phase: 'set-up', at: now() });
     throw error;
   });
 };
@@ -59,9 +63,12 @@ function createEventHandler(file, project) {
    * @type {[unknown, FailureDetails][]}
    */
   let failures = [];
+  /** @type {number | undefined} */
+  let bodyEndedAt;
   return (event, state) => {
     if (event.name === 'run_start') target = selectTest(state, file, project);
     if (!target) return;
+    const at = now();
     switch (event.name) {
       case 'run_start':
       case 'test_fn_start':
@@ -71,13 +78,17 @@ function createEventHandler(file, project) {
         emit({ type: 'running', phase: getHookPhase(event.hook) });
         break;
       case 'hook_failure':
-        failures.push([event.error, { kind: 'error', phase: getHookPhase(event.hook) }]);
+        failures.push([event.error, { kind: 'error', phase: getHookPhase(event.hook), at }]);
         break;
       case 'test_fn_failure':
-        failures.push([event.error, { kind: 'error' }]);
+        failures.push([event.error, { kind: 'error', at }]);
+        bodyEndedAt = at;
+        break;
+      case 'test_fn_success':
+        bodyEndedAt = at;
         break;
       case 'error':
-        failures.push([event.error, { kind: 'crash' }]);
+        failures.push([event.error, { kind: 'crash', at }]);
         break;
       case 'test_retry':
         emit({ type: 'retried' });
@@ -86,7 +97,10 @@ function createEventHandler(file, project) {
       case 'run_finish':
         // Some failures have no event, such as those of `expect.assertions` and of snapshots.
         for (const error of target.errors) {
-          failures.push([Array.isArray(error) ? error[0] : error, { kind: 'assertion' }]);
+          failures.push([
+            Array.isArray(error) ? error[0] : error,
+            { kind: 'assertion', at: bodyEndedAt },
+          ]);
         }
         for (const error of state.unhandledErrors) failures.push([error, { kind: 'crash' }]);
         for (const [error, details] of failures) emitJestFailure(error, details);

@@ -8,10 +8,12 @@ const {
   emit,
   exit,
   isSelected,
+  now,
   request,
   startDir,
 } = require('./events.cjs');
 const { emitFailure, readField, readString } = require('./failures.cjs');
+const { holdCleanup } = require('./hold.cjs');
 
 // mocha ships no types. These describe the parts that versions 3 and later have in common.
 /** @typedef {{ type: string, title: string }} Runnable */
@@ -25,6 +27,7 @@ const { emitFailure, readField, readString } = require('./failures.cjs');
  *   _grep: RegExp,
  *   _invert?: boolean,
  *   grepTotal(suite: Suite): number,
+ *   hookUp(hookName: string, done: unknown): void,
  * }} Runner
  */
 
@@ -143,9 +146,28 @@ function runSelectedTest(runner) {
   runner.on('pass', () => emit({ type: 'passed' }));
   runner.on('pending', () => emit({ type: 'skipped' }));
   runner.on('fail', (runnable, error) =>
-    emitFailure(error, { kind: classifyError(error), phase: getPhase(runnable) }),
+    emitFailure(error, { kind: classifyError(error), phase: getPhase(runnable), at: now() }),
   );
   runner.on('end', () => emit({ type: 'ended' }));
+  holdAfterEachHooks(runner);
+}
+
+/**
+ * mocha calls `hookUp` after the body of a test, even if there are no hooks. No timeout is running
+ * at that point.
+ *
+ * @param {Runner} runner
+ */
+function holdAfterEachHooks(runner) {
+  const hookUp = runner.hookUp.bind(runner);
+  // If a hook fails, mocha calls `hookUp` again for the outer suites.
+  let hasHeld = false;
+  runner.on('test', () => (hasHeld = false));
+  runner.hookUp = (hookName, done) => {
+    if (hookName !== 'afterEach' || hasHeld) return hookUp(hookName, done);
+    hasHeld = true;
+    holdCleanup(() => hookUp(hookName, done));
+  };
 }
 
 /** @param {Runnable} runnable */

@@ -9,8 +9,9 @@ const { createHook: createAsyncHook } = require('node:async_hooks');
 const { setInterval } = require('node:timers');
 const { pathToFileURL } = require('node:url');
 const { isMainThread } = require('node:worker_threads');
-const { createTitleNormalizer, emit, exit, request } = require('./events.cjs');
+const { createTitleNormalizer, emit, exit, now, request } = require('./events.cjs');
 const { emitFailure, readField } = require('./failures.cjs');
+const { holdCleanup } = require('./hold.cjs');
 
 /** @import { FailureDetails } from './failures.cjs' */
 
@@ -27,6 +28,9 @@ const { emitFailure, readField } = require('./failures.cjs');
  *   finished: boolean,
  *   skipped: boolean,
  *   isTodo: boolean,
+ *   timeout: number | null,
+ *   fail(this: Test, error: TestError): void,
+ *   runHook(name: HookName, args: unknown): Promise<void>,
  *   createSubtest(this: Test, TestClass: unknown, ...args: unknown[]): Test,
  *   createHook(this: Test, name: HookName, fn: () => void, options?: unknown): Test,
  * }} Test
@@ -41,7 +45,9 @@ const normalizeTitles = createTitleNormalizer();
 const titlesBySuite = new Map();
 /** @type {Test[]} */
 const createdTests = [];
-/** @type {unknown[]} */
+/** @type {Map<Test, number>} */
+const failedAtByTest = new Map();
+/** @type {{ error: unknown, at: number }[]} */
 const uncaughtErrors = [];
 /** @type {Test | undefined} */
 let root;
@@ -60,13 +66,16 @@ function start() {
       if (type === 'Test') onTestConstructed(/** @type {Test} */ (resource));
     },
   }).enable();
-  process.on('uncaughtExceptionMonitor', (error) => uncaughtErrors.push(error));
+  process.on('uncaughtExceptionMonitor', (error) => uncaughtErrors.push({ error, at: now() }));
   if (!selected) {
     emit({ type: 'runner', major });
     process.on('exit', listFileIfBroken);
   } else if (file === selected.file) {
     emit({ type: 'running' });
-    process.on('exit', (code) => emitResult(process.exitCode ?? code));
+    process.on('exit', (code) => {
+      emitResult(process.exitCode ?? code);
+      emit({ type: 'exited' });
+    });
   }
 }
 
@@ -76,7 +85,7 @@ function onTestConstructed(test) {
     root = test;
     titlesBySuite.set(root, []);
     patchTestClass(root);
-    process.on('unhandledRejection', (error) => uncaughtErrors.push(error));
+    process.on('unhandledRejection', (error) => uncaughtErrors.push({ error, at: now() }));
     exitWhenDone(root);
   } else if (pendingSuiteTitles) titlesBySuite.set(test, pendingSuiteTitles);
   pendingSuiteTitles = undefined;
@@ -86,8 +95,8 @@ function onTestConstructed(test) {
 function patchTestClass(rootTest) {
   const prototype = Object.getPrototypeOf(rootTest);
   /** @type {Partial<Test>} */
-  const { createSubtest, createHook } = prototype;
-  if (!createSubtest || !createHook) {
+  const { createSubtest, createHook, fail } = prototype;
+  if (!createSubtest || !createHook || !fail) {
     emit({ type: 'runner', major, modes: ['unknown'] });
     exit(1);
     return;
@@ -98,6 +107,11 @@ function patchTestClass(rootTest) {
       return createHook.call(this, name, () => {}, options);
     };
   }
+  /** @type {Test['fail']} */
+  prototype.fail = function (error) {
+    if (!failedAtByTest.has(this)) failedAtByTest.set(this, now());
+    fail.call(this, error);
+  };
   /** @this {Test} @param {unknown} TestClass @param {unknown[]} args */
   prototype.createSubtest = function (TestClass, ...args) {
     const create = () => {
@@ -124,8 +138,22 @@ function patchTestClass(rootTest) {
     }
     const test = create();
     if (selected) target = test;
+    if (selected && !request.isHoldDisabled) holdAfterEachHooks(this);
     return test;
   };
+}
+
+/** @param {Test} suite The parent of the selected test. */
+function holdAfterEachHooks(suite) {
+  // Node calls `runHook` after the body only if the suite has a hook.
+  suite.createHook('afterEach', () => {});
+  const runHook = suite.runHook.bind(suite);
+  suite.runHook = async (name, args) => {
+    if (name === 'afterEach') await new Promise(holdCleanup);
+    return runHook(name, args);
+  };
+  // The timeout of a suite would include the hold. The test has already inherited that timeout.
+  for (let ancestor = suite; ancestor.parent; ancestor = ancestor.parent) ancestor.timeout = null;
 }
 
 /**
@@ -185,6 +213,12 @@ function listFileIfBroken() {
  * @param {number | string} exitCode
  */
 function emitResult(exitCode) {
+  // `t.skip()` does not stop the body, which may still throw.
+  if (target?.skipped) {
+    emit({ type: 'skipped' });
+    emit({ type: 'ended' });
+    return;
+  }
   const failedTests = createdTests.filter((test) => !test.isTodo && !test.passed);
   const hasOwnError = (/** @type {Test} */ test) =>
     !/^(subtestsFailed|cancelledByParent|hookFailed)$/.test(test.error?.failureType ?? '');
@@ -193,10 +227,10 @@ function emitResult(exitCode) {
   emitErrors(findHooks('afterEach', 'after'), 'clean-up');
   if (exitCode !== 0) {
     const phase = target || isWholeFile ? undefined : 'set-up';
-    for (const error of uncaughtErrors) emitFailure(error, { kind: 'crash', phase });
+    for (const { error, at } of uncaughtErrors) emitFailure(error, { kind: 'crash', phase, at });
   }
   emitErrors(failedTests);
-  if (target?.skipped || target?.isTodo) emit({ type: 'skipped' });
+  if (target?.isTodo) emit({ type: 'skipped' });
   else if (target?.passed || isWholeFile) emit({ type: 'passed' });
   if (exitCode === 0 && (!target || target.passed)) emit({ type: 'ended' });
 }
@@ -209,8 +243,10 @@ function findHooks(...names) {
 
 /** @param {readonly Test[]} tests @param {FailureDetails['phase']} [phase] */
 function emitErrors(tests, phase) {
-  for (const { error } of tests) {
-    if (error) emitFailure(unwrapError(error), { kind: classifyError(error), phase });
+  for (const test of tests) {
+    const { error } = test;
+    const at = failedAtByTest.get(test);
+    if (error) emitFailure(unwrapError(error), { kind: classifyError(error), phase, at });
   }
 }
 

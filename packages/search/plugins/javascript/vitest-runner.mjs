@@ -11,9 +11,11 @@ import * as vitest from 'vitest';
 // vitest transforms the modules that this file imports, and cannot do that for CommonJS.
 const require = createRequire(import.meta.url);
 /** @type {typeof import('./events.cjs')} */
-const { createTitleNormalizer, emit, isSelected, request } = require('./events.cjs');
+const { createTitleNormalizer, emit, isSelected, now, request } = require('./events.cjs');
 /** @type {typeof import('./failures.cjs')} */
 const { emitFailure } = require('./failures.cjs');
+/** @type {typeof import('./hold.cjs')} */
+const { holdCleanup } = require('./hold.cjs');
 
 const { selected } = request;
 /** @type {{ custom?: string, builtIn: string }} */
@@ -23,6 +25,7 @@ const { custom, builtIn } = JSON.parse(process.env['CORRAL_VITEST_RUNNERS'] ?? '
  *   new (config: unknown): Pick<VitestTestRunner, 'onCollected'> & {
  *     onBeforeTryTask?(test: RunnerTestCase, attempt: Attempt): unknown,
  *     onAfterTryTask?(test: RunnerTestCase, attempt: Attempt): unknown,
+ *     onTaskFinished?(test: RunnerTestCase): unknown,
  *     onAfterRunFiles?(files: RunnerTestFile[]): unknown,
  *   },
  * }}
@@ -35,6 +38,8 @@ export default class CorralRunner extends BaseRunner {
   /** The selected test, or its file if that is the unit. @type {RunnerTask | undefined} */
   #target;
   #hasBodyPassed = false;
+  /** When the body or a `beforeEach` hook first failed. @type {number | undefined} */
+  #failedAt;
 
   /** @param {unknown} config */
   constructor(config) {
@@ -74,6 +79,17 @@ export default class CorralRunner extends BaseRunner {
     this.#hasBodyPassed = test.result?.state !== 'fail';
   }
 
+  /**
+   * vitest awaits this method between the body and the cleanup. No timeout is running at that point.
+   *
+   * @override @param {RunnerTestCase} test
+   */
+  async onTaskFinished(test) {
+    if (test.result?.state === 'fail') this.#failedAt ??= now();
+    if (test === this.#target) await new Promise(holdCleanup);
+    await super.onTaskFinished?.(test);
+  }
+
   /** @override @param {RunnerTestFile[]} files */
   onAfterRunFiles(files) {
     if (selected) for (const file of files) this.#emitResult(file);
@@ -90,9 +106,10 @@ export default class CorralRunner extends BaseRunner {
     }
     if (test?.result?.retryCount) emit({ type: 'retried' });
     if (test?.result?.state === 'fail') {
-      if (test === file) for (const { task } of collectTests(file)) emitErrors(task);
-      else if (test.result.hooks?.beforeEach === 'run') emitErrors(test, { phase: 'set-up' });
-      else emitErrors(test, { phase: this.#hasBodyPassed ? 'clean-up' : undefined });
+      const at = this.#failedAt;
+      if (test === file) for (const { task } of collectTests(file)) emitErrors(task, { at });
+      else if (test.result.hooks?.beforeEach === 'run') emitErrors(test, { phase: 'set-up', at });
+      else emitErrors(test, { phase: this.#hasBodyPassed ? 'clean-up' : undefined, at });
     }
     for (const suite of suites) emitErrors(suite, { phase: 'clean-up' });
     if (test) emit({ type: test.result?.state === 'pass' ? 'passed' : 'skipped' });

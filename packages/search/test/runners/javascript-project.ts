@@ -1,10 +1,16 @@
 // Creates a temporary JavaScript project that has this repository's test runners installed.
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { expect } from 'vitest';
 import type { Runner, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';
 
 const modulesDir = join(import.meta.dirname, '../../../../node_modules');
+
+export const passedResult = {
+  status: 'passed',
+  phases: [{ phase: 'clean-up', at: expect.any(Number) as unknown }],
+};
 
 export function createProject(
   files: Record<string, string>,

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { jest } from '../../src/runners/javascript/jest.js';
-import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
+import {
+  passedResult,
+  listIds,
+  logCall,
+  readLog,
+  createProject,
+  runEachTest,
+} from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node_modules/.bin/jest'];
@@ -43,7 +50,7 @@ describe('jest', () => {
     expect(readLog(project)).toEqual(['loaded b']);
 
     const { exit, result } = await runAlone(tests[1]!, project);
-    expect(result).toEqual({ status: 'passed' });
+    expect(result).toEqual(passedResult);
     expect(exit.code).toBe(0);
     expect(exit.lines.join('\n')).toContain('1 passed');
     expect(readLog(project)).toEqual(['loaded b', 'set-up', 'second']);

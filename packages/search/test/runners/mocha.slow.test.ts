@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { mocha } from '../../src/runners/javascript/mocha.js';
 import { TestListingError } from '../../src/runners/runner.js';
-import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
+import {
+  passedResult,
+  listIds,
+  logCall,
+  readLog,
+  createProject,
+  runEachTest,
+} from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node_modules/.bin/mocha'];
@@ -46,7 +53,7 @@ describe('mocha', () => {
     expect(readLog(project)).toEqual([]);
 
     const { exit, result } = await runAlone(tests[1]!, project);
-    expect(result).toEqual({ status: 'passed' });
+    expect(result).toEqual(passedResult);
     expect(exit.lines.join('\n')).toContain('1 passing');
     expect(readLog(project)).toEqual(['before lock', 'root hook', 'second']);
   });

@@ -1,6 +1,16 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nodeTest } from '../../src/runners/javascript/node-test.js';
-import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
+import { createPackageScriptRunner } from '../../src/runners/javascript/package-scripts.js';
+import {
+  passedResult,
+  listIds,
+  logCall,
+  readLog,
+  createProject,
+  runEachTest,
+} from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node', '--test'];
@@ -54,12 +64,12 @@ describe('node --test', () => {
 
     for (const test of [tests[0]!, tests[3]!]) {
       const { exit, result } = await runAlone(test, project);
-      expect(result).toEqual({ status: 'passed' });
+      expect(result).toEqual(passedResult);
       expect(exit.code).toBe(0);
       expect(exit.lines.join('\n')).toMatch(/ pass 1\n/);
     }
     expect(readLog(project)).toEqual(['before file', 'before lock', 'second', 'after file']);
-    expect((await runAlone(tests[6]!, project)).result).toEqual({ status: 'passed' });
+    expect((await runAlone(tests[6]!, project)).result).toEqual(passedResult);
     expect(readLog(project)).toContain('inner');
   });
 
@@ -75,6 +85,43 @@ describe('node --test', () => {
     expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
+  it('does not hold the cleanup if a timeout covers the whole file', async () => {
+    const project = createProject({ 'a.test.js': `require('node:test')('puts', () => {});` });
+    const [test] = await nodeTest.list([...command, '--test-timeout=60000'], project);
+
+    const { result } = await runAlone(test!, project);
+
+    const hasFileTimeout = Number.parseInt(process.versions.node, 10) < 24;
+    expect(result).toEqual(hasFileTimeout ? { status: 'passed' } : passedResult);
+  });
+
+  it.each([
+    ['node --test', nodeTest],
+    ['npm test', createPackageScriptRunner([nodeTest])],
+  ])('has finished in `%s` when only a leftover process keeps it alive', async (line, runner) => {
+    // The leftover process shares the runner's stdout, and exits once the file `alive` is gone.
+    const project = createProject({
+      'package.json': '{ "scripts": { "test": "node --test" } }',
+      alive: '',
+      'a.test.js': `const { after, test } = require('node:test');
+        after(() => ${logCall('after')});
+        test('leaks', () => {
+          const script = 'while [ -e alive ]; do sleep 0.05; done';
+          require('child_process').spawn('sh', ['-c', script], { stdio: 'inherit' }).unref();
+        });`,
+    });
+    const run = (await runner.list(line.split(' '), project))[0]!.start();
+    expect(run.hasFinished?.()).toBe(false);
+
+    const exit = project.exec(run.invocation);
+    await expect.poll(() => run.hasFinished?.(), { timeout: 30_000 }).toBe(true);
+
+    expect(readLog(project)).toEqual(['after']);
+    expect(run.read({ code: 143, lines: [] })).toEqual(passedResult);
+    rmSync(join(project.cwd, 'alive'));
+    await exit;
+  });
+
   it('reports the kind, message, location and phase of a failure', async () => {
     const project = createProject({
       'a.test.js': `const { describe, it, before, afterEach } = require('node:test');
@@ -82,9 +129,9 @@ describe('node --test', () => {
         it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
         it('hangs', { timeout: 5 }, (t) => new Promise(() => { const timer = setInterval(() => {}, 9); t.signal.onabort = () => clearInterval(timer); }));
         it('crashes', (t, done) => { setImmediate(() => { throw new Error('boom'); }); });
-        it('dies', () => { process.kill(process.pid, 'SIGKILL'); });
+        it('dies', () => { require('fs').writeSync(2, 'test timed out after 1ms\\n'); process.kill(process.pid, 'SIGKILL'); });
         it('crashes afterwards', () => { setTimeout(() => { throw new Error('later'); }, 20); });
-        it('skips', (t) => t.skip());
+        it('skips', (t) => { t.skip(); throw new Error('no cluster'); });
         describe('a', () => { before(() => { throw new Error('early'); }); it('set-up', () => {}); });
         describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });
         it('exits', () => process.exit(0));`,

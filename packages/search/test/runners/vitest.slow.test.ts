@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { vitest } from '../../src/runners/javascript/vitest.js';
-import { listIds, logCall, readLog, createProject, runEachTest } from './javascript-project.js';
+import {
+  passedResult,
+  listIds,
+  logCall,
+  readLog,
+  createProject,
+  runEachTest,
+} from './javascript-project.js';
 import { runAlone } from './workbench.js';
 
 const command = ['node_modules/.bin/vitest'];
@@ -54,7 +61,7 @@ describe('vitest', () => {
     expect(readLog(project)).toEqual(['loaded']);
 
     const { exit, result } = await runAlone(tests[1]!, project);
-    expect(result).toEqual({ status: 'passed' });
+    expect(result).toEqual(passedResult);
     expect(exit.code).toBe(0);
     expect(exit.lines.join('\n')).toMatch(/ok 1 - .* # SKIP\nok 2 - .* is taken # time/);
     expect(readLog(project)).toEqual(['loaded', 'set-up', 'second']);
@@ -92,7 +99,8 @@ describe('vitest', () => {
         it('dies', () => { process.kill(process.pid, 'SIGKILL'); });
         it('retries', { 'retry': 2 }, () => expect(++tries).toBe(2));
         describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('set-up', () => {}); });
-        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });`,
+        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });
+        it('skips', ({ skip }) => { skip(); throw new Error('unreachable'); });`,
       'broken.test.js': `\nthrow new Error('broken');`,
     });
     const file = 'a.test.ts';
@@ -104,6 +112,7 @@ describe('vitest', () => {
       message: 'expected 1 to be 2 // Object.is equality',
       file,
       line: 3,
+      at: expect.any(Number) as unknown,
     });
     expect(results).toMatchObject({
       throws: {
@@ -113,6 +122,7 @@ describe('vitest', () => {
       crashes: { failure: { kind: 'crash', message: 'boom', line: 6 } },
       dies: { status: 'failed', failure: { kind: 'crash' } },
       retries: { status: 'passed', isRetried: true },
+      skips: { status: 'skipped' },
       'set-up': { failure: { message: 'early', line: 9, phase: 'set-up' } },
       'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
       'broken.test.js': { failure: { message: 'broken', line: 2 } },

@@ -13,6 +13,8 @@ export type PluginOptions = {
   /** The path of the project's jest-circus. */
   readonly circusPath?: string;
   readonly jestMajor?: number;
+  /** Makes `node --test` ignore the hold file. */
+  readonly isHoldDisabled?: boolean;
 };
 
 /** `path` is the file that receives the events. */
@@ -35,8 +37,12 @@ export type FailedEvent = {
   readonly kind: TestFailure['kind'];
   readonly message: string;
   /** The stacks of the error and of its causes. */
-  readonly stack: string;
+  readonly stacks: readonly string[];
+  /** The stack of the check, such as `assert.ifError`, through which the error reached the runner. */
+  readonly checkStack?: string;
   readonly phase?: TestFailure['phase'];
+  /** The wall time of the failure, in milliseconds. */
+  readonly at?: number | undefined;
 };
 
 export type PluginEvent =
@@ -50,6 +56,10 @@ export type PluginEvent =
       readonly reporters?: readonly string[];
     }
   | { readonly type: 'running'; readonly phase?: TestFailure['phase'] }
+  /** The hold is over, and the test's cleanup starts. */
+  | { readonly type: 'cleanup'; readonly at: number }
+  /** The process in which `node --test` ran the file is exiting. */
+  | { readonly type: 'exited' }
   | { readonly type: 'passed' | 'skipped' | 'retried' | 'ended' };
 
 export type Channel = {

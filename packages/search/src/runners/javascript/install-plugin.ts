@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readPlugin } from '../plugins.js';
 import type { RunnerContext } from '../runner.js';
 
-const sharedModules = ['events.cjs', 'failures.cjs'];
+const sharedModules = ['events.cjs', 'failures.cjs', 'hold.cjs'];
 
 /** Also installs the modules that all plug-ins share. Returns the path of the plug-in. */
 export function installPlugin(context: RunnerContext, fileName: string): string {

@@ -12,8 +12,12 @@ export type Listing = { readonly events: readonly PluginEvent[]; readonly exit: 
 export type RunConfig = {
   buildCommand(test: ListedTest): readonly string[];
   readonly pluginOptions?: PluginOptions;
+  /** See `PreparedRun.hasFinished`. Omitted for a runner that always exits by itself. */
+  readonly hasFinished?: ((events: readonly PluginEvent[]) => boolean) | undefined;
   /** Adds events that the plug-in cannot emit, because only its parent process knows of them. */
-  amendEvents?(events: readonly PluginEvent[], exit: Exit): readonly PluginEvent[];
+  readonly amendEvents?:
+    | ((events: readonly PluginEvent[], exit: Exit) => readonly PluginEvent[])
+    | undefined;
 };
 
 export async function runListing(
@@ -47,6 +51,7 @@ export function createTests(
   context: RunnerContext,
   config: RunConfig,
 ): Test[] {
+  const { hasFinished } = config;
   const ids = new Set<string>();
   return listedTests.map((test) => {
     const path = toRelativePath(test.file, context.cwd);
@@ -63,6 +68,7 @@ export function createTests(
         const channel = openChannel(context, { ...config.pluginOptions, selected: test });
         return {
           invocation: { words: config.buildCommand(test), env: channel.env },
+          ...(hasFinished && { hasFinished: () => hasFinished(channel.events()) }),
           read(exit) {
             const events = channel.events();
             const paths = { testFile: test.file, cwd: context.cwd };

@@ -46,6 +46,8 @@ export const nodeTest: Runner = {
       throw new TestListingError(`the test runner of Node ${runner.major} is not supported`);
     }
 
+    const hasFlag = (name: string): boolean => flags.some(([flag]) => flag?.split('=')[0] === name);
+    const hasFileTimeout = runner.major < 24 && hasFlag('--test-timeout');
     const runFlags = flags.filter(([flag = '']) => !flag.startsWith('--test-shard')).flat();
     return createTests(sortByFile(findListedTests(events)), context, {
       buildCommand({ file }) {
@@ -54,10 +56,22 @@ export const nodeTest: Runner = {
         // other files too, the plug-in runs none of their tests.
         return [node, ...runFlags, runner.major < 21 ? path : path.replace(/[*[\]{}()]/g, '?')];
       },
-      amendEvents: addFileTimeout,
+      // The file's timeout would include the hold.
+      pluginOptions: { isHoldDisabled: hasFileTimeout },
+      amendEvents: hasFileTimeout ? addFileTimeout : undefined,
+      // The parent process runs the global teardown, and emits no event for it.
+      hasFinished: hasFlag('--test-global-setup') ? undefined : hasFileExited,
     });
   },
 };
+
+/**
+ * The plug-in ends the process of the test file, but the parent process still waits for any process
+ * that the test has left behind with the same stdout.
+ */
+function hasFileExited(events: readonly PluginEvent[]): boolean {
+  return events.some((event) => event.type === 'exited');
+}
 
 /**
  * Before Node 24, `--test-timeout` applies to the whole file. The parent process kills the file's
@@ -67,5 +81,5 @@ function addFileTimeout(events: readonly PluginEvent[], exit: Exit): readonly Pl
   if (events.some((event) => event.type === 'ended')) return events;
   const message = /test timed out after \d+ms/.exec(exit.lines.join('\n'))?.[0];
   if (message === undefined) return events;
-  return [...events, { type: 'failed', kind: 'timeout', message, stack: '' }];
+  return [...events, { type: 'failed', kind: 'timeout', message, stacks: [] }];
 }

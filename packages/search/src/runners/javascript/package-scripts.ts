@@ -133,6 +133,7 @@ function wrapTest(step: Step, test: Test, cwd: string): Test {
     start() {
       const run = test.start();
       return {
+        ...run,
         invocation: applyStep(step, run.invocation),
         read(exit) {
           const { failure, subtests, ...result } = run.read(exit);

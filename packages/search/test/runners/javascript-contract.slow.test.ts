@@ -1,0 +1,141 @@
+// The behavior that all JavaScript runners share: the classification of failures, and the hold.
+import { describe, expect, it } from 'vitest';
+import { jest } from '../../src/runners/javascript/jest.js';
+import { mocha } from '../../src/runners/javascript/mocha.js';
+import { nodeTest } from '../../src/runners/javascript/node-test.js';
+import { vitest } from '../../src/runners/javascript/vitest.js';
+import { holdFileVariable } from '../../src/runners/runner.js';
+import type { RunnerContext } from '../../src/runners/runner.js';
+import { createProject, logCall, readLog, runEachTest } from './javascript-project.js';
+import { runAlone } from './workbench.js';
+
+const timeoutMs = 1000;
+const runnerCases = [
+  {
+    runner: nodeTest,
+    command: ['node', '--test', 'a.test.js'],
+    prelude: `const { afterEach, describe, it, mock } = require('node:test');`,
+    suiteOptions: `{ timeout: ${timeoutMs} },`,
+    fakeTimers: `mock.timers.enable()`,
+  },
+  {
+    runner: mocha,
+    command: ['node_modules/.bin/mocha', 'a.test.js'],
+    timeoutFlags: [`--timeout=${timeoutMs}`],
+    fakeTimers: `require('@sinonjs/fake-timers').install({ toFake: ['setTimeout', 'Date'] })`,
+  },
+  {
+    runner: jest,
+    command: ['node_modules/.bin/jest', '--config={"transform":{},"cacheDirectory":".cache"}'],
+    timeoutFlags: [`--testTimeout=${timeoutMs}`],
+    fakeTimers: `jest.useFakeTimers()`,
+  },
+  {
+    runner: vitest,
+    command: ['node_modules/.bin/vitest', '--globals', '--no-cache'],
+    timeoutFlags: [`--testTimeout=${timeoutMs}`, `--hookTimeout=${timeoutMs}`],
+    fakeTimers: `vi.useFakeTimers()`,
+  },
+];
+
+const application = `
+  exports.put = async () => { throw new Error('no leader'); };
+  exports.get = () => undefined;
+  exports.verify = () => { throw Object.assign(new Error('expired'), { name: 'SamlAssertionError' }); };`;
+const imports = `const assert = require('assert'), app = require('./app.js');`;
+const applicationError = {
+  kind: 'error',
+  origin: 'application',
+  message: expect.stringContaining('no leader') as unknown,
+};
+
+describe.each(runnerCases)('$runner.name', (runnerCase) => {
+  const { runner, command, fakeTimers, prelude = '', suiteOptions = '' } = runnerCase;
+  const createSuite = (code: string, env?: RunnerContext['env']): RunnerContext =>
+    createProject({ 'app.js': application, 'a.test.js': `${prelude}${imports}${code}` }, env);
+
+  it('distinguishes failed checks from errors, and finds the origin of an error', async () => {
+    const project = createSuite(`
+      it('asserts', () => { console.error('lease lost'); assert.ok(false, 'no lock'); });
+      it('rejects', () => app.put());
+      it('ifError', async () => assert.ifError(await app.put().catch((error) => error)));
+      it('wraps', () => app.put().catch((cause) => { throw new Error('put', { cause }); }));
+      it('dereferences', () => app.get().value);
+      it('misleading name', () => app.verify());`);
+
+    const results = await runEachTest(runner, command, project);
+
+    expect(results['asserts']?.failure).toEqual({
+      kind: 'assertion',
+      message: 'no lock',
+      file: 'a.test.js',
+      line: 2,
+      at: expect.any(Number) as unknown,
+    });
+    expect(results).toMatchObject({
+      rejects: { failure: applicationError },
+      ifError: { failure: { ...applicationError, line: 4 } },
+      wraps: { failure: applicationError },
+      dereferences: { failure: { kind: 'error', origin: 'test' } },
+      'misleading name': { failure: { kind: 'error', origin: 'application' } },
+    });
+  });
+
+  if (runner === jest || runner === vitest) {
+    it('classifies the failures of `expect`', async () => {
+      const project = createSuite(`
+        expect.extend({ toBeLocked: () => ({ pass: false, message: () => 'not locked' }) });
+        it('resolves', () => expect(app.put()).resolves.toBe(1));
+        it('not.toThrow', () => { expect(app.verify).not.toThrow(); });
+        it('rejects', () => expect(Promise.resolve()).rejects.toThrow());
+        it('custom matcher', () => expect(1).toBeLocked());
+        it('snapshot', () => expect(1).toMatchInlineSnapshot('2'));
+        it('counts', () => { expect.assertions(1); });`);
+      const assertion = { failure: { kind: 'assertion', at: expect.any(Number) as unknown } };
+
+      expect(await runEachTest(runner, command, project)).toMatchObject({
+        resolves: { failure: { ...applicationError, line: 3 } },
+        'not.toThrow': { failure: { kind: 'error', origin: 'application' } },
+        rejects: assertion,
+        'custom matcher': assertion,
+        snapshot: assertion,
+        counts: assertion,
+      });
+    });
+  }
+
+  it.each([
+    ['passed', ''],
+    ['failed', 'assert.ok(false);'],
+  ])(
+    'holds the cleanup of a %s test beyond its timeout, despite fake timers',
+    async (status, check) => {
+      // The test's own timer removes the hold file, so the hold must leave the event loop running.
+      const project = createSuite(
+        `const fs = require('fs'), realSetTimeout = setTimeout, now = Date.now;
+      describe('lock', ${suiteOptions} () => {
+        afterEach(() => ${logCall('cleanup')});
+        it('is taken', () => {
+          fs.writeFileSync('hold', '');
+          realSetTimeout(() => {
+            fs.appendFileSync('calls.log', now() + '\\n');
+            fs.unlinkSync('hold');
+          }, ${2 * timeoutMs});
+          ${fakeTimers};
+          ${check}
+        });
+      });`,
+        { [holdFileVariable]: 'hold' },
+      );
+      const [test] = await runner.list([...command, ...(runnerCase.timeoutFlags ?? [])], project);
+
+      const { result } = await runAlone(test!, project);
+
+      expect(readLog(project)).toEqual([expect.stringMatching(/^\d+$/), 'cleanup']);
+      const releasedAt = Number(readLog(project)[0]);
+      expect(result).toMatchObject({ status, phases: [{ phase: 'clean-up' }] });
+      expect(result.phases?.[0]?.at).toBeGreaterThanOrEqual(releasedAt);
+      if (status === 'failed') expect(result.failure?.at).toBeLessThan(releasedAt);
+    },
+  );
+});
