@@ -334,7 +334,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     });
   });
 
-  it("shows the stacks of the test's testFrames goroutines, and hides the reports", async () => {
+  it("shows the stacks of the test's own goroutines, and hides the reports", async () => {
     const stacks: string[][] = [];
 
     const { result, lines } = await drive(

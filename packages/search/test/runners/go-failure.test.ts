@@ -32,7 +32,13 @@ function readFailure(
 ): TestFailure | undefined {
   const source = `func TestA(t *testing.T) {\n${body?.replace(/^/gm, '\t')}\n}\n`;
   const { cwd } = workbenchIn(
-    body === undefined ? {} : { 'a_test.go': source, 'b_test.go': helpers },
+    body === undefined
+      ? {}
+      : {
+          'a_test.go': source,
+          'b_test.go': helpers,
+          'app.go': 'logf("put: %v", err)\nmock.Send()',
+        },
   );
   const lines = ['=== RUN   TestA', ...output].flatMap((text) => text.split('\n'));
   const roots = { directory: cwd, cwd };
@@ -80,6 +86,16 @@ describe('the reported failure', () => {
     const output = [entry(2, 'EOF'), zapWarning, failLine];
 
     expect(readFailure('t.Log(err)', output)?.message).toBe('TestA failed without a message');
+  });
+
+  it('is the entry of a mock that the application called, but not of a logger', () => {
+    const output = [
+      entry(2, 'Unexpected call', 'app.go'),
+      entry(1, 'put: EOF', 'app.go'),
+      failLine,
+    ];
+
+    expect(readFailure('run()', output)?.message).toBe('Unexpected call');
   });
 
   it('is the last entry of a test file if the source is missing', () => {

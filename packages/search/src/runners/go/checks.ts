@@ -15,6 +15,7 @@ const reportingCall =
   /(?:\b(?:[bcft]|t[bt\d]|\w*[a-z]T)|\bT\(\))\.(?:(Log|Skip)|Error|Fatal)f?\((?!\))\s*(?:"([^"%\\]*))?/g;
 const assertionCall =
   /\b(?:assert|require|is|qt)\.\w+\(|(?:\b(?:Expect|Eventually|Consistently|So)|Ω|\.Assert|\.Check)\(/;
+const loggerCall = /log|print|debug|info|warn|errorf/i;
 const assertionHelper = /\b(?:assert|check|ensure|expect|must|require|verify)\w*\(/i;
 
 const errorValue = String.raw`(?:[\w.]+\.)?(?:e|err(?:[A-Z\d]\w*)?|(?!want|exp)[a-z]\w*Err|[a-z]err)|[\w.]+\.Err(?:\(\))?`;
@@ -42,9 +43,10 @@ export function findRole(location: PrintedLocation, message: string, roots: Sour
   const [role = 'unknown', ...otherRoles] = new Set(calls.map((call) => call.role));
   if (calls.length > 0) return otherRoles.length === 0 ? role : 'unknown';
   if (line === undefined) return 'unknown';
-  // The application calls a logger that the test gave it, such as `t.Logf`.
-  if (!isInTestFile(location)) return 'log';
-  return assertionHelper.test(line.code[line.index] ?? '') ? 'failure' : 'unknown';
+  const code = line.code[line.index] ?? '';
+  if (isInTestFile(location)) return assertionHelper.test(code) ? 'failure' : 'unknown';
+  // The application calls a logger that the test gave it, or a mock that may fail the test.
+  return loggerCall.test(code) ? 'log' : 'unknown';
 }
 
 /** `message` is undefined if the process ended before it printed one. */
