@@ -1,22 +1,22 @@
 // Finds the injected faults that an application does not survive.
-export { runSearch } from './whole-search.js';
+export { runSearch } from './search.js';
 export type { TestRun, OutputLine, StoredKey } from './runs/test-run.js';
-export type { Shard } from './plan/shard.js';
+export type { Shard } from './state/shard.js';
 export { outputBytesMax } from './runners/files.js';
 export { templateRunner } from './runners/template.js';
 export type { Inspector, Invocation } from './runners/runner.js';
 export type { RunOptions, TestEnvironment, DefaultPort, Hold } from './runs/test-environment.js';
 export { holdFileVariable } from './runners/runner.js';
-export type { Outcome } from './runs/examine.js';
+export type { Outcome } from './classifier/outcome.js';
 export { formatFaultId, parseFaultId } from './runs/fault-id.js';
-export type { Protocol } from './runs/protocol.js';
+export type { Protocol } from './state/protocol.js';
 export { etcdProtocol } from './etcd/protocol.js';
 export type { Finding, Findings } from './findings/findings.js';
 export { getVerdict } from './findings/verdict.js';
 export type { Verdict } from './findings/verdict.js';
 export { readAccepted, withAccepted, writeAccepted } from './findings/accepted.js';
-export { renderFindings } from './report/report.js';
-export { toReportObject } from './report/object.js';
+export { renderFindings } from './report/text.js';
+export { toReportObject } from './report/json.js';
 export { writeJunit } from './report/junit.js';
 export { writeFindingsPage } from './report/page/page.js';
 
@@ -24,7 +24,7 @@ export { writeFindingsPage } from './report/page/page.js';
 export {
   /** @deprecated Use `runSearch`. */
   runSearch as searchWhole,
-} from './whole-search.js';
+} from './search.js';
 export type {
   /** @deprecated Use `TestRun`. */
   TestRun as Attempt,
@@ -50,4 +50,4 @@ export {
 export {
   /** @deprecated Use `toReportObject`. */
   toReportObject as objectOf,
-} from './report/object.js';
+} from './report/json.js';

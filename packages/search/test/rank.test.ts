@@ -4,7 +4,7 @@ import { rankerOf } from '../src/findings/rank.js';
 import { etcdProtocol } from '../src/index.js';
 import type { TestFailure } from '../src/runners/runner.js';
 import type { TestRun } from '../src/runs/test-run.js';
-import type { Outcome } from '../src/runs/examine.js';
+import type { Outcome } from '../src/classifier/outcome.js';
 import { brokenBy, runOf } from './support/runs.js';
 
 const protocol = etcdProtocol({ canLoseLeader: true });

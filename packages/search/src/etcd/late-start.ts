@@ -1,32 +1,37 @@
-// Tells what an application did while etcd was not there yet. Refused connections leave no trace at the proxy: the time
-// of the application's end, and of its first request, tell what became of them.
+// Describes what an application did before etcd had started. Rejected connections are not in the
+// trace, so this is inferred from the time of the first request and from the end of the run.
 import { outageMs } from '@corral/witness';
+import type { TraceEvent } from '../runs/protocol-wording.js';
 import type { TestRun } from '../runs/test-run.js';
-import type { Moment } from '../runs/dialect.js';
 
-export function momentsOf({ lengthMs, isHung, outage }: TestRun): readonly [Moment, Moment] {
-  const { from = 0 } = outage ?? {};
-  const refused = { at: from, text: 'etcd refuses connections' };
-  const at = from + outageMs;
-  if (lengthMs >= at) return [refused, { at, text: 'etcd accepts connections' }];
-  const how = isHung ? 'was killed' : 'finished';
-  return [refused, { at: lengthMs, text: `the test ${how} before etcd had started` }];
+export function listLateStartEvents({ lengthMs, isHung, outage }: TestRun): readonly TraceEvent[] {
+  const outageStart = outage?.from ?? 0;
+  const outageEnd = outageStart + outageMs;
+  return [
+    { at: outageStart, text: 'etcd refuses connections' },
+    lengthMs >= outageEnd
+      ? { at: outageEnd, text: 'etcd accepts connections' }
+      : {
+          at: lengthMs,
+          text: `the test ${isHung ? 'was killed' : 'finished'} before etcd had started`,
+        },
+  ];
 }
 
 export function explainLateStart({ lengthMs, outage, seen: [first] }: TestRun): readonly string[] {
-  const { from = 0 } = outage ?? {};
+  const outageStart = outage?.from ?? 0;
   if (first !== undefined) {
-    const after = seconds(first.at - from);
-    return [`The first request arrived after ${after}, but the test still failed.`];
+    const delay = formatSeconds(first.at - outageStart);
+    return [`The first request arrived after ${delay}, but the test still failed.`];
   }
   return [
-    lengthMs < from + outageMs
-      ? `The application gave up after ${seconds(lengthMs - from)}.`
-      : `etcd was available after ${seconds(outageMs)}, but the application never sent a request.`,
+    lengthMs < outageStart + outageMs
+      ? `The application gave up after ${formatSeconds(lengthMs - outageStart)}.`
+      : `etcd was available after ${formatSeconds(outageMs)}, but the application never sent a request.`,
     'Some clients back off for a long time after a failed connection attempt. A new client connects immediately.',
   ];
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

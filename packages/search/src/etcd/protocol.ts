@@ -1,11 +1,19 @@
-// Which faults of etcd a search tries, and in which order.
+// Selects the faults that a search tries against etcd clients, and their order.
 import { ClusterError } from '@corral/kit';
-import { selectFaults, selectRaceFaults, selectSimilarFaults } from '@corral/witness';
-import type { RequestFault, RequestFaultKind, RecordedRequest } from '@corral/witness';
-import type { Protocol } from '../runs/protocol.js';
-import { signsOf } from './signs.js';
+import {
+  selectFaults,
+  selectRaceFaults,
+  selectSimilarFaults,
+  applyVocabulary,
+} from '@corral/witness';
+import type { EtcdRequestRecord, RequestFault, RequestFaultKind } from '@corral/witness';
+import { formatFaultId } from '../runs/fault-id.js';
+import type { Protocol } from '../state/protocol.js';
+import { faultEffects, isReadOrWrite } from './analysis/fault-trace.js';
+import { findRelease, isOwnedByLease, looksLikeLock } from './analysis/locks.js';
+import { etcdRules } from './rules/index.js';
 
-const unreachable: NonNullable<Protocol['unreachable']> = {
+const connectionAdvice: NonNullable<Protocol['unreachable']> = {
   said: 'The tests must read ETCD_ENDPOINTS, connect to a port that Corral listens on, or start etcd from PATH. Corral cannot inject faults into an embedded etcd or a container that the tests start.',
   remedies: [
     '--port PORT  # before the --, if the tests connect to a fixed port on localhost',
@@ -14,15 +22,15 @@ const unreachable: NonNullable<Protocol['unreachable']> = {
   ],
 };
 
-/** By how often they have exposed a bug; among the rest, those that take seconds come last. */
+/** Ordered by how often each kind has exposed a bug. Among the rest, those that take seconds come last. */
 const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
-  // They are planned only where the user has asked for them.
+  // These two are only planned with `--kill`.
   'killed-before': 1,
   'killed-after': 1,
   'answer-lost': 2,
+  'watch-ended': 2,
   refused: 3,
   'lease-expired': 3,
-  'watch-ended': 3,
   'watch-compacted': 4,
   'renewal-lost': 4,
   overtaken: 5,
@@ -31,38 +39,71 @@ const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
   'late-start': 9,
   'leader-killed': 10,
 };
+/** How many requests after the acquisition of a lock may still belong to the same call. */
+const requestsAfterLockMax = 2;
 
-/** `canLoseLeader`: enough members are left to elect another one. */
+/** `canLoseLeader` is true if enough members would be left to elect a new one. */
 export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolean }): Protocol {
-  const isPossible = ({ kind }: RequestFault): boolean => canLoseLeader || kind !== 'leader-killed';
   return {
     name: 'etcd',
     run: 'corral run',
-    choose(plain, vocabulary) {
-      const seen = plain.at(-1)?.seen ?? [];
+    choose(baselines, vocabulary) {
+      const requests = baselines.at(-1)?.seen ?? [];
+      const lockFaults = selectFaultsUnderLock(applyVocabulary(vocabulary, requests));
+      const lockFaultIds = new Set(lockFaults.map(formatFaultId));
+      const isUnderLock = (fault: RequestFault): boolean => lockFaultIds.has(formatFaultId(fault));
+      const isWanted = (fault: RequestFault): boolean =>
+        !isUnderLock(fault) && (canLoseLeader || fault.kind !== 'leader-killed');
       return {
-        cases: selectFaults(seen, vocabulary).filter(isPossible),
-        similar: selectSimilarFaults(seen, vocabulary),
-        races: selectRaceFaults(seen, vocabulary),
-        tierOf,
+        cases: [...lockFaults, ...selectFaults(requests, vocabulary).filter(isWanted)],
+        similar: selectSimilarFaults(requests, vocabulary).filter(isWanted),
+        races: selectRaceFaults(requests, vocabulary),
+        rules: etcdRules,
+        tierOf: (fault, request) => (isUnderLock(fault) ? 1 : getTier(fault, request)),
+        getErrorClass: (fault) =>
+          isUnderLock(fault) ? 'error under a lock' : getErrorClass(fault),
       };
     },
-    signsOf,
-    unreachable,
+    unreachable: connectionAdvice,
     unasked: () =>
       new ClusterError(
         'E_FAILED',
         'the tests connected to the cluster, but sent no request that a fault can be injected into',
-        {
-          remedies: ['make the application use ETCD_ENDPOINTS, not CORRAL_DIRECT_ENDPOINTS'],
-        },
+        { remedies: ['make the application use ETCD_ENDPOINTS, not CORRAL_DIRECT_ENDPOINTS'] },
       ),
   };
 }
 
-function tierOf({ kind, name }: RequestFault, request: RecordedRequest | undefined): number {
+/** Fails the requests just after each lock's first acquisition, where an error may leak the lock. */
+function selectFaultsUnderLock(requests: readonly EtcdRequestRecord[]): readonly RequestFault[] {
+  const faults = requests.flatMap((acquisition, i) => {
+    const isCandidate =
+      acquisition.count === 1 && looksLikeLock(acquisition) && !isOwnedByLease(acquisition);
+    const release = isCandidate ? findRelease(requests, acquisition) : undefined;
+    return requests
+      .slice(i + 1, release === undefined ? 0 : requests.indexOf(release))
+      .filter(isReadOrWrite)
+      .slice(0, requestsAfterLockMax)
+      .map(({ name, count, sort }): RequestFault => ({
+        name,
+        count,
+        kind: sort === 'read' ? 'answer-lost' : 'refused',
+      }));
+  });
+  return [...new Map(faults.map((fault) => [formatFaultId(fault), fault])).values()];
+}
+
+function getTier({ kind, name }: RequestFault, request: EtcdRequestRecord | undefined): number {
   const tier = tiers[kind as RequestFaultKind<'etcd'>];
-  if (request?.sort === 'read' || /^Lease(Grant|Revoke)/.test(name)) return tier + 3;
-  // The retry of a conditional write meets its own first attempt.
+  // Most clients retry these by themselves.
+  if (request?.sort === 'read' || /^Lease(Grant|Revoke)/.test(name)) return tier + 2;
+  // The retry of a conditional write runs into its own first attempt.
   return kind === 'answer-lost' && request?.answer !== undefined && / if /.test(name) ? 0 : tier;
+}
+
+/** A lost response and a rejected request look the same to the client. */
+function getErrorClass({ kind, times }: RequestFault): string | undefined {
+  const effect = faultEffects[kind as RequestFaultKind<'etcd'>];
+  if (effect === 'interleaving') return undefined;
+  return effect === 'error' && times === undefined ? effect : kind;
 }

@@ -1,71 +1,99 @@
-// Which failed runs an entry of corral-try.json accepts.
+// Decides which outcomes the entries of corral-try.json accept.
 import { getRequestClass } from '@corral/witness';
-import { formerKinds } from '../etcd/former-kinds.js';
-import { masked } from '../plan/shapes.js';
+import type { Outcome } from '../classifier/outcome.js';
 import { findFailedTests } from '../runners/output.js';
-import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
-import type { Outcome } from '../runs/examine.js';
+import { summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
-import { assertionOf } from './assertion.js';
+import { maskIds } from '../runs/request-shapes.js';
+import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
 
-/** An entry of version 2. The request has no count and no numbers: a race shows one bug at another request each time. */
+/**
+ * An entry of version 2. The request has no count and no numbers, because a race exposes the same
+ * bug at a different request each time.
+ */
 export type AcceptedFault = {
   readonly test: string;
   readonly request: string;
   readonly fault: string;
 };
 
-/** Entries of version 1 are text. In a set of both, one of version 2 is its JSON behind this mark. */
-const mark = '\0';
+/** Entries of both versions share one set of strings. A version 2 entry is its JSON after this prefix. */
+const version2Prefix = '\0';
 
-export function entryOf({ test, request, fault }: AcceptedFault): string {
-  return mark + JSON.stringify({ test, request, fault });
+/** Version 1 recorded these kinds of fault under the name of the kind that they were split from. */
+const legacyKinds: Readonly<Partial<Record<string, string>>> = { unavailable: 'no-leader' };
+
+export function encodeEntry({ test, request, fault }: AcceptedFault): string {
+  return version2Prefix + JSON.stringify({ test, request, fault });
 }
 
-export function faultIn(entry: string): AcceptedFault | undefined {
-  return entry.startsWith(mark) ? (JSON.parse(entry.slice(1)) as AcceptedFault) : undefined;
+/** Returns undefined for an entry of version 1. */
+export function decodeEntry(entry: string): AcceptedFault | undefined {
+  if (!entry.startsWith(version2Prefix)) return undefined;
+  return JSON.parse(entry.slice(version2Prefix.length)) as AcceptedFault;
 }
 
-export function faultOf({ failure, shown }: Outcome): AcceptedFault {
+export function toAcceptedFault({ failure: fault, shown: run }: Outcome): AcceptedFault {
   return {
-    test: assertionOf(shown).tests.join(', '),
-    request: masked(failure.name),
-    fault: formatFaultId(failure).replace(/^.*=/s, ''),
+    test: summarizeFailure(run).tests.join(', '),
+    request: maskIds(fault.name),
+    fault: formatFaultId(fault).replace(/^.*=/s, ''),
   };
 }
 
-export function isAcceptedIn(accepted: ReadonlySet<string>, outcome: Outcome): boolean {
-  if (accepted.has(entryOf(faultOf(outcome)))) return true;
+export function isAccepted(accepted: ReadonlySet<string>, outcome: Outcome): boolean {
+  if (accepted.has(encodeEntry(toAcceptedFault(outcome)))) return true;
+  const { shown: run } = outcome;
   const entries = [...accepted];
-  if (entries.some((entry) => hasTestsAndClass(entry, outcome))) return true;
-  // Where the file says which tests fail at this request, an id must not accept it in others.
-  const hit = findFaultedRequest(outcome.shown);
-  const namesTests =
-    hit !== undefined && entries.some((entry) => entry.endsWith(`: ${getRequestClass(hit)}`));
-  if (namesTests && outcome.shown.test !== undefined) return false;
-  return entries.some((entry) => hasId(entry, outcome));
+  if (run.test === undefined && coverFailedTests(entries, outcome)) return true;
+  const testLists = findTestLists(entries, run);
+  if (testLists.some((list) => matchesTestList(list, run))) return true;
+  // If the file says which tests fail at this request, a fault ID must not accept it in others.
+  if (testLists.length > 0 && run.test !== undefined) return false;
+  return entries.some((entry) => matchesFaultId(entry, outcome));
 }
 
-/** Version 1: `NAME#COUNT=KIND`, counted in the whole command, of which one test sends a part. */
-function hasId(entry: string, { failure, shown }: Outcome): boolean {
-  const [, name, count, kind = ''] = /^(.*)#(\d+)=([a-z-]+)$/s.exec(entry) ?? [];
+/**
+ * Version 2 entries hold test IDs, such as `shop.TestQueue`. A run of the whole command, as with
+ * `--only` without `--test`, only has the names in its output, such as `TestQueue`.
+ */
+function coverFailedTests(entries: readonly string[], outcome: Outcome): boolean {
+  const { request, fault } = toAcceptedFault(outcome);
+  const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
+  const testIds = entries
+    .flatMap((entry) => decodeEntry(entry) ?? [])
+    .filter((entry) => entry.request === request && entry.fault === fault)
+    .map(({ test }) => splitWords(test));
+  const names = summarizeFailure(outcome.shown).tests;
+  const isSubtest = (name: string): boolean => names.some((other) => name.startsWith(`${other}/`));
+  const hasEntry = (name: string): boolean =>
+    testIds.some((id) => splitWords(name).every((word) => id.includes(word)));
+  return names.length > 0 && names.every((name) => isSubtest(name) || hasEntry(name));
+}
+
+/** Version 1 has entries of the form `TEST, TEST: REQUEST CLASS`, which accept any kind of fault. */
+function findTestLists(entries: readonly string[], run: TestRun): readonly string[] {
+  const request = findFaultedRequest(run);
+  if (request === undefined) return [];
+  const suffix = `: ${getRequestClass(request)}`;
+  return entries.flatMap((entry) => (entry.endsWith(suffix) ? entry.slice(0, -suffix.length) : []));
+}
+
+function matchesTestList(list: string, run: TestRun): boolean {
+  const names = findFailedTests(getOutputLines(run)).toSorted();
+  if (names.length === 0) return false;
+  if (run.test === undefined) return list === names.join(', ');
+  return names.every((name) => `, ${list}, `.includes(`, ${name}, `));
+}
+
+/** Version 1 also has fault IDs. They count the requests of the whole command, of which one test sends a part. */
+function matchesFaultId(entry: string, outcome: Outcome): boolean {
+  const [, name, count, kind] = /^(.*)#(\d+)=([a-z-]+)$/s.exec(entry) ?? [];
   if (name === undefined) return false;
-  const wanted = formatFaultId(failure).replace(/^.*=/s, '');
-  const isKind = kind === wanted || kind === formerKinds[wanted];
-  if (shown.test === undefined) {
-    return isKind && name === failure.name && Number(count) === failure.count;
-  }
-  return isKind && masked(name) === masked(failure.name) && Number(count) >= failure.count;
-}
-
-/** Version 1: `TEST, TEST: CLASS OF THE REQUEST`, with the names in the runner's output, for any kind of fault. */
-function hasTestsAndClass(entry: string, { shown }: Outcome): boolean {
-  const hit = findFaultedRequest(shown);
-  const end = hit && `: ${getRequestClass(hit)}`;
-  if (end === undefined || !entry.endsWith(end)) return false;
-  const tests = findFailedTests(getOutputLines(shown)).toSorted();
-  const names = entry.slice(0, -end.length);
-  if (tests.length === 0) return false;
-  if (shown.test === undefined) return names === tests.join(', ');
-  return tests.every((test) => `, ${names}, `.includes(`, ${test}, `));
+  const { failure: fault, shown: run } = outcome;
+  const actualKind = toAcceptedFault(outcome).fault;
+  if (kind !== actualKind && kind !== legacyKinds[actualKind]) return false;
+  if (run.test === undefined) return name === fault.name && Number(count) === fault.count;
+  return maskIds(name) === maskIds(fault.name) && Number(count) >= fault.count;
 }

@@ -1,4 +1,5 @@
-// corral-try.json: findings and runs to review that are known, and fail no further search.
+// Reads and writes corral-try.json, which lists known findings and runs to review so that they do
+// not fail later searches.
 import { writeFileSync } from 'node:fs';
 import {
   ClusterError,
@@ -8,12 +9,12 @@ import {
   shellQuote,
   systemErrorCode,
 } from '@corral/kit';
-import { entryOf, faultIn, faultOf } from './accepted-entries.js';
+import { decodeEntry, encodeEntry, toAcceptedFault } from './accepted-entries.js';
 import type { AcceptedFault } from './accepted-entries.js';
-import { outcomesOf } from './findings.js';
+import { listOutcomes } from './findings.js';
 import type { Finding, Findings } from './findings.js';
 
-/** Version 1 has `accepted` alone. Version 2 keeps such entries, and adds `faults`. */
+/** Version 1 only has `accepted`. Version 2 keeps those entries, and adds `faults`. */
 type AcceptedFile = {
   readonly version: number;
   readonly accepted?: readonly string[];
@@ -22,10 +23,10 @@ type AcceptedFile = {
 
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** None where there is no such file. Throws ClusterError E_CONFIG. */
+/** Returns an empty set if the file does not exist. Throws ClusterError E_CONFIG. */
 export function readAccepted(path: string): ReadonlySet<string> {
   try {
-    return new Set(entriesIn(JSON.parse(decodeText(readLimitedSync(path, fileBytesMax)))));
+    return new Set(parseEntries(JSON.parse(decodeText(readLimitedSync(path, fileBytesMax)))));
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return new Set();
     throw new ClusterError(
@@ -41,42 +42,46 @@ export function readAccepted(path: string): ReadonlySet<string> {
   }
 }
 
-function entriesIn(json: unknown): readonly string[] {
+function parseEntries(json: unknown): readonly string[] {
   const { version, accepted, faults } = (json ?? {}) as Partial<AcceptedFile>;
   if (typeof version === 'number' && version > 2) {
     throw new Error(`it has version ${version}, which needs a newer Corral`);
   }
   if (version !== 1 && version !== 2) throw new Error('"version" must be 1 or 2');
-  const isText = (one: unknown): boolean => typeof one === 'string';
-  if (!isListOf(version === 2 ? (accepted ?? []) : accepted, isText)) {
+  const isString = (value: unknown): boolean => typeof value === 'string';
+  if (!isListOf(version === 2 ? (accepted ?? []) : accepted, isString)) {
     throw new Error('"accepted" is not a list of strings');
   }
-  const isFault = (one: unknown): boolean => {
-    const { test, request, fault } = (one ?? {}) as Partial<AcceptedFault>;
-    return [test, request, fault].every(isText);
+  const isFault = (value: unknown): boolean => {
+    const { test, request, fault } = (value ?? {}) as Partial<AcceptedFault>;
+    return [test, request, fault].every(isString);
   };
   if (version === 2 && !isListOf(faults, isFault)) {
     throw new Error('"faults" is not a list of objects with "test", "request" and "fault"');
   }
-  return [...(accepted ?? []), ...(version === 2 ? (faults ?? []) : []).map(entryOf)];
+  return [...(accepted ?? []), ...(version === 2 ? (faults ?? []) : []).map(encodeEntry)];
 }
 
-function isListOf(list: unknown, fits: (one: unknown) => boolean): boolean {
-  return Array.isArray(list) && list.every(fits);
+function isListOf(list: unknown, isValid: (value: unknown) => boolean): boolean {
+  return Array.isArray(list) && list.every(isValid);
 }
 
-/** Accepted before, and found now. */
-export function writeAccepted(path: string, before: ReadonlySet<string>, now: Findings): void {
-  const found = [...now.findings, ...now.toReview].flatMap(outcomesOf).map(faultOf);
-  const entries = [...new Set([...before, ...found.map(entryOf)])].sort();
-  const accepted = entries.filter((entry) => faultIn(entry) === undefined);
-  const faults = entries.flatMap((entry) => faultIn(entry) ?? []);
+/** Writes the entries that were already accepted, and adds the findings and runs to review. */
+export function writeAccepted(path: string, previous: ReadonlySet<string>, result: Findings): void {
+  const added = [...result.findings, ...result.toReview].flatMap(listOutcomes).map(toAcceptedFault);
+  const entries = [...new Set([...previous, ...added.map(encodeEntry)])].sort();
+  const accepted = entries.filter((entry) => decodeEntry(entry) === undefined);
+  const faults = entries.flatMap((entry) => decodeEntry(entry) ?? []);
   const file: AcceptedFile = { version: 2, ...(accepted.length > 0 && { accepted }), faults };
   writeFileSync(path, `${JSON.stringify(file, null, 2)}\n`);
 }
 
-/** As a search sees them after `writeAccepted`. */
-export function withAccepted(found: Findings): Findings {
-  const accept = (one: Finding): Finding => ({ ...one, isAccepted: true });
-  return { ...found, findings: found.findings.map(accept), toReview: found.toReview.map(accept) };
+/** Returns the result as a search would report it after `writeAccepted`. */
+export function withAccepted(result: Findings): Findings {
+  const accept = (finding: Finding): Finding => ({ ...finding, isAccepted: true });
+  return {
+    ...result,
+    findings: result.findings.map(accept),
+    toReview: result.toReview.map(accept),
+  };
 }

@@ -1,129 +1,232 @@
-// What a whole search has found.
+// The result of a search: its outcomes by category, with findings grouped by their cause.
 import type { RequestFault } from '@corral/witness';
-import type { Aside } from '../plan/subject.js';
+import { isSilent } from '../classifier/outcome.js';
+import type {
+  Category,
+  Classification,
+  ClassifiedOutcome,
+  Outcome,
+} from '../classifier/outcome.js';
+import { isSuspect } from '../classifier/statistics.js';
 import type { TestRun } from '../runs/test-run.js';
-import { isSilent, isSuspect } from '../runs/examine.js';
-import type { Outcome } from '../runs/examine.js';
-import { isAcceptedIn } from './accepted-entries.js';
-import { groupsOf } from './alike.js';
-import { rankingBy, strictRanker } from './rank.js';
-import type { Ranker, Ranking } from './rank.js';
+import { isAccepted } from './accepted-entries.js';
+import { groupByCause } from './causes.js';
 
-/** Runs in which the same assertion fails, or the same data ends differently. */
+/** A group of outcomes with the same cause. A run to review has this type, too. */
 export type Finding = {
+  /** The outcome that represents the group. */
   readonly outcome: Outcome;
-  /** Others that say the same. */
+  /** The other outcomes of the group. */
   readonly alike: readonly Outcome[];
-  readonly ranking: Ranking;
-  /** The application passed the error up, where it survives most others. */
+  readonly ranking: Classification;
+  /** @deprecated Always false. */
   readonly givesUp: boolean;
   readonly isAccepted: boolean;
 };
 
 /** `test` is undefined for the whole command. */
-export type Untried = RequestFault & { readonly test?: string | undefined };
+export type UntriedFault = RequestFault & { readonly test?: string | undefined };
+
+/** Why a test gets no faults, or no further ones. */
+export type Exclusion = {
+  readonly reason:
+    | 'fails-alone'
+    | 'flaky'
+    | 'racy'
+    | 'retried'
+    | 'skipped'
+    | 'not-run'
+    | 'too-slow';
+  /** The run that shows the reason. */
+  readonly shown: TestRun;
+};
 
 export type Coverage = {
-  /** Undefined where the whole command is the unit. */
+  /** Undefined if the whole command ran as a single test. */
   readonly runner: string | undefined;
-  /** The tests and faults are those of one shard. */
+  /** Whether the counts describe only one shard. */
   readonly isShard: boolean;
   readonly tests: number;
-  /** They were hit by a fault. */
+  /** The number of tests that a fault was injected into. */
   readonly faulted: number;
-  /** They pass, and send no request of their own. */
+  /** The number of passing tests that send no request of their own. */
   readonly idle: number;
-  /** The time was over before their baseline run had ended. */
+  /** The number of tests that got no fault only because all of theirs were redundant. They count as covered. */
+  readonly redundant?: number;
+  /** The tests whose baseline run had not finished when time ran out. */
   readonly unrun: readonly (string | undefined)[];
-  readonly setAside: readonly Aside[];
-  /** Faults that had a run, whatever its outcome: the count in the progress lines. */
+  /** The excluded tests. */
+  readonly setAside: readonly Exclusion[];
+  /** The number of faults that had a run, whatever its outcome: the count in the progress lines. */
   readonly tried?: number;
-  /** The user stopped the search, so more time would not have helped. */
+  /** Whether the user stopped the search, in which case more time would not have helped. */
   readonly isInterrupted?: boolean;
   readonly spentMs: number;
-  /** What a complete search would take. Faults at similar requests count once all others have been tried. */
+  /** The estimated length of a complete search. Faults on similar requests count once all others have been tried. */
   readonly completeMs: number;
 };
 
 export type Findings = {
   readonly findings: readonly Finding[];
+  /** The runs to review, with the most likely bugs first. */
   readonly toReview: readonly Finding[];
   /** The test failed with the injected error. */
   readonly passedUp: readonly Outcome[];
+  /** The test failed because it observed the fault's own effect, or did not wait for the recovery. */
+  readonly expected?: readonly Outcome[];
   readonly survived: readonly Outcome[];
-  /** The test passed, and the fault may have hit one of its own requests. */
+  /** The test passed, but ended before a rule could tell whether the application recovers. */
+  readonly undecided?: readonly Outcome[];
+  /** The test skipped itself after the fault. */
+  readonly skipped?: readonly Outcome[];
+  /** The test passed, but the faulted request may have come from the test code. */
   readonly unattributed: readonly Outcome[];
-  /** The runs do not prove the fault to be the cause. Those that suggest it are to review, too. */
+  /** The runs do not prove that the fault is the cause. Those that suggest it are also in `toReview`. */
   readonly unclear: readonly Outcome[];
+  /** The fault was not injected. */
   readonly missed: readonly Outcome[];
-  /** There was no time for them. */
-  readonly untried: readonly Untried[];
-  /** The same for requests like those that were tried. */
-  readonly similar: readonly Untried[];
-  /** They hit, or would have hit, requests that the test itself seems to send. */
+  /** The faults for which there was no time. */
+  readonly untried: readonly UntriedFault[];
+  /** The untried faults on requests that resemble ones that were tried. */
+  readonly similar: readonly UntriedFault[];
+  /** The faults that were not tried because the same kind of request had already propagated its error twice. */
+  readonly redundant?: readonly UntriedFault[];
+  /** The faults on requests that seem to come from the test code, whether they were tried or not. */
   readonly ofTest: readonly RequestFault[];
-  /** Every test that got faults is flaky. */
+  /** The outcomes of the faults in `ofTest` that were tried. */
+  readonly testRequests?: readonly Outcome[];
+  /** Whether every test that got faults is flaky. */
   readonly failsAlone: boolean;
-  /** Each ended the search on one stage. */
+  /** The errors that each ended the search in one test environment. */
   readonly problems: readonly Error[];
-  /** A baseline run, to compare with a run that has none of its own. */
+  /** A baseline run, for comparison with runs that have none of their own. */
   readonly plain?: TestRun;
   readonly coverage?: Coverage;
 };
 
-type Rest = Partial<
-  Pick<Findings, 'similar' | 'ofTest' | 'failsAlone' | 'problems' | 'plain' | 'coverage'>
-> & { readonly rank?: Ranker };
+type SearchDetails = Partial<
+  Pick<
+    Findings,
+    | 'untried'
+    | 'similar'
+    | 'redundant'
+    | 'ofTest'
+    | 'failsAlone'
+    | 'problems'
+    | 'plain'
+    | 'coverage'
+  >
+>;
 
-export function findingsOf(
-  outcomes: readonly Outcome[],
-  untried: readonly Untried[],
+/** These rules only say that the test failed, so their runs are reviewed last. */
+const unspecificRules = new Set(['timed-out', 'short-wait', 'unknown-sender', 'unexplained']);
+
+/** `outcomes` has one element for each fault that was tried. */
+export function collectFindings(
+  outcomes: readonly ClassifiedOutcome[],
   accepted: ReadonlySet<string>,
-  { rank = strictRanker, ...rest }: Rest = {},
+  details: SearchDetails = {},
 ): Findings {
-  const of = (verdict: Outcome['verdict']): readonly Outcome[] =>
-    outcomes.filter((one) => one.verdict === verdict);
-  const failed = [...of('broken'), ...of('unclear')];
-  const passedUp = new Set(failed.filter((one) => rank(one).rank === 'passed-up'));
-  const telling = failed.filter(
-    (one) => !passedUp.has(one) && (one.verdict === 'broken' || isSuspect(one)),
-  );
-  // A difference that was seen once counts only beside a finding that has it, too.
-  const once = new Set(failed.filter((one) => isSilent(one) && !telling.includes(one)));
-  const all = groupsOf([...telling, ...once], rank).filter(([first]) => !once.has(first));
-  const groups = all.map(([outcome, ...others]): Finding => {
-    const ranked = rank(outcome);
-    // Proven ones come first, and prove those in which the same assertion fails.
-    const isOpen = ranked.rank === 'finding' && outcome.verdict !== 'broken';
-    const ranking = isOpen ? unconfirmed : ranked;
-    const alike = others.filter((one) => ranking.rank === 'finding' || !once.has(one));
-    const isAccepted = [outcome, ...alike].every((one) => isAcceptedIn(accepted, one));
-    return { outcome, alike, ranking, givesUp: ranking.evidence === 'gave-up', isAccepted };
-  });
+  const select = (...categories: Category[]): readonly ClassifiedOutcome[] =>
+    outcomes.filter(({ classification }) => categories.includes(classification.rank));
+  const reportable = select('finding', 'to-review');
+  const groups = groupOutcomes(reportable, accepted);
   const findings = groups.filter(({ ranking }) => ranking.rank === 'finding');
-  const proven = new Set(findings.flatMap(outcomesOf));
+  const confirmed = new Set(findings.flatMap(listOutcomes));
+  const testRequests = select('test-request');
   return {
-    findings,
-    toReview: groups.filter(({ ranking }) => ranking.rank === 'to-review'),
-    passedUp: [...passedUp],
-    survived: of('survived').filter(({ sender }) => sender !== 'unknown'),
-    unattributed: of('survived').filter(({ sender }) => sender === 'unknown'),
-    unclear: of('unclear').filter((one) => !passedUp.has(one) && !proven.has(one)),
-    missed: of('missed'),
-    untried,
+    untried: [],
     similar: [],
-    ofTest: [],
+    redundant: [],
     failsAlone: false,
     problems: [],
-    ...rest,
+    ...details,
+    findings,
+    toReview: groups.filter(({ ranking }) => ranking.rank === 'to-review').sort(compareForReview),
+    passedUp: select('passed-up'),
+    expected: select('expected'),
+    survived: select('survived'),
+    undecided: select('undecided'),
+    skipped: select('skipped'),
+    unattributed: select('unattributed'),
+    unclear: reportable.filter((outcome) => !isConfirmed(outcome) && !confirmed.has(outcome)),
+    missed: select('missed'),
+    ofTest: [...testRequests.map(({ failure }) => failure), ...(details.ofTest ?? [])],
+    testRequests,
   };
 }
 
-export function outcomesOf({ outcome, alike }: Finding): readonly Outcome[] {
+export function listOutcomes({ outcome, alike }: Finding): readonly Outcome[] {
   return [outcome, ...alike];
 }
 
-const unconfirmed = rankingBy(
-  'unconfirmed',
-  'this looks like a bug, but there were too few runs to confirm that the fault is the cause',
-);
+export function isNew(finding: Finding): boolean {
+  return !finding.isAccepted;
+}
+
+/** Returns the unclear outcomes that are not part of a run to review. */
+export function listInconclusive({ unclear, toReview }: Findings): readonly Outcome[] {
+  const reviewed = new Set(toReview.flatMap(listOutcomes));
+  return unclear.filter((outcome) => !reviewed.has(outcome));
+}
+
+/** Returns the faults on the test's own requests that had no run. */
+export function listUntriedTestFaults({
+  ofTest,
+  testRequests = [],
+}: Findings): readonly RequestFault[] {
+  return ofTest.slice(testRequests.length);
+}
+
+function groupOutcomes(
+  outcomes: readonly ClassifiedOutcome[],
+  accepted: ReadonlySet<string>,
+): readonly Finding[] {
+  // The first outcome of a group represents it. If it is confirmed, it confirms the others.
+  const credible = outcomes.filter(isCredible).sort((a, b) => rateEvidence(b) - rateEvidence(a));
+  // A difference in the objects that was seen once only counts next to a finding that has it, too.
+  const rare = outcomes.filter((outcome) => isSilent(outcome) && !isCredible(outcome));
+  return groupByCause([...credible, ...rare])
+    .filter(([first]) => isCredible(first))
+    .map(([outcome, ...others]) => {
+      const ranking = rankGroup(outcome);
+      const alike = ranking.rank === 'finding' ? others : others.filter(isCredible);
+      const areAccepted = [outcome, ...alike].every((member) => isAccepted(accepted, member));
+      return { outcome, alike, ranking, givesUp: false, isAccepted: areAccepted };
+    });
+}
+
+function isConfirmed({ verdict }: Outcome): boolean {
+  return verdict === 'broken';
+}
+
+/** The statistics count failures, so they do not apply to a suspicious trace in a passing run. */
+function isCredible(outcome: Outcome): boolean {
+  const isTraceOnly = outcome.shown.code === 0 && !isSilent(outcome);
+  return isConfirmed(outcome) || isTraceOnly || isSuspect(outcome);
+}
+
+function rateEvidence(outcome: ClassifiedOutcome): number {
+  const { evidence: rule, proof = [] } = outcome.classification;
+  const specificity = proof.length > 0 ? 2 : Number(rule !== 'test-failed');
+  return (isConfirmed(outcome) ? 3 : 0) + specificity;
+}
+
+function rankGroup(outcome: ClassifiedOutcome): Classification {
+  const { classification } = outcome;
+  const { rank: category, evidence: rule, said: message } = classification;
+  if (category !== 'finding' || isConfirmed(outcome)) return classification;
+  const doubt = `This looks like a bug (${rule}), but there were too few runs to confirm that the fault is the cause.`;
+  return {
+    ...classification,
+    rank: 'to-review',
+    evidence: 'unconfirmed',
+    said: `${message} ${doubt}`.trimStart(),
+  };
+}
+
+function compareForReview(a: Finding, b: Finding): number {
+  const isUnspecific = ({ ranking }: Finding): number =>
+    Number(unspecificRules.has(ranking.evidence));
+  return isUnspecific(a) - isUnspecific(b) || b.alike.length - a.alike.length;
+}

@@ -1,117 +1,139 @@
-// What a search has shown, as its exit code, its reports and its page say alike.
+// The overall verdict of a search, which the exit code and all reports share.
 import { pluralize } from '@corral/kit';
-import { isSuspect } from '../runs/examine.js';
-import { outcomesOf } from './findings.js';
+import { isNew, listInconclusive, listOutcomes, listUntriedTestFaults } from './findings.js';
 import type { Finding, Findings } from './findings.js';
 
-/** `untested`: the runs do not allow to call the application safe. `passed-up`: no bug, but not every fault was survived. */
+/**
+ * `untested`: the runs do not show that the application is safe. `passed-up`: no bug was found, but
+ * some faults made a test fail in an expected way.
+ */
 export type Verdict = 'broken' | 'survived' | 'passed-up' | 'untested';
 
-/** Accepted findings break nothing any more. */
-export function getVerdict(found: Findings): Verdict {
-  return judge(found).verdict;
+/** Accepted findings do not make the verdict `broken`. */
+export function getVerdict(result: Findings): Verdict {
+  return explainVerdict(result).verdict;
 }
 
-/** The verdict, and the same in a sentence. */
-export function judge(found: Findings): { readonly verdict: Verdict; readonly said: string } {
-  const { findings, passedUp } = found;
-  const fresh = findings.filter(isFresh);
-  const clear = clearIn(found);
-  if (fresh.length > 0) {
-    const faults = `${faultsIn(fresh)} of ${pluralize(clear, 'fault')}`;
-    return {
-      verdict: 'broken',
-      said: `${pluralize(fresh.length, 'finding')}, caused by ${faults}`,
-    };
+export function explainVerdict(result: Findings): {
+  readonly verdict: Verdict;
+  readonly headline: string;
+} {
+  const { passedUp, expected = [] } = result;
+  const findings = result.findings.filter(isNew);
+  if (findings.length > 0) {
+    const faults = `${countFaults(findings)} of ${pluralize(countTried(result), 'fault')}`;
+    const headline = `${pluralize(findings.length, 'finding')}, caused by ${faults}`;
+    return { verdict: 'broken', headline };
   }
-  const doubt = doubtIn(found, clear);
-  if (doubt !== undefined) return { verdict: 'untested', said: doubt };
-  return { verdict: passedUp.length > 0 ? 'passed-up' : 'survived', said: calmIn(found, clear) };
+  const doubt = describeDoubt(result);
+  if (doubt !== undefined) return { verdict: 'untested', headline: doubt };
+  const verdict = passedUp.length + expected.length > 0 ? 'passed-up' : 'survived';
+  return { verdict, headline: describeSuccess(result) };
 }
 
-/** How many faults produced a result. */
-export function clearIn({ findings, toReview, survived, passedUp }: Findings): number {
-  return survived.length + passedUp.length + faultsIn(findings) + faultsIn(toReview);
+/** Returns the number of faults that had a run, which is the count in the progress lines. */
+export function countTried(result: Findings): number {
+  const { missed, unattributed, skipped = [], testRequests = [] } = result;
+  const others = [listInconclusive(result), missed, unattributed, skipped, testRequests];
+  return countResults(result) + others.flat().length;
 }
 
-export function isFresh({ isAccepted }: Finding): boolean {
-  return !isAccepted;
+function countResults(result: Findings): number {
+  const { findings, toReview, survived, passedUp, expected = [], undecided = [] } = result;
+  const ungrouped = [survived, passedUp, expected, undecided].flat();
+  return ungrouped.length + countFaults([...findings, ...toReview]);
 }
 
-/** Why it is no success; undefined where it is one. */
-function doubtIn(found: Findings, clear: number): string | undefined {
-  const { findings, toReview, missed, untried, failsAlone, problems, coverage } = found;
+function countFaults(findings: readonly Finding[]): number {
+  return findings.flatMap(listOutcomes).length;
+}
+
+/** Counts the tried faults and those that should have been, which excludes similar and redundant ones. */
+function countPlanned(result: Findings): number {
+  return countTried(result) + result.untried.length + listUntriedTestFaults(result).length;
+}
+
+function countUncheckedTests({ coverage }: Findings): number {
+  const { unrun = [], setAside: exclusions = [] } = coverage ?? {};
+  const unchecked = exclusions.filter(({ reason }) => reason !== 'skipped' && reason !== 'racy');
+  return unrun.length + unchecked.length;
+}
+
+/** Returns why a search without new findings is not a success, or undefined if it is one. */
+function describeDoubt(result: Findings): string | undefined {
+  const { findings, missed, failsAlone, problems, coverage } = result;
   const [problem] = problems;
   if (problem !== undefined) return `No result: the search was aborted: ${problem.message}`;
-  const open = faultsIn(toReview.filter(isFresh));
-  if (open > 0) return `No findings, but ${pluralize(open, 'run')} to review`;
-  if (clear === 0) return whyNothing(found);
+  const toReview = result.toReview.filter(isNew);
+  if (toReview.length > 0) {
+    const faults = countFaults(toReview);
+    const cause = faults > toReview.length ? `, caused by ${faults} faults` : '';
+    return `No findings, but ${pluralize(toReview.length, 'run')} to review${cause}`;
+  }
+  const results = countResults(result);
+  if (results === 0) return describeLackOfResults(result);
   if (failsAlone && findings.length === 0) {
     return 'Your tests are flaky, and reordering their requests did not reveal the cause';
   }
-  // Where nobody could come first, there was nothing to survive.
-  const gone = missed.filter(({ failure }) => failure.kind !== 'overtaken');
-  const faults = unclearIn(found) + gone.length + untried.length + leftOutIn(found);
-  const tests = unknownTestsIn(found);
-  if (faults <= clear && tests <= (coverage?.faulted ?? 0)) return undefined;
-  if (faults === 0)
-    return `Not enough coverage: no findings, but ${pluralize(tests, 'test')} could not be checked`;
-  const more = tests === 0 ? '' : `, and ${pluralize(tests, 'test')} could not be checked`;
-  return `Not enough coverage: no findings, but only ${clear} of ${clear + faults} faults produced a result${more}`;
+  const planned = countPlanned(result);
+  // A request that no other request could overtake leaves nothing untested.
+  const withoutRace = missed.filter(({ failure }) => failure.kind === 'overtaken').length;
+  const openFaults = planned - results - withoutRace;
+  const uncheckedTests = countUncheckedTests(result);
+  const coveredTests = (coverage?.faulted ?? 0) + (coverage?.redundant ?? 0);
+  if (openFaults <= results && uncheckedTests <= coveredTests) return undefined;
+  const gaps = [
+    ...(openFaults > 0 ? [`only ${results} of ${planned} faults produced a result`] : []),
+    ...(uncheckedTests > 0 ? [`${pluralize(uncheckedTests, 'test')} could not be checked`] : []),
+  ];
+  return `Not enough coverage: no findings, but ${gaps.join(', and ')}`;
 }
 
-function calmIn(found: Findings, clear: number): string {
-  const { findings, toReview, survived, passedUp, missed, untried, similar } = found;
-  const known = faultsIn([...findings, ...toReview]);
-  if (known > 0)
-    return `No new findings: the tests fail with ${pluralize(known, 'accepted fault')}`;
-  const all =
-    clear + unclearIn(found) + missed.length + untried.length + similar.length + leftOutIn(found);
-  const isWhole = clear === all && unknownTestsIn(found) === 0;
-  const were = clear === 1 ? 'was' : 'were';
-  const tried = `the ${pluralize(clear, 'fault')} that ${were} tried${clear < all ? ` (out of ${all})` : ''}`;
-  const which = isWhole ? (all === 1 ? 'the fault' : `all ${all} faults`) : tried;
-  if (passedUp.length === 0) return `Your application survived ${which}`;
-  return `No findings with ${which}: ${survived.length} survived, ${passedUp.length} propagated to the tests`;
-}
-
-function whyNothing(found: Findings): string {
-  const { missed, coverage } = found;
-  if (unclearIn(found) > 0) return 'All runs with a fault were inconclusive';
-  if (leftOutIn(found) > 0)
+function describeLackOfResults(result: Findings): string {
+  const { missed, ofTest, unattributed, skipped = [], untried, coverage } = result;
+  if (listInconclusive(result).length > 0) return 'All runs with a fault were inconclusive';
+  if (skipped.length > 0) return 'No result: the test skipped itself after the fault';
+  if (ofTest.length + unattributed.length > 0) {
     return 'Corral could not confirm that any fault hit a request from the operator';
+  }
   if (missed.length === 0) {
-    const isDone = coverage?.unrun.length === 0 && found.untried.length === 0;
-    if (coverage?.isShard === true && isDone)
+    if (coverage?.isShard === true && coverage.unrun.length + untried.length === 0) {
       return 'This shard has no faults to try: use fewer shards';
-    const isCut = coverage !== undefined && coverage.unrun.length === coverage.tests;
-    const why = coverage?.isInterrupted === true ? 'the search was interrupted' : 'time ran out';
-    return `No fault was tried${isCut ? `: ${why} before the first run finished` : ''}`;
+    }
+    if (coverage === undefined || coverage.unrun.length < coverage.tests) {
+      return 'No fault was tried';
+    }
+    const reason =
+      coverage.isInterrupted === true ? 'the search was interrupted' : '--time ran out';
+    return `No fault was tried: ${reason} before the first run finished`;
   }
-  const problems = missed.map(({ shown }) => shown.seen.find(({ problem }) => problem)?.problem);
-  if (!problems.includes(undefined))
+  const runs = missed.map(({ shown }) => shown);
+  const problems = runs.map(({ seen }) => seen.find(({ problem }) => problem)?.problem);
+  if (!problems.includes(undefined)) {
     return `No fault was injected: ${[...new Set(problems)].join('; ')}`;
-  if (missed.every(({ shown }) => shown.code !== 0)) {
-    return 'No fault was injected: the tests failed first';
   }
+  if (runs.every(({ code }) => code !== 0)) return 'No fault was injected: the tests failed first';
   return `Your application did not send the request${missed.length === 1 ? '' : 's'}, so no fault was injected`;
 }
 
-function unknownTestsIn({ coverage }: Findings): number {
-  const lost = coverage?.setAside.filter(({ reason }) => reason !== 'skipped' && reason !== 'racy');
-  return (coverage?.unrun.length ?? 0) + (lost?.length ?? 0);
-}
-
-/** Their requests may be the test's, and may as well be the operator's. */
-function leftOutIn({ ofTest, unattributed }: Findings): number {
-  return ofTest.length + unattributed.length;
-}
-
-/** The others are to review. */
-function unclearIn({ unclear }: Findings): number {
-  return unclear.filter((one) => !isSuspect(one)).length;
-}
-
-function faultsIn(findings: readonly Finding[]): number {
-  return findings.flatMap(outcomesOf).length;
+function describeSuccess(result: Findings): string {
+  const { survived, passedUp, expected = [], undecided = [], similar, redundant = [] } = result;
+  const accepted = countFaults([...result.findings, ...result.toReview]);
+  if (accepted > 0) {
+    return `No new findings: the tests fail with ${pluralize(accepted, 'accepted fault')}`;
+  }
+  const tried = countTried(result);
+  const total = countPlanned(result) + similar.length + redundant.length;
+  const all = total === 1 ? 'the fault' : `all ${total} faults`;
+  const some = `the ${pluralize(tried, 'fault')} that ${tried === 1 ? 'was' : 'were'} tried`;
+  const complete = countUncheckedTests(result) === 0 ? all : some;
+  const faults = tried < total ? `${some} (out of ${total})` : complete;
+  if (survived.length === tried) return `Your application survived ${faults}`;
+  const counts = Object.entries({
+    undecided: undecided.length,
+    'without a result': tried - countResults(result),
+    'failed a test as expected': expected.length,
+    'propagated to the tests': passedUp.length,
+  }).flatMap(([label, count]) => (count === 0 ? [] : `${count} ${label}`));
+  return `No findings with ${faults}: ${survived.length} survived, ${counts.join(', ')}`;
 }

@@ -1,179 +1,195 @@
-// How the objects of a run with a fault differ from those of its baseline runs. What differs among those is masked.
+// Compares the objects of a faulted run with those of its baseline runs. Anything that also differs
+// between the baseline runs is ignored.
+import type { Difference } from '../classifier/outcome.js';
 import type { TestRun } from '../runs/test-run.js';
-import type { Difference } from '../runs/examiner.js';
-import { isMinor, longerHistoriesIn } from './minor.js';
-import { objectsAt, unset, wordsIn } from './objects.js';
-import type { Family, Fields } from './objects.js';
-import { checkTimeOf, sameTimeIn, stepsOf } from './timeline.js';
+import { isMinorChange, matchLongerHistories } from './minor-changes.js';
+import { findStableWords, takeSnapshot, unset } from './objects.js';
+import type { Fields, ObjectGroup, Snapshot } from './objects.js';
+import { countTestSteps, findCheckTime, findMatchingTime } from './timeline.js';
 
 export type ObjectDifference = Difference & {
-  /** Time would not undo it: an object was created or deleted once too often. */
+  /** Whether an object was created or deleted too often, which waiting cannot undo. */
   readonly isSurplus: boolean;
 };
 
-const none: Omit<Family, 'kind'> = {
-  alive: [],
+type GroupDifference = Omit<ObjectDifference, 'object'>;
+
+const emptyGroup: ObjectGroup = {
+  kind: '',
+  existing: [],
   created: 0,
   deleted: 0,
   peak: 0,
-  hasHad: () => false,
+  hasHadValue: () => false,
 };
 
-export const duplicateSaid = 'The operator created more objects than it does without the fault.';
+/** Returns undefined if the objects of the run, or of all baseline runs, are unknown. */
+export function findDifferences(
+  run: TestRun,
+  baselines: readonly TestRun[],
+): readonly ObjectDifference[] | undefined {
+  const comparable = baselines.filter(({ changes }) => changes !== undefined);
+  const unpaused = comparable.filter(({ pause }) => pause === undefined);
+  if (run.changes === undefined || unpaused.length === 0) return undefined;
+  const stableWords = findStableWords(unpaused);
+  const steps = countTestSteps(run);
+  // The operator gets further in a paused baseline run. That does not make a field random, but a
+  // state that such a run reaches is harmless.
+  const comparisons = comparable
+    .filter(({ pause }) => pause?.afterWrites === steps)
+    .filter((paused) => countTestSteps(paused) >= steps)
+    .map((paused) => compareRuns(run, [paused], stableWords));
+  return compareRuns(run, unpaused, stableWords).filter((difference) =>
+    comparisons.every((differences) => includesDifference(differences, difference)),
+  );
+}
 
 export function isDuplicate({ isSurplus, isMinor }: ObjectDifference): boolean {
   return isSurplus && !isMinor;
 }
 
-/** The same kind of harm to the same object, whatever the values. */
-export function isIn(found: readonly Difference[], { key, object }: Difference): boolean {
-  return found.some((one) => one.key === key && one.object === object);
+/** Whether the list has the same kind of difference for the same object, regardless of the values. */
+export function includesDifference(
+  differences: readonly Difference[],
+  { key, object }: Difference,
+): boolean {
+  return differences.some((other) => other.key === key && other.object === object);
 }
 
-/** Undefined where the objects of the runs are not known. */
-export function differencesOf(
-  run: TestRun,
-  all: readonly TestRun[],
-): readonly ObjectDifference[] | undefined {
-  const known = all.filter(({ changes }) => changes !== undefined);
-  const usual = known.filter(({ pause }) => pause === undefined);
-  if (run.changes === undefined || usual.length === 0) return undefined;
-  const words = wordsIn(usual);
-  // These have got further than the others. That masks no field, but a state that they have reached is no harm.
-  const paused = known.filter(
-    (one) => one.pause?.afterWrites === stepsOf(run) && stepsOf(one) >= stepsOf(run),
-  );
-  const others = paused.map((one) => compare(run, [one], words));
-  return compare(run, usual, words).filter((one) => others.every((found) => isIn(found, one)));
-}
-
-function compare(
+function compareRuns(
   run: TestRun,
   baselines: readonly TestRun[],
-  words: ReadonlySet<string>,
+  stableWords: ReadonlySet<string>,
 ): readonly ObjectDifference[] {
-  const actual = objectsAt(run, checkTimeOf(run), words);
-  // Some steps of a test are optional: it has made them all if a baseline run has made no more.
-  const isAtEnd =
-    baselines.some((one) => stepsOf(one) === stepsOf(run)) &&
-    checkTimeOf(run) < run.lengthMs &&
+  const actual = takeSnapshot(run, findCheckTime(run), stableWords);
+  // Some test steps are optional, so the test is complete if any baseline run has no more steps.
+  const isComplete =
+    baselines.some((baseline) => countTestSteps(baseline) === countTestSteps(run)) &&
+    findCheckTime(run) < run.lengthMs &&
     run.result?.failure?.phase === undefined;
-  const timeIn = (one: TestRun): number => (isAtEnd ? checkTimeOf(one) : sameTimeIn(one, run));
-  const usual = baselines.map((one) => objectsAt(one, timeIn(one), words));
-  // A test that failed midway may have left the operator time for what the baseline did later.
-  const whole = baselines.map((one) =>
-    objectsAt(one, Math.max(timeIn(one), checkTimeOf(one)), words),
+  const findTime = (baseline: TestRun): number =>
+    isComplete ? findCheckTime(baseline) : findMatchingTime(baseline, run);
+  const atSameStep = baselines.map((baseline) =>
+    takeSnapshot(baseline, findTime(baseline), stableWords),
   );
-  const kinds = new Map(
-    [actual, ...usual].flatMap((objects) =>
-      [...objects].map(([object, { kind }]) => [object, kind] as const),
-    ),
+  // While a test waits and fails midway, its operator may do work that comes later in the baseline.
+  const atEnd = baselines.map((baseline) =>
+    takeSnapshot(baseline, Math.max(findTime(baseline), findCheckTime(baseline)), stableWords),
   );
-  return [...kinds].flatMap(([object, kind]) => {
-    const familyIn = (objects: typeof actual): Omit<Family, 'kind'> => objects.get(object) ?? none;
-    const found = [
-      ...surplusOf(familyIn(actual), whole.map(familyIn)),
-      ...stateOf(familyIn(actual), usual.map(familyIn), kind),
-    ];
-    return found.map((one) => ({ ...one, object, key: `${kind} ${one.key}` }));
+  const groups = new Map([actual, ...atSameStep].flatMap((snapshot) => [...snapshot]));
+  return [...groups].flatMap(([object, { kind }]) => {
+    const getGroup = (snapshot: Snapshot): ObjectGroup => snapshot.get(object) ?? emptyGroup;
+    return [
+      ...compareTotals(getGroup(actual), atEnd.map(getGroup)),
+      ...compareStates(getGroup(actual), atSameStep.map(getGroup)),
+    ].map((difference) => ({ ...difference, object, key: `${kind} ${difference.key}` }));
   });
 }
 
-type Found = Omit<ObjectDifference, 'object'>;
-type Objects = Omit<Family, 'kind'>;
-
-function surplusOf(actual: Objects, usual: readonly Objects[]): readonly Found[] {
-  const [created, deleted, peak] = (['created', 'deleted', 'peak'] as const).map((count) =>
-    agreed(usual.map((one) => one[count])),
+/** Compares how often the objects were created and deleted. */
+function compareTotals(
+  actual: ObjectGroup,
+  baselines: readonly ObjectGroup[],
+): readonly GroupDifference[] {
+  const [created, deleted, peak] = (['created', 'deleted', 'peak'] as const).map((total) =>
+    findCommonValue(baselines.map((group) => group[total])),
   );
-  // An object that no baseline has may just be later work.
+  // An object that no baseline run has created may just be later work.
   if (created === undefined || created === 0) return [];
-  const surplus = (
-    what: 'created' | 'deleted',
-    expected: number,
-    isMinor: boolean,
-  ): readonly Found[] => [
-    {
-      key: `${what} too often`,
-      what,
-      expected: timesOf(expected),
-      actual: timesOf(actual[what]),
-      isMinor,
-      isSurplus: true,
-      isLagging: false,
-    },
-  ];
-  // Deleting an object and creating it again is one way to recover. Two at once are not.
-  if (actual.created > created)
-    return surplus('created', created, peak === undefined || actual.peak <= peak);
-  return deleted !== undefined && actual.deleted > deleted ? surplus('deleted', deleted, true) : [];
+  if (actual.created > created) {
+    // Deleting and recreating an object is a valid way to recover. Having two at once is not.
+    const isMinor = peak === undefined || actual.peak <= peak;
+    return [{ ...describeSurplus('created', created, actual.created), isMinor }];
+  }
+  if (deleted === undefined || actual.deleted <= deleted) return [];
+  return [describeSurplus('deleted', deleted, actual.deleted)];
 }
 
-function stateOf(actual: Objects, usual: readonly Objects[], kind: string): readonly Found[] {
-  const count = agreed(usual.map(({ alive }) => alive.length));
-  if (count === undefined) return [];
-  if (actual.alive.length !== count) {
-    const key = actual.alive.length > count ? 'left over' : 'missing';
-    const [expected, found] = [String(count), String(actual.alive.length)];
-    const isLagging = usual.some(({ peak }) => actual.alive.length <= peak);
+/** Compares the objects that exist at the time of the snapshots. */
+function compareStates(
+  actual: ObjectGroup,
+  baselines: readonly ObjectGroup[],
+): readonly GroupDifference[] {
+  const expectedCount = findCommonValue(baselines.map(({ existing }) => existing.length));
+  const count = actual.existing.length;
+  if (expectedCount === undefined) return [];
+  if (count !== expectedCount) {
     return [
       {
-        key,
+        key: count > expectedCount ? 'left over' : 'missing',
         what: 'objects',
-        expected,
-        actual: found,
+        expected: String(expectedCount),
+        actual: String(count),
         isMinor: false,
         isSurplus: false,
-        isLagging,
+        isLagging: baselines.some(({ peak }) => count <= peak),
       },
     ];
   }
-  if (count === 0 && actual.created > 0 && usual.every(({ created }) => created === 0)) {
-    const created = {
-      what: 'created and deleted again',
-      expected: timesOf(0),
-      actual: timesOf(actual.created),
-    };
-    return [
-      { key: 'created too often', ...created, isMinor: true, isSurplus: true, isLagging: false },
-    ];
+  if (count === 0 && actual.created > 0 && baselines.every(({ created }) => created === 0)) {
+    const surplus = describeSurplus('created', 0, actual.created);
+    return [{ ...surplus, what: 'created and deleted again' }];
   }
-  const pathsIn = ({ alive }: Objects): readonly string[] =>
-    alive.flatMap((fields) => [...fields.keys()]);
-  const usualPaths = usual.flatMap(pathsIn);
-  const paths = new Set([...pathsIn(actual), ...usualPaths]);
-  const isInLongerHistory = longerHistoriesIn(pathsIn(actual), usualPaths);
-  return [...paths].toSorted().flatMap((path) => {
-    const expected = agreed(usual.map(({ alive }) => valuesOf(path, alive)));
-    const found = valuesOf(path, actual.alive);
-    if (expected === undefined || expected === found) return [];
-    const isSecret = kind === 'Secret' && /^(data\.|metadata\.annotations\.kubectl)/.test(path);
-    const shown = (value: string, other = ''): string =>
-      isSecret && value !== unset ? `(${other}secret)` : value;
-    const values = { expected: shown(expected), actual: shown(found, 'another ') };
+  return compareFields(actual, baselines);
+}
+
+function compareFields(
+  group: ObjectGroup,
+  baselines: readonly ObjectGroup[],
+): readonly GroupDifference[] {
+  const listPaths = ({ existing }: ObjectGroup): readonly string[] =>
+    existing.flatMap((fields) => [...fields.keys()]);
+  const actualPaths = listPaths(group);
+  const baselinePaths = baselines.flatMap(listPaths);
+  const isInLongerHistory = matchLongerHistories(actualPaths, baselinePaths);
+  return [...new Set([...actualPaths, ...baselinePaths])].toSorted().flatMap((path) => {
+    const expected = findCommonValue(baselines.map(({ existing }) => formatValues(path, existing)));
+    const actual = formatValues(path, group.existing);
+    if (expected === undefined || expected === actual) return [];
+    const isSecret =
+      group.kind === 'Secret' && /^(data\.|metadata\.annotations\.kubectl)/.test(path);
+    const redact = (value: string, placeholder: string): string =>
+      isSecret && value !== unset ? placeholder : value;
     return {
       key: path,
       what: path,
-      ...values,
-      isMinor: isInLongerHistory(path) || isMinor(path, expected, found),
+      expected: redact(expected, '(secret)'),
+      actual: redact(actual, '(another secret)'),
+      isMinor: isInLongerHistory(path) || isMinorChange(path, expected, actual),
       isSurplus: false,
-      isLagging: actual.alive.every((fields) => {
+      isLagging: group.existing.every((fields) => {
         const value = fields.get(path);
-        return value === undefined || usual.some(({ hasHad }) => hasHad(path, value));
+        return value === undefined || baselines.some(({ hasHadValue }) => hasHadValue(path, value));
       }),
     };
   });
 }
 
-function valuesOf(path: string, objects: readonly Fields[]): string {
-  const values = objects.map((fields) => fields.get(path) ?? unset).toSorted();
-  return new Set(values).size === 1 ? (values[0] as string) : values.join(' | ');
+function describeSurplus(
+  what: 'created' | 'deleted',
+  expected: number,
+  actual: number,
+): GroupDifference {
+  return {
+    key: `${what} too often`,
+    what,
+    expected: formatTimes(expected),
+    actual: formatTimes(actual),
+    isMinor: true,
+    isSurplus: true,
+    isLagging: false,
+  };
 }
 
-function agreed<T>(values: readonly T[]): T | undefined {
+function formatValues(path: string, objects: readonly Fields[]): string {
+  const values = objects.map((fields) => fields.get(path) ?? unset).toSorted();
+  return findCommonValue(values) ?? values.join(' | ');
+}
+
+function findCommonValue<T>(values: readonly T[]): T | undefined {
   return new Set(values).size === 1 ? values[0] : undefined;
 }
 
-function timesOf(count: number): string {
+function formatTimes(count: number): string {
   return ['never', 'once', 'twice'][count] ?? `${count} times`;
 }

@@ -1,169 +1,186 @@
-// The objects of a run at one moment, in a form that can be compared with those of another run.
+// Takes snapshots of a run's objects, normalized so that they can be compared between runs.
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import type { TestRun } from '../runs/test-run.js';
 
 type KubernetesObject = ObjectChange['object'];
-/** By path, as JSON. */
+/** Replaces the random parts of object names in a text with `*`. */
+type NameMask = (text: string) => string;
+
+/** Maps the path of each field to its value as JSON. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** The objects of one kind and name. A generated name stands for several. */
-export type Family = {
+/** The objects that have the same kind and masked name. With a generated name, there can be several. */
+export type ObjectGroup = {
   readonly kind: string;
-  readonly alive: readonly Fields[];
+  readonly existing: readonly Fields[];
   readonly created: number;
   readonly deleted: number;
-  /** The most that were there at once. */
+  /** The largest number of objects that existed at the same time. */
   readonly peak: number;
-  /** Whether one of them has had this value at any time so far. */
-  readonly hasHad: (path: string, value: string) => boolean;
+  /** Whether any of the objects has had this value up to the time of the snapshot. */
+  readonly hasHadValue: (path: string, value: string) => boolean;
 };
 
-/** In place of the value of a field that an object lacks. */
+/** The keys are labels such as `Order tea in shop`. */
+export type Snapshot = ReadonlyMap<string, ObjectGroup>;
+
+/** The placeholder for the value of a missing field. */
 export const unset = '(not set)';
 
-/** They record what happens, or belong to the server. */
-const ignoredKinds =
+/** Objects of these kinds only record activity, or belong to the API server. */
+const ignoredKindPattern =
   /^(Event|Lease|CustomResourceDefinition|APIService|IPAddress|\w+WebhookConfiguration)$/;
-/** They count or stamp writes, or name the object. */
-const bookkeeping =
+/** These fields identify the object, or count or timestamp its writes. */
+const ignoredPathPattern =
   /^(apiVersion|kind|metadata\.(name|namespace|uid|resourceVersion|generation|creationTimestamp|managedFields|annotations\.corral\/changed))$|\.observedGeneration$/;
-const time = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
-const uid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
-const word = /[\p{L}\p{N}]+/gu;
-/** Entries of a list that have one of these are compared by it, whatever their order. */
+const timestampPattern = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
+const uidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
+const wordPattern = /[\p{L}\p{N}]+/gu;
+const namePattern = /[\p{L}\p{N}][\p{L}\p{N}-]*/gu;
+/** If one of these fields identifies the entries of a list, their order is ignored. */
 const listKeys = ['type', 'name', 'key'];
 
-/** The words in names of objects that all of these runs have. Others are random. */
-export function wordsIn(baselines: readonly TestRun[]): ReadonlySet<string> {
+const changeTimesByRun = new WeakMap<TestRun, readonly number[]>();
+
+/** Returns the words that occur in the object names of every baseline run. Other words are random. */
+export function findStableWords(baselines: readonly TestRun[]): ReadonlySet<string> {
   const [first = [], ...others] = baselines.map((run) =>
-    changesIn(run).flatMap(
-      ({ object: { metadata } }) => (metadata.generateName ?? metadata.name).match(word) ?? [],
+    listChanges(run).flatMap(
+      ({ object: { metadata } }) =>
+        (metadata.generateName ?? metadata.name).match(wordPattern) ?? [],
     ),
   );
-  const sets = others.map((words) => new Set(words));
-  return new Set(first.filter((one) => sets.every((words) => words.has(one))));
+  const otherSets = others.map((words) => new Set(words));
+  return new Set(first.filter((word) => otherSets.every((words) => words.has(word))));
 }
 
-/** By `Order tea in shop`. */
-export function objectsAt(
+export function takeSnapshot(
   run: TestRun,
-  at: number,
-  words: ReadonlySet<string>,
-): ReadonlyMap<string, Family> {
-  const changes = changesIn(run).filter((one) => one.at - run.from < at);
-  const names = randomNamesIn(changes, words);
-  const steady = (text: string): string =>
-    text.replace(/[\p{L}\p{N}][\p{L}\p{N}-]*/gu, (one) => names.get(one) ?? one);
+  time: number,
+  stableWords: ReadonlySet<string>,
+): Snapshot {
+  const changes = listChanges(run).filter(({ at }) => at - run.from < time);
+  const maskedNames = maskRandomNames(changes, stableWords);
+  const mask: NameMask = (text) =>
+    text.replace(namePattern, (name) => maskedNames.get(name) ?? name);
   const histories = new Map<string, ObjectChange[]>();
   for (const change of changes) {
     const { name, namespace = 'default' } = change.object.metadata;
-    const where = namespace === 'default' ? '' : ` in ${steady(namespace)}`;
-    const label = `${change.object.kind} ${names.get(name) ?? name}${where}`;
+    const suffix = namespace === 'default' ? '' : ` in ${mask(namespace)}`;
+    const label = `${change.object.kind} ${maskedNames.get(name) ?? name}${suffix}`;
     const history = histories.get(label) ?? [];
     history.push(change);
     histories.set(label, history);
   }
-  return new Map([...histories].map(([label, history]) => [label, familyOf(history, steady)]));
+  return new Map([...histories].map(([label, history]) => [label, replayHistory(history, mask)]));
 }
 
-function familyOf(history: readonly ObjectChange[], steady: (text: string) => string): Family {
-  const alive = new Map<string, KubernetesObject>();
+/**
+ * Returns the times at which an object changed in more than its timestamps. If the run's changes are
+ * unknown, returns the times of all applied writes.
+ */
+export function listChangeTimes(run: TestRun): readonly number[] {
+  if (run.changes === undefined) {
+    return run.seen.flatMap(({ at, wrote = [] }) => (wrote.length > 0 ? at : []));
+  }
+  const cached = changeTimesByRun.get(run);
+  if (cached !== undefined) return cached;
+  const lastContents = new Map<string, string>();
+  const times = listChanges(run).flatMap(({ at, type, object }) => {
+    const id = [object.kind, object.metadata.namespace, object.metadata.name].join('/');
+    const content = type === 'deleted' ? '' : JSON.stringify([...flattenFields(object, String)]);
+    const isUnchanged = lastContents.get(id) === content;
+    lastContents.set(id, content);
+    return isUnchanged ? [] : at - run.from;
+  });
+  changeTimesByRun.set(run, times);
+  return times;
+}
+
+function listChanges({ changes = [] }: TestRun): readonly ObjectChange[] {
+  return changes.filter(({ object }) => !ignoredKindPattern.test(object.kind));
+}
+
+/** Maps each name that varies between runs to a copy with `*` in place of its random parts. */
+function maskRandomNames(
+  changes: readonly ObjectChange[],
+  stableWords: ReadonlySet<string>,
+): ReadonlyMap<string, string> {
+  const maskWords = (name: string): string =>
+    name
+      .replace(wordPattern, (word) => (stableWords.has(word) ? word : '*'))
+      .replace(/\*(-?\*)+/g, '*');
+  const maskedNames = new Map<string, string>();
+  for (const { object } of changes) {
+    const { name, generateName } = object.metadata;
+    const masked =
+      generateName === undefined
+        ? maskWords(name)
+        : `${maskWords(generateName)}*`.replace(/\*-?\*$/, '*');
+    if (masked !== name) maskedNames.set(name, masked);
+  }
+  return maskedNames;
+}
+
+function replayHistory(history: readonly ObjectChange[], mask: NameMask): ObjectGroup {
+  const existing = new Map<string, KubernetesObject>();
   let peak = 0;
   for (const { type, object } of history) {
     const id = `${object.metadata.namespace}/${object.metadata.name}`;
-    if (type === 'deleted') alive.delete(id);
-    else alive.set(id, object);
-    peak = Math.max(peak, alive.size);
+    if (type === 'deleted') existing.delete(id);
+    else existing.set(id, object);
+    peak = Math.max(peak, existing.size);
   }
   let versions: readonly Fields[] | undefined;
   return {
     kind: history[0]?.object.kind ?? '',
-    alive: [...alive.values()].map((object) => fieldsOf(object, steady)),
+    existing: [...existing.values()].map((object) => flattenFields(object, mask)),
     created: history.filter(({ type }) => type === 'created').length,
     deleted: history.filter(({ type }) => type === 'deleted').length,
     peak,
-    hasHad(path, value) {
-      versions ??= history.map(({ object }) => fieldsOf(object, steady));
+    hasHadValue(path, value) {
+      versions ??= history.map(({ object }) => flattenFields(object, mask));
       return versions.some((fields) => fields.get(path) === value);
     },
   };
 }
 
-const changeTimes = new WeakMap<TestRun, readonly number[]>();
-
-/** When objects changed in more than their time stamps; without their history, when somebody wrote one. */
-export function changeTimesIn(run: TestRun): readonly number[] {
-  if (run.changes === undefined)
-    return run.seen.flatMap(({ at, wrote = [] }) => (wrote.length > 0 ? at : []));
-  const known = changeTimes.get(run);
-  if (known !== undefined) return known;
-  const last = new Map<string, string>();
-  const times = changesIn(run).flatMap(({ at, type, object }) => {
-    const id = [object.kind, object.metadata.namespace, object.metadata.name].join('/');
-    const text = type === 'deleted' ? '' : JSON.stringify([...fieldsOf(object, String)]);
-    const isSame = last.get(id) === text;
-    last.set(id, text);
-    return isSame ? [] : at - run.from;
-  });
-  changeTimes.set(run, times);
-  return times;
-}
-
-function changesIn({ changes = [] }: TestRun): readonly ObjectChange[] {
-  return changes.filter(({ object }) => !ignoredKinds.test(object.kind));
-}
-
-/** Each name that differs from run to run, with stars for its random parts. */
-function randomNamesIn(
-  changes: readonly ObjectChange[],
-  words: ReadonlySet<string>,
-): ReadonlyMap<string, string> {
-  const starred = (name: string): string =>
-    name.replace(word, (one) => (words.has(one) ? one : '*')).replace(/\*(-?\*)+/g, '*');
-  const names = new Map<string, string>();
-  for (const {
-    metadata: { name, generateName },
-  } of changes.map(({ object }) => object)) {
-    const steady =
-      generateName === undefined
-        ? starred(name)
-        : `${starred(generateName)}*`.replace(/\*-?\*$/, '*');
-    if (steady !== name) names.set(name, steady);
-  }
-  return names;
-}
-
-function fieldsOf(object: KubernetesObject, steady: (text: string) => string): Fields {
+function flattenFields(object: KubernetesObject, mask: NameMask): Fields {
   const fields = new Map<string, string>();
-  const textOf = (value: unknown): string =>
+  const serialize = (value: unknown): string =>
     JSON.stringify(
       typeof value === 'string'
-        ? steady(value.replace(time, '<time>').replace(uid, '<uid>'))
+        ? mask(value.replace(timestampPattern, '<time>').replace(uidPattern, '<uid>'))
         : value,
     );
   const add = (path: string, value: unknown): void => {
-    if (value === null || value === '' || bookkeeping.test(path)) return;
-    if (typeof value !== 'object') fields.set(path, textOf(value));
-    else if (!Array.isArray(value)) {
-      for (const [name, part] of Object.entries(value))
-        add(path === '' ? name : `${path}.${steady(name)}`, part);
-    } else if (value.every((one) => typeof one !== 'object')) {
-      if (value.length > 0) fields.set(path, `[${value.map(textOf).toSorted().join(', ')}]`);
-    } else for (const [name, part] of entriesOf(value, steady)) add(`${path}[${name}]`, part);
+    if (value === null || value === '' || ignoredPathPattern.test(path)) return;
+    if (typeof value !== 'object') {
+      fields.set(path, serialize(value));
+    } else if (!Array.isArray(value)) {
+      for (const [name, child] of Object.entries(value)) {
+        add(path === '' ? name : `${path}.${mask(name)}`, child);
+      }
+    } else if (value.some((entry) => typeof entry === 'object')) {
+      for (const [name, entry] of labelEntries(value, mask)) add(`${path}[${name}]`, entry);
+    } else if (value.length > 0) {
+      fields.set(path, `[${value.map(serialize).toSorted().join(', ')}]`);
+    }
   };
   add('', object);
   return fields;
 }
 
-function entriesOf(
+/** Labels each entry with the first of `listKeys` that is unique in the list, or else with its index. */
+function labelEntries(
   list: readonly unknown[],
-  steady: (text: string) => string,
+  mask: NameMask,
 ): readonly (readonly [string, unknown])[] {
   for (const key of listKeys) {
-    const names = list.map((one) => (one as Record<string, unknown> | null)?.[key]);
+    const names = list.map((entry) => (entry as Record<string, unknown> | null)?.[key]);
     if (!names.every((name) => typeof name === 'string')) continue;
-    if (new Set(names.map(steady)).size < names.length) continue;
-    return list.map((one, i) => [steady(names[i] as string), one]);
+    const labels = names.map(mask);
+    if (new Set(labels).size === labels.length) return labels.map((label, i) => [label, list[i]]);
   }
-  return list.map((one, i) => [String(i), one]);
+  return list.map((entry, i) => [String(i), entry]);
 }

@@ -1,45 +1,82 @@
-// Whose request a fault has hit, where test and operator share one client and the test's process cannot be asked. A retry
-// says nothing: tests retry in `Eventually`, and some clients by themselves. Where the error turns up does.
+// Identifies who sent the faulted request when the test and the operator share one client. A retry
+// proves nothing, because tests retry in `Eventually` and some clients retry by themselves. What
+// counts is where the injected error appears.
 import { injectedMark } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import { isSenderAmbiguous } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
-import { assertionOf } from '../findings/assertion.js';
+import type { Evidence, FollowUp } from '../classifier/rule.js';
+import { summarizeFailure } from '../runs/failure-summary.js';
 import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
-import type { Assessment, Runs } from '../runs/examiner.js';
-import { seenIn } from './timeline.js';
+import { getRequests } from './timeline.js';
 
-type Sender = Assessment['sender'];
+type Sender = 'operator' | 'test' | 'unknown';
 
-/** As zap, klog, logr, slog, Logback, tracing and Python's logging begin a line, also after the place that `t.Log` adds. */
-const logLine =
+export type Attribution = {
+  readonly sender: Sender;
+  /** The run that could still reveal an unknown sender. */
+  readonly probe?: FollowUp;
+};
+
+/**
+ * Matches the start of a line from zap, klog, logr, slog, Logback, tracing or Python's logging, also
+ * after the source location that `t.Log` adds.
+ */
+const logLinePattern =
   /^\s*(\S+\.go:\d+: )?(\[?\d{4}[-/]\d\d[-/]\d\d|\d\d:\d\d:\d\d|[IWEF]\d{4} |\{"|time=|"(level|msg|ts|logger)"=|(\[[^\]]*\] )?\[?(ERROR|WARN|INFO|DEBUG)|\d\.\d+e\+\d+\s)/;
-/** Tests log, too. controller-runtime, the Java Operator SDK, kube-rs and Kopf name themselves. */
-const ofController = /reconcil|controller|event ?process|handler '/i;
-const testFile = /\S*(_test\.go|Test\.java|Test\b)/g;
-/** A response that is lost carries no text, so clients find their own. */
-const lostResponse = /INTERNAL_ERROR; received from peer|socket hang up/;
+/** Tests log too. These terms mark lines from controller-runtime, the Java Operator SDK, kube-rs and Kopf. */
+const controllerPattern = /reconcil|controller|event ?process|handler '/i;
+const testFilePattern = /\S*(_test\.go|Test\.java|Test\b)/g;
+/** A lost response cannot carry `injectedMark`, so clients report it with their own messages. */
+const lostResponsePattern = /INTERNAL_ERROR; received from peer|socket hang up/;
 
-export function senderOf({ faulted: [first], siblings }: Runs, roles: Roles): Sender {
-  const hit = findFaultedRequest(first) as KubernetesRequestRecord | undefined;
-  if (hit === undefined) return 'application';
-  // Code of the operator that a test calls may send from a thread of its own.
-  if (hit.sender !== undefined) return senderIn(first) === 'test' ? 'test' : 'application';
-  // Late events reach only the operator, whoever has written.
-  if (hit.failure === 'stale-cache' || !isSenderAmbiguous(hit, seenIn(first), roles))
-    return 'application';
-  return [first, ...siblings].map(senderIn).find((one) => one !== 'unknown') ?? 'unknown';
+export function identifySender(
+  { run, findProbe, isSelected }: Evidence,
+  roles: Roles,
+): Attribution {
+  const request = findFaultedRequest(run) as KubernetesRequestRecord | undefined;
+  // A fault that the user has selected is judged no matter who sent its request.
+  if (isSelected || request === undefined) return { sender: 'operator' };
+  // Operator code that the test calls may send from its own thread, and so look like the operator.
+  if (request.sender !== undefined) {
+    return { sender: findErrorRecipient(run) === 'test' ? 'test' : 'operator' };
+  }
+  // Delayed events only affect the operator, no matter who sent the write.
+  if (request.failure === 'stale-cache' || !isSenderAmbiguous(request, getRequests(run), roles)) {
+    return { sender: 'operator' };
+  }
+  const sender = findErrorRecipient(run);
+  const fault = sender === 'unknown' ? chooseProbe(run, request) : undefined;
+  if (fault === undefined) return { sender };
+  const probeRun = findProbe(fault);
+  if (probeRun !== undefined) return { sender: findErrorRecipient(probeRun) };
+  return { sender, probe: { purpose: 'probe', fault, isUrgent: true } };
 }
 
-function senderIn(run: TestRun): Sender {
-  const isLost = run.failure?.kind === 'answer-lost';
-  const hasError = (text: string): boolean =>
-    text.includes(injectedMark) || (isLost && lostResponse.test(text));
-  const isLogged = getOutputLines(run).some(
-    (line) => hasError(line) && logLine.test(line) && ofController.test(line.replace(testFile, '')),
+function findErrorRecipient(run: TestRun): Sender {
+  const isResponseLost = run.failure?.kind === 'answer-lost';
+  const containsError = (text: string): boolean =>
+    text.includes(injectedMark) || (isResponseLost && lostResponsePattern.test(text));
+  const isLoggedByOperator = getOutputLines(run).some(
+    (line) =>
+      containsError(line) &&
+      logLinePattern.test(line) &&
+      controllerPattern.test(line.replace(testFilePattern, '')),
   );
-  // A status that the test prints may have it from the operator.
-  if (isLogged || hasError(JSON.stringify(run.changes ?? []))) return 'application';
-  const failure = run.result?.failure?.message ?? assertionOf(run).message.join('\n');
-  return run.code !== 0 && hasError(failure) ? 'test' : 'unknown';
+  // The test's failure may quote an error that the operator has written into an object's status.
+  if (isLoggedByOperator || containsError(JSON.stringify(run.changes ?? []))) return 'operator';
+  const message = run.result?.failure?.message ?? summarizeFailure(run).message.join('\n');
+  return run.code !== 0 && containsError(message) ? 'test' : 'unknown';
+}
+
+/** Returns a `refused` fault for the same request, because its error carries `injectedMark`. */
+function chooseProbe(
+  { failure: fault }: TestRun,
+  { sort }: KubernetesRequestRecord,
+): RequestFault | undefined {
+  // A watch event has no response that could carry an error.
+  if (fault === undefined || sort === 'event') return undefined;
+  if (fault.kind === 'refused' && (fault.times ?? 1) === 1) return undefined;
+  return { name: fault.name, count: fault.count, kind: 'refused' };
 }

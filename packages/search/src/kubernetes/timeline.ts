@@ -1,94 +1,101 @@
-// When a test stopped looking, and what its operator had done by then. Times are milliseconds since the start of the run.
+// Finds when a test made its final checks, and what its operator had done by then. All times are in
+// milliseconds since the start of the run.
 import {
   findFaultEnd,
-  isBackgroundResource,
   findTestWrites,
   findWatchesEnd,
+  isBackgroundResource,
 } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord } from '@corral/witness/kubernetes';
 import { findFaultedRequest } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
-import { changeTimesIn } from './objects.js';
+import { listChangeTimes } from './objects.js';
 
-/** Where no runner tells the phases, the last deletes of a test are its clean-up if the operator ends this soon after. */
-const cleanUpMs = 1_000;
+/**
+ * If the runner reports no phases, a test's final deletes count as its cleanup when the operator
+ * stops within this time.
+ */
+const cleanupMaxMs = 1_000;
 
-export function seenIn({ seen }: TestRun): readonly KubernetesRequestRecord[] {
-  return seen as readonly KubernetesRequestRecord[];
+export function getRequests({ seen: requests }: TestRun): readonly KubernetesRequestRecord[] {
+  return requests as readonly KubernetesRequestRecord[];
 }
 
-/** The moment at which the objects of a run count: before its clean-up, or where the clean-up failed. */
-export function checkTimeOf(run: TestRun): number {
-  const { result, from, lengthMs } = run;
-  const seen = seenIn(run);
+/** Returns when to compare a run's objects: before its cleanup, or when the cleanup failed. */
+export function findCheckTime(run: TestRun): number {
+  const { result, from: startedAt, lengthMs } = run;
+  const requests = getRequests(run);
   const failure = result?.failure;
-  // A run that is stopped cleans up in a hurry.
+  // A hung run only cleans up while it is being killed, so its cleanup says nothing about its checks.
   if (failure?.phase === 'clean-up' || run.isHung) {
-    return failure?.at === undefined ? lengthMs : failure.at - from;
+    return failure?.at === undefined ? lengthMs : failure.at - startedAt;
   }
-  const cleanUpAt = cleanUpTimeOf(run);
-  if (cleanUpAt < Infinity || seen.some(({ phase }) => phase !== undefined)) {
-    const mayBeCleanUp = (one: KubernetesRequestRecord): boolean =>
-      one.at >= cleanUpAt && one.sort === 'write' && mayBeOfTest(one) && !isBackgroundResource(one);
-    return seen.find(mayBeCleanUp)?.at ?? lengthMs;
+  const writes = requests.filter(
+    (request) => request.sort === 'write' && !isBackgroundResource(request),
+  );
+  const cleanupAt = findCleanupTime(run);
+  if (cleanupAt < Infinity || requests.some(({ phase }) => phase !== undefined)) {
+    return writes.find((write) => write.at >= cleanupAt && mayComeFromTest(write))?.at ?? lengthMs;
   }
-  const known = findTestWrites(seen);
-  const writes =
-    known.length > 0
-      ? known
-      : seen.filter((one) => one.sort === 'write' && !isBackgroundResource(one));
-  const first = writes[writes.findLastIndex(({ verb }) => verb !== 'delete') + 1];
-  const end = Math.min(lengthMs, operatorEndOf(run));
-  return first !== undefined && end - first.at <= cleanUpMs ? first.at : lengthMs;
+  const testWrites = findTestWrites(requests);
+  const candidates = testWrites.length > 0 ? testWrites : writes;
+  const firstDelete = candidates[candidates.findLastIndex(({ verb }) => verb !== 'delete') + 1];
+  const end = Math.min(lengthMs, findOperatorEnd(run));
+  const isCleanup = firstDelete !== undefined && end - firstDelete.at <= cleanupMaxMs;
+  return isCleanup ? firstDelete.at : lengthMs;
 }
 
-/** How many writes the test had made by then. */
-export function stepsOf(run: TestRun): number {
-  const time = checkTimeOf(run);
-  return findTestWrites(seenIn(run)).filter(({ at }) => at < time).length;
+/** Counts the test's own writes before its final checks. */
+export function countTestSteps(run: TestRun): number {
+  const checkTime = findCheckTime(run);
+  return findTestWrites(getRequests(run)).filter(({ at }) => at < checkTime).length;
 }
 
-/** The moment in a baseline run at which its test was as far as that of `run`. */
-export function sameTimeIn(baseline: TestRun, run: TestRun): number {
-  const writes = findTestWrites(seenIn(baseline));
-  if (run.code === 0 || writes.length === 0) return checkTimeOf(baseline);
-  return writes[stepsOf(run)]?.at ?? baseline.lengthMs;
+/** Returns the time in `baseline` at which its test had progressed as far as the test in `run`. */
+export function findMatchingTime(baseline: TestRun, run: TestRun): number {
+  const writes = findTestWrites(getRequests(baseline));
+  if (run.code === 0 || writes.length === 0) return findCheckTime(baseline);
+  return writes[countTestSteps(run)]?.at ?? baseline.lengthMs;
 }
 
-/** For how long the operator had left the objects as they were, although it was running and the fault was over. */
-export function quietMsOf(run: TestRun): number {
-  const seen = seenIn(run);
-  const until = Math.min(checkTimeOf(run), operatorEndOf(run));
-  const faultEnd = findFaultEnd(seen);
-  // A watch that is never resumed is the operator's doing.
-  const healed = faultEnd === Infinity ? (findFaultedRequest(run)?.at ?? 0) : faultEnd;
-  const last = changeTimesIn(run).findLast((at) => at < until) ?? 0;
-  return until - Math.max(healed, last);
+/**
+ * Returns how long no object had changed before the final checks, counting only the time when the
+ * operator was running and the fault had healed.
+ */
+export function measureQuietMs(run: TestRun): number {
+  const end = Math.min(findCheckTime(run), findOperatorEnd(run));
+  const faultEnd = findFaultEnd(getRequests(run));
+  // If a watch is never resumed, the operator is to blame, so the fault counts as healed at once.
+  const healedAt = faultEnd === Infinity ? (findFaultedRequest(run)?.at ?? 0) : faultEnd;
+  const changedAt = listChangeTimes(run).findLast((at) => at < end) ?? 0;
+  return end - Math.max(healedAt, changedAt);
 }
 
-/** How long after the test had given up the objects were still changing; undefined if they were not. */
-export function lateMsOf(run: TestRun): number | undefined {
-  const failedAt = run.result?.failure?.at;
-  if (failedAt === undefined) return undefined;
-  const [from, until] = [failedAt - run.from, checkTimeOf(run)];
-  const last = changeTimesIn(run).findLast((at) => at > from && at < until);
-  return last === undefined ? undefined : last - from;
+/** Returns how long objects kept changing after the test had failed, or undefined if none did. */
+export function measureLateChangesMs(run: TestRun): number | undefined {
+  const wallTime = run.result?.failure?.at;
+  if (wallTime === undefined) return undefined;
+  const failedAt = wallTime - run.from;
+  const checkTime = findCheckTime(run);
+  const changedAt = listChangeTimes(run).findLast((at) => at > failedAt && at < checkTime);
+  return changedAt === undefined ? undefined : changedAt - failedAt;
 }
 
-/** Until when the operator is known to have been running. */
-function operatorEndOf(run: TestRun): number {
-  const seen = seenIn(run);
-  const watchesEnd = findWatchesEnd(seen);
-  if (findFaultEnd(seen) < Infinity) return watchesEnd;
-  // It may be about to resume its watches, but a clean-up often begins by stopping the manager.
-  return Math.max(watchesEnd, cleanUpTimeOf(run));
+/** Returns the last time at which the operator is known to have been running. */
+function findOperatorEnd(run: TestRun): number {
+  const requests = getRequests(run);
+  const watchesEnd = findWatchesEnd(requests);
+  if (findFaultEnd(requests) < Infinity) return watchesEnd;
+  // The operator may be about to resume its watches, but only until the cleanup, which often starts
+  // by stopping the manager.
+  return Math.max(watchesEnd, findCleanupTime(run));
 }
 
-/** Infinity where the runner does not tell. */
-function cleanUpTimeOf({ result, from }: TestRun): number {
-  return (result?.phases?.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity) - from;
+/** Returns Infinity if the runner reports no cleanup phase. */
+function findCleanupTime({ result, from: startedAt }: TestRun): number {
+  return (result?.phases?.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity) - startedAt;
 }
 
-function mayBeOfTest({ isSpared, sender, caller }: KubernetesRequestRecord): boolean {
+function mayComeFromTest({ isSpared, sender, caller }: KubernetesRequestRecord): boolean {
   return isSpared === true || (sender === undefined && caller.isTest);
 }

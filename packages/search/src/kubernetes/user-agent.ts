@@ -1,7 +1,7 @@
-// How a manager gets a user agent of its own, by which its requests are told from those of the test.
-const inGo =
+// Advice on giving an operator its own user agent, which distinguishes its requests from the test's.
+const goExample =
   'mgr, err := ctrl.NewManager(rest.AddUserAgent(rest.CopyConfig(cfg), "manager"), options)';
-const lines: readonly (readonly [RegExp, string])[] = [
+const examplesByProgram: readonly (readonly [RegExp, string])[] = [
   [
     /\b(mvnw?|gradlew?|java)\b/,
     'new KubernetesClientBuilder().withConfig(new ConfigBuilder(config).withUserAgent("manager").build()).build()',
@@ -13,14 +13,18 @@ const lines: readonly (readonly [RegExp, string])[] = [
   [/\b(node|npm|npx|vitest|jest|mocha|python[\d.]*|pytest)\b/, 'User-Agent: manager'],
 ];
 
-/** `words` are the names of the runner and of the command, which tell the language. */
-export function userAgentAdvice(words: readonly string[]): readonly string[] {
-  const [, line = inGo] =
-    lines.find(([programs]) => programs.test(words.slice(0, 2).join(' '))) ?? [];
+/** The runner and the command's program determine the language of the example. */
+export function formatUserAgentAdvice(
+  runner: string | undefined,
+  command: readonly string[],
+): readonly string[] {
+  const programs = [runner, command[0]].join(' ');
+  const [, example = goExample] =
+    examplesByProgram.find(([pattern]) => pattern.test(programs)) ?? [];
   return [
     "To let Corral distinguish the operator's requests from the test's, set a separate user agent on the operator's client:",
-    line,
-    ...(words.some((word) => /^--?race$/.test(word))
+    example,
+    ...(command.some((argument) => /^--?race$/.test(argument))
       ? ['Or remove -race, so that Corral can identify the sender of each request through Ginkgo.']
       : []),
   ];

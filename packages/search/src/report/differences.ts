@@ -1,40 +1,39 @@
-// How the data of a run differs from that of its baseline runs, as a diff.
-import type { Difference } from '../runs/examiner.js';
+// Formats the differences between the objects of a run and those of its baseline runs.
+import type { Difference } from '../classifier/outcome.js';
 
-const shownMost = 8;
-const valueMost = 160;
+const listedDifferencesMax = 8;
+const textLengthMax = 160;
 
-export const differencesSaid = 'Objects before cleanup, without (-) and with (+) the fault:';
+export const diffHeading = 'Objects before cleanup, without (-) and with (+) the fault:';
 
-/** The major ones first. */
-export function diffOf(differences: readonly Difference[]): readonly string[] {
-  const shown = byWeight(differences).slice(0, shownMost);
-  const lines = [...new Set(shown.map(({ object }) => object))].flatMap((object) => [
+export function formatDiff(differences: readonly Difference[]): readonly string[] {
+  const listed = sortMajorFirst(differences).slice(0, listedDifferencesMax);
+  const lines = [...new Set(listed.map(({ object }) => object))].flatMap((object) => [
     object,
-    ...shown
-      .filter((one) => one.object === object)
-      .flatMap(({ what, expected, actual }) => [
-        `- ${what}: ${cut(expected)}`,
-        `+ ${what}: ${cut(actual)}`,
+    ...listed
+      .filter((difference) => difference.object === object)
+      .flatMap(({ what: field, expected, actual }) => [
+        `- ${field}: ${truncate(expected)}`,
+        `+ ${field}: ${truncate(actual)}`,
       ]),
   ]);
-  const more = differences.length - shown.length;
-  return more > 0 ? [...lines, `and ${more} more (-o json lists all)`] : lines;
+  const omitted = differences.length - listed.length;
+  return omitted > 0 ? [...lines, `and ${omitted} more (-o json lists all)`] : lines;
 }
 
-/** In one line. */
-export function briefDiffOf(differences: readonly Difference[]): string {
-  const [first, ...more] = byWeight(differences);
-  if (first === undefined) return '';
-  const { object, what, expected, actual } = first;
-  const rest = more.length === 0 ? '' : `, and ${more.length} more`;
-  return `${object}: ${what}: ${cut(actual)} instead of ${cut(expected)}${rest}`;
+/** Returns one line, or undefined if there are no differences. */
+export function summarizeDifferences(differences: readonly Difference[]): string | undefined {
+  const [first, ...others] = sortMajorFirst(differences);
+  if (first === undefined) return undefined;
+  const { object, what: field, expected, actual } = first;
+  const rest = others.length === 0 ? '' : `, and ${others.length} more`;
+  return `${object}: ${field}: ${truncate(actual)} instead of ${truncate(expected)}${rest}`;
 }
 
-function byWeight(differences: readonly Difference[]): readonly Difference[] {
+export function truncate(text: string): string {
+  return text.length > textLengthMax ? `${text.slice(0, textLengthMax)}…` : text;
+}
+
+function sortMajorFirst(differences: readonly Difference[]): readonly Difference[] {
   return differences.toSorted((a, b) => Number(a.isMinor) - Number(b.isMinor));
-}
-
-function cut(value: string): string {
-  return value.length > valueMost ? `${value.slice(0, valueMost)}…` : value;
 }

@@ -1,127 +1,161 @@
-// Findings as JUnit's XML, which CI services read.
+// The report as JUnit XML, which CI services read.
 import { writeFileSync } from 'node:fs';
-import { assertionOf, placeOf } from '../findings/assertion.js';
-import { outcomesOf } from '../findings/findings.js';
-import type { Finding, Findings, Untried } from '../findings/findings.js';
-import { isFresh, judge } from '../findings/verdict.js';
+import type { Outcome } from '../classifier/outcome.js';
+import { isNew, listOutcomes } from '../findings/findings.js';
+import type { Finding, Findings, UntriedFault } from '../findings/findings.js';
+import { explainVerdict } from '../findings/verdict.js';
+import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import { getOutputLines } from '../runs/test-run.js';
-import { isSuspect } from '../runs/examine.js';
-import type { Outcome } from '../runs/examine.js';
-import { againWith } from './again.js';
-import type { Origin } from './again.js';
-import { briefly, lineOfAside, whyUnfinished } from './coverage.js';
-import { diffOf } from './differences.js';
+import { formatDiff } from './differences.js';
+import { formatReproduceCommand, isTimeoutOption } from './reproduce-command.js';
+import type { CommandLine } from './reproduce-command.js';
+import { describeEarlyEnd, listTriedRows, listUntriedRows } from './summary.js';
+import type { TriedRow } from './summary.js';
+import { formatTrace } from './trace.js';
 import {
-  harmOf,
-  labelOf,
-  ofTestSaid,
-  ratesOf,
-  unattributedSaid,
-  whyMissed,
-  wordsOf,
-} from './words.js';
+  describeExclusion,
+  describeExtent,
+  describeHarm,
+  describeRule,
+  findAdvice,
+  formatTitle,
+  getFaultWording,
+} from './wording.js';
 
-type Case = {
+type TestCase = {
   readonly name: string;
   readonly lengthMs?: number;
-  /** Undefined for one that was survived. */
+  /** Undefined for a fault that was survived. */
   readonly element?: 'failure' | 'error' | 'skipped';
   readonly message?: string;
   readonly text?: string;
 };
 
-/** A finding is a failure, a run to review an error, and a passed-up error is skipped. See `Origin` for the last three. */
+const entities: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+};
+
+/**
+ * Writes one test case for each fault. A finding is a failure, a run to review is an error, and any
+ * other fault that was not survived is skipped. `CommandLine` describes the last three parameters.
+ */
 export function writeJunit(
   path: string,
-  found: Findings,
+  result: Findings,
   command: readonly string[],
   options: readonly string[] = [],
   variables: readonly string[] = [],
 ): void {
-  const cases = casesOf(found, { command, options, variables });
-  const count = (element: Case['element']): number =>
-    cases.filter((one) => one.element === element).length;
-  // GitLab keeps one case of each class and name, also of several files, whose commands may be the same.
+  const cases = listTestCases(result, { command, options, variables });
+  const count = (element: TestCase['element']): number =>
+    cases.filter((testCase) => testCase.element === element).length;
+  // GitLab keeps one case for each class and name, even across files, whose commands may be the same.
   const file = `(${path.split('/').slice(-2).join('/')})`;
-  const className = escape(['corral try', ...options, '--', ...command, file].join(' '));
+  // CI services track a case by its class, which should not change with the timeout.
+  const classOptions = options.filter((option) => !isTimeoutOption(option));
+  const className = escapeXml(['corral try', ...classOptions, '--', ...command, file].join(' '));
   const counts = `tests="${cases.length}" failures="${count('failure')}" skipped="${count('skipped')}" errors="${count('error')}"`;
-  writeFileSync(
-    path,
-    `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n<testsuite name="${escape(command.join(' '))}" ${counts}>\n${cases.map((one) => xmlOf(one, className)).join('')}</testsuite>\n</testsuites>\n`,
+  const lines = [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    '<testsuites>',
+    `<testsuite name="${escapeXml(command.join(' '))}" ${counts}>`,
+    ...cases.map((testCase) => formatTestCase(testCase, className)),
+    '</testsuite>',
+    '</testsuites>',
+  ];
+  writeFileSync(path, `${lines.join('\n')}\n`);
+}
+
+function listTestCases(result: Findings, commandLine: CommandLine): readonly TestCase[] {
+  const { coverage, problems } = result;
+  const toReview = result.toReview.filter(isNew);
+  const { verdict, headline } = explainVerdict(result);
+  const needsVerdictCase = verdict === 'untested' && (toReview.length === 0 || problems.length > 0);
+  return [
+    ...[...result.findings.filter(isNew), ...toReview].flatMap((finding) =>
+      listFailedCases(finding, commandLine),
+    ),
+    ...listTriedRows(result).flatMap(listOtherCases),
+    ...listUntriedRows(result).flatMap(({ reason, faults }) =>
+      faults.map((fault) => skip(createCase(fault), `not tried: ${reason}`)),
+    ),
+    ...(coverage?.setAside ?? []).map((exclusion) =>
+      skip({ name: exclusion.shown.test ?? 'the command' }, describeExclusion(exclusion)),
+    ),
+    ...(coverage?.unrun ?? []).map((test) =>
+      skip({ name: test ?? 'the command' }, `not run: ${describeEarlyEnd(coverage)}`),
+    ),
+    ...(needsVerdictCase
+      ? [{ name: 'enough was tried', element: 'error', message: headline } as const]
+      : []),
+  ];
+}
+
+function listFailedCases(finding: Finding, commandLine: CommandLine): readonly TestCase[] {
+  const isFinding = finding.ranking.rank === 'finding';
+  return listOutcomes(finding).map((outcome) => {
+    const { shown: run, differences = [] } = outcome;
+    const title = isFinding
+      ? getFaultWording(outcome).description.replace(/[:.]$/, '')
+      : 'To review';
+    // The rule's message and proof describe the run that represents the finding.
+    const explanation =
+      outcome === finding.outcome
+        ? [describeRule(finding), ...formatTrace(run, finding.ranking.proof), findAdvice(finding)]
+        : [
+            `${finding.ranking.evidence}: The cause is the same as in ${formatTitle(finding.outcome)} (${describeExtent(finding)}).`,
+          ];
+    const lines = [
+      ...explanation,
+      formatLocation(summarizeFailure(run)),
+      ...formatDiff(differences),
+      `Reproduce: ${formatReproduceCommand(outcome, commandLine)}`,
+      ...getOutputLines(run),
+    ];
+    return {
+      ...createCase(outcome),
+      element: isFinding ? 'failure' : 'error',
+      message: `${title}: ${describeHarm(outcome)}`,
+      text: lines.filter(Boolean).join('\n'),
+    };
+  });
+}
+
+function listOtherCases({ category, label, outcomes, explain }: TriedRow): readonly TestCase[] {
+  if (category === 'finding' || category === 'to-review') return [];
+  if (category === 'survived') return outcomes.map(createCase);
+  const prefix = category === 'passed-up' ? 'error propagated to the test' : label;
+  return outcomes.map((outcome) =>
+    skip(createCase(outcome), [prefix, explain?.(outcome)].filter(Boolean).join(': ')),
   );
 }
 
-function casesOf(found: Findings, origin: Origin): readonly Case[] {
-  const { findings, toReview, passedUp, survived, unclear, missed, coverage } = found;
-  const ran = (one: Outcome): Case => ({ name: labelOf(one), lengthMs: one.shown.lengthMs });
-  const skipped = (one: Case, message: string): Case => ({ ...one, element: 'skipped', message });
-  const unrun = (all: readonly Untried[], message: string): readonly Case[] =>
-    all.map((one) => skipped({ name: labelOf(one) }, message));
-  const failed = (element: 'failure' | 'error') => (finding: Finding) =>
-    outcomesOf(finding).map((one): Case => {
-      if (finding.isAccepted) return skipped(ran(one), 'accepted in corral-try.json');
-      const what = element === 'error' ? 'To review' : wordsOf(one).story.replace(/[:.]$/, '');
-      const message = `${what}: ${harmOf(one)}`;
-      return { ...ran(one), element, message, text: evidenceOf(one, finding, origin) };
-    });
-  const { verdict, said } = judge(found);
-  const isUnsaid = verdict === 'untested' && (!toReview.some(isFresh) || found.problems.length > 0);
-  return [
-    ...findings.flatMap(failed('failure')),
-    ...toReview.flatMap(failed('error')),
-    ...survived.map(ran),
-    ...found.unattributed.map((one) => skipped(ran(one), unattributedSaid)),
-    ...passedUp.map((one) =>
-      skipped(ran(one), `error propagated to the test: ${briefly(one.shown)}`),
-    ),
-    ...unclear
-      .filter((one) => !isSuspect(one))
-      .map((one) => skipped(ran(one), `inconclusive: ${ratesOf(one)}`)),
-    ...missed.map((one) => skipped(ran(one), whyMissed(one))),
-    ...unrun(found.untried, `not tried: ${whyUnfinished(coverage)}`),
-    ...unrun(found.similar, 'not tried: a similar request has priority'),
-    ...unrun(found.ofTest, ofTestSaid),
-    ...(coverage?.setAside ?? []).map((one) =>
-      skipped({ name: one.shown.test ?? 'the command' }, lineOfAside(one)),
-    ),
-    ...(coverage?.unrun ?? []).map((test) =>
-      skipped({ name: test ?? 'the command' }, `not run: ${whyUnfinished(coverage)}`),
-    ),
-    ...(isUnsaid ? [{ name: 'enough was tried', element: 'error', message: said } as const] : []),
-  ];
-}
-
-function evidenceOf(outcome: Outcome, { ranking }: Finding, origin: Origin): string {
-  const assertion = assertionOf(outcome.shown);
-  const again = `Reproduce: ${againWith(outcome, origin)}`;
-  const lines = [
-    ranking.said,
-    placeOf(assertion) ?? '',
-    ...diffOf(outcome.differences ?? []),
-    again,
-    ...getOutputLines(outcome.shown),
-  ];
-  return lines.filter((line) => line !== '').join('\n');
-}
-
-function xmlOf(
-  { name, lengthMs = 0, element, message = '', text }: Case,
-  className: string,
-): string {
-  const end = text === undefined ? '/>' : `>${escape(text)}</${element}>`;
-  const content = element === undefined ? '' : `<${element} message="${escape(message)}"${end}`;
-  return `<testcase classname="${className}" name="${escape(name)}" time="${(lengthMs / 1000).toFixed(3)}">${content}</testcase>\n`;
-}
-
-function escape(text: string): string {
-  const marks: Readonly<Record<string, string>> = {
-    '&': '&amp;',
-    '<': '&lt;',
-    '>': '&gt;',
-    '"': '&quot;',
+/** The name has the bare fault ID, because CI services track a case by its name. */
+function createCase(item: Outcome | UntriedFault): TestCase {
+  return {
+    name: formatTitle(item, formatFaultId),
+    lengthMs: 'shown' in item ? item.shown.lengthMs : 0,
   };
-  // XML has no characters for most controls, not even escaped ones.
+}
+
+function skip(testCase: TestCase, message: string): TestCase {
+  return { ...testCase, element: 'skipped', message };
+}
+
+function formatTestCase(testCase: TestCase, className: string): string {
+  const { name, lengthMs = 0, element, message = '', text } = testCase;
+  const end = text === undefined ? '/>' : `>${escapeXml(text)}</${element}>`;
+  const content = element === undefined ? '' : `<${element} message="${escapeXml(message)}"${end}`;
+  return `<testcase classname="${className}" name="${escapeXml(name)}" time="${(lengthMs / 1000).toFixed(3)}">${content}</testcase>`;
+}
+
+function escapeXml(text: string): string {
+  // XML forbids most control characters, even in escaped form.
   return text
     .replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/gu, '')
-    .replace(/[&<>"]/g, (one) => marks[one] ?? one);
+    .replace(/[&<>"]/g, (character) => entities[character] ?? character);
 }

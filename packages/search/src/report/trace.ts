@@ -1,64 +1,91 @@
-// The requests that tell how a failure did harm, with the client that sent each.
+// Selects and formats the requests that show how a fault caused harm.
 import { haveCommonKeys } from '@corral/witness';
 import type { RecordedRequest } from '@corral/witness';
-import { findCompetingWrite } from '../runs/test-run.js';
+import type { Proof } from '../classifier/outcome.js';
+import type { TraceEvent } from '../runs/protocol-wording.js';
+import { findCompetingWrite, findFaultedRequest, findRetry } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
-import { dialectOf, retryAfterError, saidOf } from './words.js';
+import { describeResponse, getProtocolWording } from './wording.js';
 
-const before = 3;
-const after = 8;
+/** How many rows to show before and after the faulted request. Rows with proof are shown in addition. */
+type TraceSize = { readonly before: number; readonly after: number };
 
-/** The same again and again. */
-type Row = { readonly first: RecordedRequest; last: RecordedRequest; times: number };
+const fullTrace: TraceSize = { before: 3, after: 8 };
+export const shortTrace: TraceSize = { before: 1, after: 3 };
 
-type Line = { readonly at: number; readonly text: string };
+export const faultLabel = 'injected fault';
 
-export function traceOf(shown: TestRun): string {
-  const { seen, failure } = shown;
-  const hit = seen.find((one) => one.failure !== undefined);
-  const isHeld = failure?.kind === 'overtaken';
-  const second = hit && (isHeld ? findCompetingWrite : retryAfterError)(hit, shown);
-  const secondMark = isHeld ? '  <- concurrent request' : '  <- retry';
-  const dialect = dialectOf(shown);
-  const cleanUpAt = marksOf(shown).find(({ text }) => text === '[clean-up]')?.at ?? Infinity;
-  const isMinor = (one: RecordedRequest): boolean =>
-    one !== second &&
-    (dialect.isRoutine?.(one) === true || (one.at > cleanUpAt && cleanUpAt > (hit?.at ?? 0)));
-  const rows = rowsOf(seen, hit);
-  const chosen = chosenOf(rows, hit, isMinor);
-  const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
-  const width = Math.max(0, ...chosen.map((at) => senderOf((rows[at] as Row).first).length));
-  const told = dialect.momentsOf(shown).map((one, i) => {
-    return lineOf(one.at, `${one.text}${i === 0 ? '  <- injected fault' : ''}`);
+/** Consecutive requests that look the same share a row. */
+type Row = { readonly first: RecordedRequest; last: RecordedRequest; count: number };
+
+export function formatTrace(
+  run: TestRun,
+  proof: readonly Proof[] = [],
+  size = fullTrace,
+): readonly string[] {
+  const faulted = findFaultedRequest(run);
+  const labels = labelRequests(run, proof);
+  const rows = mergeRepeats(run.seen, labels);
+  const followUp = findFollowUp(run);
+  const followUpLabel = faulted?.failure === 'overtaken' ? 'concurrent request' : 'retry';
+  const nearby = selectNearbyRows(rows, run, size);
+  const selected = rows.filter((row) => nearby.has(row) || labels.has(row.first));
+  const hasSeveralClients = new Set(run.seen.map(({ client }) => client)).size > 1;
+  const senderWidth = Math.max(0, ...selected.map(({ first }) => getSender(first).length));
+  const requests = selected.map((row, i) => {
+    const { first, last, count } = row;
+    const hasGap = i > 0 && rows[rows.indexOf(row) - 1] !== selected[i - 1];
+    const sender = hasSeveralClients ? `${getSender(first).padEnd(senderWidth)}  ` : '';
+    const repeats = count === 1 ? '' : `, ${count} times, last at ${Math.round(last.at)} ms`;
+    const text = `${sender}${first.text}   ${describeResponse(first, run)}${repeats}`;
+    const label = labels.get(first) ?? (first === followUp ? followUpLabel : undefined);
+    const line = formatLine({ at: first.at, text }, label);
+    return { at: first.at, lines: hasGap ? ['…'.padStart(10), line] : [line] };
   });
-  const requests = chosen.map((at, i): Line => {
-    const { first, last, times } = rows[at] as Row;
-    const gap = i > 0 && at > (chosen[i - 1] ?? 0) + 1 ? `${'…'.padStart(10)}\n` : '';
-    const client = hasClients ? `${senderOf(first).padEnd(width)}  ` : '';
-    const more = times === 1 ? '' : `, ${times} times, last at ${Math.round(last.at)} ms`;
-    const mark = first === hit ? '  <- injected fault' : first === second ? secondMark : '';
-    const text = `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`;
-    return { at: first.at, text: gap + lineOf(first.at, text) };
-  });
-  const marks = marksOf(shown).map(({ at, text }) => ({ at, text: lineOf(at, text) }));
-  const lines = [...marks, ...requests].toSorted((a, b) => a.at - b.at);
-  return [...told, ...lines.map(({ text }) => text)].join('');
+  const phases = listTestEvents(run).map((event) => ({ at: event.at, lines: [formatLine(event)] }));
+  return [
+    ...getProtocolWording(run)
+      .listFaultEvents(run)
+      .map((event, i) => formatLine(event, i === 0 ? faultLabel : undefined)),
+    ...[...phases, ...requests].sort((a, b) => a.at - b.at).flatMap(({ lines }) => lines),
+  ];
 }
 
-/** The phases of the test and its failure, where its runner tells their times. */
-function marksOf({ result, from }: TestRun): readonly Line[] {
-  const phases = (result?.phases ?? []).map(({ phase, at }) => ({ at, text: `[${phase}]` }));
-  const failedAt = result?.failure?.at;
-  const failure = failedAt === undefined ? [] : [{ at: failedAt, text: 'the test fails' }];
-  return [...failure, ...phases].map(({ at, text }) => ({ at: at - from, text }));
+/** Returns the labels of the faulted request and of the requests that prove the rule's point. */
+export function labelRequests(
+  run: TestRun,
+  proof: readonly Proof[],
+): ReadonlyMap<RecordedRequest, string> {
+  const faulted = findFaultedRequest(run);
+  const labels = new Map(faulted && [[faulted, faultLabel]]);
+  for (const { request, label } of proof) {
+    const previous = labels.get(request);
+    labels.set(
+      request,
+      previous === undefined || previous === label ? label : `${previous}; ${label}`,
+    );
+  }
+  return labels;
 }
 
-/** Explains the parts of a trace that do not explain themselves. */
-export function legendOf({ seen }: TestRun): readonly string[] {
-  const senders = new Set(seen.map(senderOf));
-  const hasLetters = senders.size > 1 && [...senders].some((one) => /^[A-Z]/.test(one));
-  const hit = seen.find(({ failure }) => failure !== undefined);
-  const [comparison, field] = /has the same (value|lease)/.exec(hit?.name ?? '') ?? [];
+/** Returns the write that overtook the faulted request, or else the retry of the faulted request. */
+export function findFollowUp(run: TestRun): RecordedRequest | undefined {
+  const faulted = findFaultedRequest(run);
+  if (faulted?.failure === undefined || faulted.sort === 'event') return undefined;
+  if (faulted.failure === 'overtaken') return findCompetingWrite(faulted, run);
+  const { arrows = {} } = getProtocolWording(run).describeFault(faulted.failure, faulted) ?? {};
+  const isError = faulted.answer === undefined || /^(refused: |[45]\d\d )/.test(faulted.answer);
+  // Some faults let the request succeed. The same request after that is new work, not a retry.
+  const hasFailed = isError || arrows.request === 'broken' || arrows.response === 'broken';
+  return hasFailed ? findRetry(faulted, run) : undefined;
+}
+
+/** Explains the parts of a trace that are not self-explanatory. */
+export function explainNotation(run: TestRun): readonly string[] {
+  const senders = new Set(run.seen.map(getSender));
+  const hasLetters = senders.size > 1 && [...senders].some((sender) => /^[A-Z]/.test(sender));
+  const [comparison, field] =
+    /has the same (value|lease)/.exec(findFaultedRequest(run)?.name ?? '') ?? [];
   return [
     ...(hasLetters ? ['Each letter stands for one client.'] : []),
     ...(comparison === undefined
@@ -67,65 +94,68 @@ export function legendOf({ seen }: TestRun): readonly string[] {
   ];
 }
 
-function senderOf(request: RecordedRequest): string {
-  const {
-    client = '?',
-    isSpared,
-    sender,
-  } = request as RecordedRequest & { readonly sender?: string };
-  return isSpared === true ? 'test' : (sender ?? client);
-}
-
-function rowsOf(
-  seen: readonly RecordedRequest[],
-  hit: RecordedRequest | undefined,
+function mergeRepeats(
+  requests: readonly RecordedRequest[],
+  labels: ReadonlyMap<RecordedRequest, string>,
 ): readonly Row[] {
+  const fields = ['text', 'client', 'answer', 'failure'] as const;
   const rows: Row[] = [];
-  for (const one of seen) {
+  for (const request of requests) {
     const row = rows.at(-1);
-    if (row !== undefined && one !== hit && saysSame(row.last, one)) {
-      row.last = one;
-      row.times += 1;
-    } else rows.push({ first: one, last: one, times: 1 });
+    if (row && !labels.has(request) && fields.every((key) => row.last[key] === request[key])) {
+      row.last = request;
+      row.count += 1;
+    } else rows.push({ first: request, last: request, count: 1 });
   }
   return rows;
 }
 
-/** The places of the rows to show. Those about the same keys matter most, then those that are nearest. */
-function chosenOf(
-  rows: readonly Row[],
-  hit: RecordedRequest | undefined,
-  isMinor: (request: RecordedRequest) => boolean,
-): readonly number[] {
-  const at = rows.findIndex(({ first }) => first === hit);
-  const isAkin = ({ first }: Row): boolean =>
-    hit !== undefined && haveCommonKeys(keysOf(first), keysOf(hit));
-  const choose = (places: readonly number[], count: number): readonly number[] => {
-    const major = places.filter((place) => !isMinor((rows[place] as Row).first));
-    const akin = major.filter((place) => isAkin(rows[place] as Row));
-    return [...new Set([...akin, ...major, ...places])].slice(0, count);
+/** Prefers rows with the same keys as the faulted request, then the nearest. Routine and cleanup requests come last. */
+function selectNearbyRows(rows: readonly Row[], run: TestRun, size: TraceSize): ReadonlySet<Row> {
+  const faulted = findFaultedRequest(run);
+  const followUp = findFollowUp(run);
+  const wording = getProtocolWording(run);
+  const cleanupAt = listTestEvents(run).find(({ text }) => text === '[clean-up]')?.at ?? Infinity;
+  const isLaterCleanup = ({ at }: RecordedRequest): boolean =>
+    at > cleanupAt && cleanupAt > (faulted?.at ?? 0);
+  const isImportant = ({ first }: Row): boolean =>
+    first === followUp || (wording.isRoutine?.(first) !== true && !isLaterCleanup(first));
+  const isRelated = ({ first }: Row): boolean =>
+    faulted !== undefined && haveCommonKeys(listKeys(first), listKeys(faulted));
+  const select = (candidates: readonly Row[], count: number): readonly Row[] => {
+    const important = candidates.filter(isImportant);
+    return [...new Set([...important.filter(isRelated), ...important, ...candidates])].slice(
+      0,
+      count,
+    );
   };
-  const places = [...rows.keys()];
-  return [
-    ...choose(places.slice(0, Math.max(0, at)).toReversed(), before),
-    ...(at === -1 ? [] : [at]),
-    ...choose(places.slice(at + 1), after),
-  ].toSorted((a, b) => a - b);
+  const index = rows.findIndex(({ first }) => first === faulted);
+  return new Set([
+    ...select(rows.slice(0, Math.max(0, index)).reverse(), size.before),
+    ...select(rows.slice(index + 1), size.after),
+  ]);
 }
 
-function keysOf({ keys = [], wrote = [] }: RecordedRequest): NonNullable<RecordedRequest['keys']> {
+/** Returns the test's failure and the starts of its phases, if its runner reports their times. */
+function listTestEvents({ result, from: startTime }: TestRun): readonly TraceEvent[] {
+  const phases = (result?.phases ?? []).map(({ phase, at }) => ({ at, text: `[${phase}]` }));
+  const failedAt = result?.failure?.at;
+  const failure = failedAt === undefined ? [] : [{ at: failedAt, text: 'the test fails' }];
+  return [...failure, ...phases].map(({ at, text }) => ({ at: at - startTime, text }));
+}
+
+/** Requests to a Kubernetes API server may name their sender. */
+function getSender(request: RecordedRequest & { readonly sender?: string }): string {
+  return request.isSpared === true ? 'test' : (request.sender ?? request.client ?? '?');
+}
+
+function listKeys({
+  keys = [],
+  wrote = [],
+}: RecordedRequest): NonNullable<RecordedRequest['keys']> {
   return [...keys, ...wrote];
 }
 
-function lineOf(at: number, text: string): string {
-  return `${`${Math.round(at)} ms`.padStart(10)}  ${text}\n`;
-}
-
-function saysSame(one: RecordedRequest, other: RecordedRequest): boolean {
-  return (
-    one.text === other.text &&
-    one.client === other.client &&
-    one.answer === other.answer &&
-    one.failure === other.failure
-  );
+function formatLine({ at, text }: TraceEvent, label?: string): string {
+  return `${`${Math.round(at)} ms`.padStart(10)}  ${text}${label === undefined ? '' : `  <- ${label}`}`;
 }

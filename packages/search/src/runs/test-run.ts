@@ -67,10 +67,8 @@ export function findFaultedRequest({ seen }: TestRun): RecordedRequest | undefin
 }
 
 /** Whether the planned fault was injected, as many times as planned. */
-export function wasFaultInjected({ failure, seen, outage, code, result }: TestRun): boolean {
-  if (failure === undefined || (code === 0 && (result?.status ?? 'passed') !== 'passed')) {
-    return false;
-  }
+export function wasFaultInjected({ failure, seen, outage }: TestRun): boolean {
+  if (failure === undefined) return false;
   if (failure.name === '') return outage !== undefined;
   return seen.filter((request) => request.failure === failure.kind).length >= (failure.times ?? 1);
 }

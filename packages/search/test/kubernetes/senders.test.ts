@@ -1,138 +1,160 @@
-// Whose request it is, where test and operator share one client and the test's process cannot be asked.
+// Tests how a search attributes requests when the test and the operator share one client, and the
+// test's process cannot be inspected.
 import { expect, it } from 'vitest';
 import { toReportObject, renderFindings, getVerdict } from '../../src/index.js';
-import { ranksOf, searchOperator } from './played.js';
-import type { Play } from './played.js';
+import { injectedError, reconcilerErrorLine } from './scripted-run.js';
+import type { ScriptedRun } from './scripted-run.js';
+import { listRules, searchOperator } from './scripted-search.js';
 
-const error = 'the server is currently unable to handle the request (injected by corral)';
-
-/** One write, of which `onError` tells whose it is. */
-function searchWith(onError: (play: Play) => void, wishes = {}) {
-  const script = (play: Play): void => {
-    play.isInspected = false;
-    play.watch();
-    if (!play.write('operator', 'create', 'Pod web')) onError(play);
+/** Searches a test with a single write. Only `onError` can reveal who sent it. */
+function searchSingleWrite(onError: (run: ScriptedRun) => void, options = {}) {
+  const script = (run: ScriptedRun): void => {
+    run.isInspected = false;
+    run.watch();
+    if (!run.write('operator', 'create', 'Pod web')) onError(run);
   };
-  return searchOperator(script, wishes);
+  return searchOperator(script, options);
 }
 
-const retry = (play: Play): void => void play.write('operator', 'create', 'Pod web');
+const retry = (run: ScriptedRun): void => void run.write('operator', 'create', 'Pod web');
 
 it.each([
-  ['zap', `  2026-12-25T18:00:00Z\tERROR\tReconciler error\t{"error": "${error}"}`],
-  ['zap in JSON', `{"level":"error","controller":"pod","error":"${error}"}`],
-  ['klog', `E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`],
-  ['logr in t.Log', `    testr.go:9: "msg"="Reconciler error" "error"="${error}"`],
+  ['zap', `  2026-12-25T18:00:00Z\tERROR\tReconciler error\t{"error": "${injectedError}"}`],
+  ['zap in JSON', `{"level":"error","controller":"pod","error":"${injectedError}"}`],
+  ['klog', reconcilerErrorLine],
+  ['logr in t.Log', `    testr.go:9: "msg"="Reconciler error" "error"="${injectedError}"`],
   [
     'slf4j',
-    `[pool-1-thread-2] ERROR ReconciliationDispatcher - Error during event processing: ${error}`,
+    `[pool-1-thread-2] ERROR ReconciliationDispatcher - Error during event processing: ${injectedError}`,
   ],
-])('is the operator, which logs the error: %s', async (_, line) => {
-  const { found } = await searchWith((play) => {
-    play.output.push(line);
-    retry(play);
+])('attributes a request to the operator that logs its error with %s', async (_, line) => {
+  const { result } = await searchSingleWrite((run) => {
+    run.output.push(line);
+    retry(run);
   });
 
-  expect([getVerdict(found), found.survived.length]).toEqual(['survived', 1]);
+  expect([getVerdict(result), result.survived.length]).toEqual(['survived', 1]);
 });
 
-it.each<[string, (play: Play) => void]>([
+it.each<[string, (run: ScriptedRun) => void]>([
   ['a retry, as in Eventually or by fabric8', retry],
   [
-    'a test that logs it from a file of a controller',
-    (play) => {
-      play.output.push(`E1225 18:00:00.1 1 order_controller_test.go:42] "retrying" err="${error}"`);
-      retry(play);
+    'a test that logs the error from a controller test file',
+    (run) => {
+      run.output.push(
+        `E1225 18:00:00.1 1 order_controller_test.go:42] "retrying" err="${injectedError}"`,
+      );
+      retry(run);
     },
   ],
   [
     'a test that logs the error',
-    (play) => {
-      play.output.push(`2026-12-25T18:00:00Z INFO clean-up failed: ${error}`);
-      retry(play);
+    (run) => {
+      run.output.push(`2026-12-25T18:00:00Z INFO clean-up failed: ${injectedError}`);
+      retry(run);
     },
   ],
-])('is not survived, and counts as unknown: %s', async (_, onError) => {
-  const { found } = await searchWith(onError);
+])('counts a passing run as unattributed instead of survived after %s', async (_, onError) => {
+  const { result } = await searchSingleWrite(onError);
 
-  expect(toReportObject(found, [])).toMatchObject({
+  expect(toReportObject(result, [])).toMatchObject({
     verdict: 'untested',
     survived: [],
     unattributed: [{ id: 'create pod web#1=refused' }],
   });
-  expect(renderFindings(found, ['./a.test'])).toContain(
+  expect(renderFindings(result, ['./a.test'])).toContain(
     'rest.AddUserAgent(rest.CopyConfig(cfg), "manager")',
   );
-  expect(renderFindings(found, ['mvn', 'test'])).toContain('withUserAgent("manager")');
+  expect(renderFindings(result, ['mvn', 'test'])).toContain('withUserAgent("manager")');
 });
 
 it.each([{}, { isStrict: true }])(
-  'is to review where the test fails and nobody shows the error: %j',
-  async (wishes) => {
-    const { found } = await searchWith((play) => {
-      play.now += 40_000;
-      play.fail('there is no pod');
-    }, wishes);
+  'marks a failed run for review if the error appears nowhere, with options %j',
+  async (options) => {
+    const { result } = await searchSingleWrite((run) => {
+      run.now += 40_000;
+      run.fail('there is no pod');
+    }, options);
 
-    expect(ranksOf(found)).toEqual({ findings: [], toReview: ['unknown-sender'] });
-    expect(renderFindings(found, [])).toContain('a separate user agent');
+    expect(listRules(result)).toEqual({ findings: [], toReview: ['unknown-sender'] });
+    expect(renderFindings(result, [])).toContain('a separate user agent');
   },
 );
 
-it('is the test, which fails with the error: one run shows that, and the rest counts as unknown', async () => {
-  const { found, runs } = await searchOperator(
-    (play) => {
-      play.isInspected = false;
-      play.watch();
-      if (!play.write('test', 'create', 'Order tea')) play.fail(error);
-      if (play.failure || play.write('operator', 'create', 'Pod web')) return;
-      play.output.push(`E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`);
-      if (play.options.failure?.kind === 'refused') retry(play);
+it('injects no more faults into a request once the test has failed with its error', async () => {
+  const { result, runs } = await searchOperator(
+    (run) => {
+      run.isInspected = false;
+      run.watch();
+      if (!run.write('test', 'create', 'Order tea')) run.fail(injectedError);
+      if (run.failure || run.write('operator', 'create', 'Pod web')) return;
+      run.output.push(reconcilerErrorLine);
+      if (run.options.failure?.kind === 'refused') retry(run);
     },
     { kinds: ['refused', 'answer-lost', 'throttled'] },
   );
 
-  expect(runs.filter((one) => one.startsWith('create order'))).toEqual([
+  expect(runs.filter((description) => description.startsWith('create order'))).toEqual([
     'create order tea#1=refused',
   ]);
-  expect(toReportObject(found, [])).toMatchObject({
+  expect(toReportObject(result, [])).toMatchObject({
     findings: [],
     toReview: [],
     ofTest: ['create order tea#1'],
   });
-  expect(found.ofTest).toHaveLength(2);
+  expect(result.ofTest).toHaveLength(2);
 });
 
-it('is no success when more was left out than tried', async () => {
-  const { found } = await searchOperator((play) => {
-    play.isInspected = false;
-    play.watch();
-    for (const one of ['Order tea', 'Claim a'])
-      if (!play.write('test', 'create', one)) play.fail(error);
-    if (play.failure || play.write('operator', 'create', 'Pod web')) return;
-    play.output.push(`E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`);
-    retry(play);
+it('reports too little coverage if most faults hit requests from the test', async () => {
+  const { result } = await searchOperator((run) => {
+    run.isInspected = false;
+    run.watch();
+    for (const object of ['Order tea', 'Claim a']) {
+      if (!run.write('test', 'create', object)) run.fail(injectedError);
+    }
+    if (run.failure || run.write('operator', 'create', 'Pod web')) return;
+    run.output.push(reconcilerErrorLine);
+    retry(run);
   });
 
-  expect(renderFindings(found, [])).toMatch(
+  expect(renderFindings(result, [])).toMatch(
     /^Not enough coverage: no findings, but only 1 of 4 faults/,
   );
 });
 
-it('keeps the run that shows whose request it is, where that exposes a bug', async () => {
-  const { found } = await searchWith((play) => {
-    play.output.push(`E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`);
-    play.now += 40_000;
-    play.fail(`the status says: ${error}`);
+it('reports a finding from the same run that reveals the sender', async () => {
+  const { result } = await searchSingleWrite((run) => {
+    run.output.push(reconcilerErrorLine);
+    run.now += 40_000;
+    run.fail(`the status says: ${injectedError}`);
   });
 
-  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('tries a fault that the user names, whoever sends its request', async () => {
+it('judges a selected fault no matter who sends its request', async () => {
   const only = [{ name: 'create pod web', count: 1, kind: 'refused' }];
 
-  const { found } = await searchWith((play) => play.fail(error), { only });
+  const { result } = await searchSingleWrite((run) => run.fail(injectedError), { only });
 
-  expect(ranksOf(found)).toEqual({ findings: ['test-failed'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
+});
+
+it('tries a rejection to identify the sender of a request whose response was lost', async () => {
+  const script = (run: ScriptedRun): void => {
+    run.isInspected = false;
+    run.watch();
+    if (run.write('operator', 'create', 'Pod web') || run.options.failure?.kind !== 'refused')
+      return;
+    run.output.push(reconcilerErrorLine);
+    retry(run);
+  };
+
+  const { result, runs } = await searchOperator(script, { kinds: ['answer-lost'] });
+
+  expect(runs.filter((description) => description !== 'baseline')).toEqual([
+    'create pod web#1=answer-lost',
+    'create pod web#1=refused',
+  ]);
+  expect(result.survived.map(({ failure }) => failure.kind)).toContain('answer-lost');
 });

@@ -1,57 +1,58 @@
-// What a search finds out by itself about a suite: whether its runs can share an API server and a machine, and where its
-// time is best spent.
+// Tests what a search learns about a suite: whether its runs can share an API server and a machine,
+// and where its time is best spent.
 import { expect, it } from 'vitest';
 import { getVerdict } from '../../src/index.js';
-import { searchOperator } from './played.js';
-import type { Play } from './played.js';
+import type { ScriptedRun } from './scripted-run.js';
+import { searchOperator } from './scripted-search.js';
 
-function robust(play: Play): void {
-  play.extra = { hasReusedServer: play.options.needsNewServer !== true, ...play.extra };
-  play.watch();
-  for (const one of ['Pod a', 'Claim a', 'Volume a']) {
-    if (!play.write('operator', 'create', one)) play.write('operator', 'create', one);
+function runRobustOperator(run: ScriptedRun): void {
+  run.overrides = { hasReusedServer: run.options.needsNewServer !== true, ...run.overrides };
+  run.watch();
+  for (const object of ['Pod a', 'Claim a', 'Volume a']) {
+    if (!run.write('operator', 'create', object)) run.write('operator', 'create', object);
   }
 }
 
 it.each([
   ['from the first run on', 1],
   ['from the second run on', 2],
-])('gives each run a new server where a test fails on a reused one %s', async (_, first) => {
-  const { found, said } = await searchOperator((play) => {
-    robust(play);
-    if (play.options.needsNewServer !== true && play.number >= first) play.fail('already exists');
+])('gives each run a new server if a test fails on a reused one %s', async (_, firstFailing) => {
+  const { result, progress } = await searchOperator((run) => {
+    runRobustOperator(run);
+    if (run.options.needsNewServer !== true && run.number >= firstFailing)
+      run.fail('already exists');
   });
 
-  expect(said).toContain('orders fails on a reused server');
-  expect([getVerdict(found), found.survived.length, found.coverage?.setAside]).toEqual([
+  expect(progress).toContain('orders fails on a reused server');
+  expect([getVerdict(result), result.survived.length, result.coverage?.setAside]).toEqual([
     'survived',
     3,
     [],
   ]);
 });
 
-it('does not take one flaky run for that', async () => {
-  const asked: unknown[] = [];
+it('keeps reusing the server after a single flaky run', async () => {
+  const newServerRequests: unknown[] = [];
 
-  await searchOperator((play) => {
-    robust(play);
-    asked.push(play.options.needsNewServer);
-    if (play.number === 1) play.fail('by chance');
+  await searchOperator((run) => {
+    runRobustOperator(run);
+    newServerRequests.push(run.options.needsNewServer);
+    if (run.number === 1) run.fail('by chance');
   }).catch(() => undefined);
 
-  expect(new Set(asked)).toEqual(new Set([false]));
+  expect(new Set(newServerRequests)).toEqual(new Set([false]));
 });
 
-it('runs one job at a time where the manager listens on a fixed port, and says why', async () => {
-  const saidWith = async (fixedPorts: readonly number[]): Promise<string> => {
-    const script = (play: Play): void => {
-      play.extra = { fixedPorts };
-      robust(play);
+it('runs one job at a time if the manager listens on a fixed port, and says why', async () => {
+  const getProgress = async (fixedPorts: readonly number[]): Promise<string> => {
+    const script = (run: ScriptedRun): void => {
+      run.overrides = { fixedPorts };
+      runRobustOperator(run);
     };
-    return (await searchOperator(script, { jobs: 4 })).said;
+    return (await searchOperator(script, { jobs: 4 })).progress;
   };
 
-  const [fixed, free] = [await saidWith([8080]), await saidWith([])];
+  const [fixed, free] = [await getProgress([8080]), await getProgress([])];
 
   expect(fixed).toContain('one job at a time: the tests listen on port 8080');
   expect(fixed).not.toContain('in parallel');
@@ -59,38 +60,38 @@ it('runs one job at a time where the manager listens on a fixed port, and says w
 });
 
 it.each([
-  ['too short for all tests, new kinds of faults come before more tests', 60_000, true],
-  ['long enough, each test gets a fault first', Infinity, false],
-])('where the time is %s', async (_, timeMs, isDeep) => {
-  const script = (play: Play): void => {
-    play.now = 10_000;
-    play.watch();
+  ['tries new kinds of faults before more tests if time is short', 60_000, true],
+  ['gives each test one fault first if there is enough time', Infinity, false],
+])('%s', async (_, timeMs, isDepthFirst) => {
+  const script = (run: ScriptedRun): void => {
+    run.now = 10_000;
+    run.watch();
     for (const kind of 'ABCDEFGHIJKL') {
-      if (!play.write('operator', 'create', `${kind} a`))
-        play.write('operator', 'create', `${kind} a`);
+      if (!run.write('operator', 'create', `${kind} a`))
+        run.write('operator', 'create', `${kind} a`);
     }
   };
-  const tests = Array.from({ length: 20 }, (_one, i) => `test ${i}`);
+  const tests = Array.from({ length: 20 }, (_value, i) => `test ${i}`);
 
   const { runs } = await searchOperator(script, { tests, timeMs });
 
-  const faults = runs.slice(0, 18).filter((one) => one !== 'baseline');
-  expect(faults.length > 9).toBe(isDeep);
+  const faults = runs.slice(0, 18).filter((description) => description !== 'baseline');
+  expect(faults.length > 9).toBe(isDepthFirst);
 });
 
-it('has no clear result for a difference that was seen once when the time ended', async () => {
-  const off = new AbortController();
-  const script = (play: Play): void => {
-    play.watch();
-    play.write('test', 'create', 'Order tea');
-    play.write('operator', 'create', 'Claim a');
-    play.cleanUp('Order tea');
-    if (play.options.pause !== undefined) off.abort();
+it('reports a difference as inconclusive if the search ends before it recurs', async () => {
+  const controller = new AbortController();
+  const script = (run: ScriptedRun): void => {
+    run.watch();
+    run.write('test', 'create', 'Order tea');
+    run.write('operator', 'create', 'Claim a');
+    run.cleanUp('Order tea');
+    if (run.options.pause !== undefined) controller.abort();
   };
 
-  const { found } = await searchOperator(script, { signal: off.signal });
+  const { result } = await searchOperator(script, { signal: controller.signal });
 
-  expect([found.toReview.length, found.unclear.length, getVerdict(found)]).toEqual([
+  expect([result.toReview.length, result.unclear.length, getVerdict(result)]).toEqual([
     0,
     1,
     'untested',

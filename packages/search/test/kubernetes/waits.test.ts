@@ -1,36 +1,38 @@
-// A test that fails with a fault is a finding only if more time would not have helped its operator.
+// Tests that a search reports a failed test as a finding only if more time would not have helped the
+// operator.
 import { expect, it } from 'vitest';
 import { renderFindings, getVerdict } from '../../src/index.js';
-import { ranksOf, searchOperator } from './played.js';
-import type { Play } from './played.js';
+import type { ScriptedRun } from './scripted-run.js';
+import { listRules, searchOperator } from './scripted-search.js';
 
-/** The operator's write fails once. `recover` is what it does then, if it gets the time. */
-function ordering(play: Play, recover?: () => void, waitsMs = 0): void {
-  play.watch();
-  play.write('test', 'create', 'Order tea');
-  let isDone = play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
-  play.read(() => {
+/** The fault hits the operator's only write. If the test is paused, the operator calls `recover`. */
+function runOrderTest(run: ScriptedRun, recover?: () => void, timeoutMs = 0): void {
+  run.watch();
+  run.write('test', 'create', 'Order tea');
+  let isDone = run.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+  run.read(() => {
     if (isDone || recover === undefined) return;
     recover();
     isDone = true;
   });
   if (isDone) return;
-  play.now += waitsMs;
-  play.fail('the order is not done');
+  run.now += timeoutMs;
+  run.fail('the order is not done');
 }
 
-const retry = (play: Play) => () =>
-  void play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+function completeOrder(run: ScriptedRun): void {
+  run.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+}
 
-it('is a finding when the operator stays stuck while the test is made to wait', async () => {
-  const { found, runs } = await searchOperator((play) => {
-    ordering(play);
-    play.cleanUp('Order tea');
+it('reports a finding if the operator stays stuck while the test is paused', async () => {
+  const { result, runs } = await searchOperator((run) => {
+    runOrderTest(run);
+    run.cleanUp('Order tea');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
   expect(runs).toContain('update order tea#1=refused, 32000 ms');
-  const report = renderFindings(found, ['./a.test']);
+  const report = renderFindings(result, ['./a.test']);
   expect(report).toContain('at order_test.go:7');
   expect(report).toContain('Order tea\n    - status.phase: "Done"\n    + status.phase: (not set)');
   expect(report).toContain('no object changed for 32 s');
@@ -39,155 +41,159 @@ it('is a finding when the operator stays stuck while the test is made to wait', 
   );
 });
 
-it('is to review when the test passes once it is made to wait', async () => {
-  const { found } = await searchOperator((play) => ordering(play, retry(play)));
+it('marks a run for review if the test passes with a pause', async () => {
+  const { result } = await searchOperator((run) => runOrderTest(run, () => completeOrder(run)));
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
-  expect(renderFindings(found, [])).toContain('the test finished before the operator could react');
-  expect(getVerdict(found)).toBe('untested');
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(renderFindings(result, [])).toContain('The test finished before the operator could react');
+  expect(getVerdict(result)).toBe('untested');
 });
 
-it('is to review when the operator finishes after the test has given up', async () => {
-  const { found } = await searchOperator((play) => {
-    ordering(play);
-    if (play.failure !== undefined) retry(play)();
-    play.cleanUp('Order tea');
+it('marks a run for review if the operator finishes after the test has given up', async () => {
+  const { result } = await searchOperator((run) => {
+    runOrderTest(run);
+    if (run.failure !== undefined) completeOrder(run);
+    run.cleanUp('Order tea');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
-  expect(found.toReview[0]?.ranking.said).toContain('still changing 10 ms later');
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(result.toReview[0]?.ranking.said).toContain('still changing 10 ms later');
 });
 
-it('is to review when the test cannot be made to wait', async () => {
-  const { found } = await searchOperator((play) => {
-    play.read = () => undefined;
-    ordering(play);
+it('marks a run for review if the test cannot be paused', async () => {
+  const { result } = await searchOperator((run) => {
+    run.read = () => undefined;
+    runOrderTest(run);
   });
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('does not make a test wait that waits long enough by itself', async () => {
-  const { found, runs } = await searchOperator((play) => ordering(play, undefined, 40_000));
+it('does not pause a test that waits long enough by itself', async () => {
+  const { result, runs } = await searchOperator((run) => runOrderTest(run, undefined, 40_000));
 
-  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
   expect(runs.join()).not.toContain('ms');
 });
 
-it('is to review when the objects end as usual, and the test counts something else', async () => {
-  const { found } = await searchOperator((play) => {
-    play.watch();
-    play.write('test', 'create', 'Order tea');
-    const isFirst = play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
-    if (!isFirst) retry(play)();
-    play.read();
-    if (!isFirst) play.fail('the mock was called twice');
+it('marks a run for review if the objects end up as usual and the test checks something else', async () => {
+  const { result } = await searchOperator((run) => {
+    run.watch();
+    run.write('test', 'create', 'Order tea');
+    const hasSucceeded = run.write('operator', 'update', 'Order tea', {
+      status: { phase: 'Done' },
+    });
+    if (!hasSucceeded) completeOrder(run);
+    run.read();
+    if (!hasSucceeded) run.fail('the mock was called twice');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['unexplained'] });
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['unexplained'] });
 });
 
-it('is a finding at once with --strict', async () => {
-  const { found } = await searchOperator((play) => ordering(play, retry(play)), { isStrict: true });
-
-  expect(ranksOf(found)).toEqual({ findings: ['test-failed'], toReview: [] });
-});
-
-it('compares with the end of a test whose last step is a delete, where the operator has its own process', async () => {
-  const { found } = await searchOperator((play) => {
-    Object.assign(play, { isInspected: false, hasOwnProcess: true });
-    play.watch();
-    play.write('test', 'create', 'Order tea');
-    if (!play.write('operator', 'create', 'Claim a')) play.write('operator', 'create', 'Claim a');
-    play.write('test', 'delete', 'Order tea');
-    if (play.write('operator', 'delete', 'Claim a')) return;
-    play.now += 40_000;
-    play.fail('the claim is still there');
+it('reports every failed test as a finding with --strict', async () => {
+  const { result } = await searchOperator((run) => runOrderTest(run, () => completeOrder(run)), {
+    isStrict: true,
   });
 
-  expect(found.findings.map(({ outcome }) => outcome.differences)).toMatchObject([
+  expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
+});
+
+it('compares with the end of a test whose last step is a delete, if the operator has its own process', async () => {
+  const { result } = await searchOperator((run) => {
+    Object.assign(run, { isInspected: false, hasOperatorProcess: true });
+    run.watch();
+    run.write('test', 'create', 'Order tea');
+    if (!run.write('operator', 'create', 'Claim a')) run.write('operator', 'create', 'Claim a');
+    run.write('test', 'delete', 'Order tea');
+    if (run.write('operator', 'delete', 'Claim a')) return;
+    run.now += 40_000;
+    run.fail('the claim is still there');
+  });
+
+  expect(result.findings.map(({ outcome }) => outcome.differences)).toMatchObject([
     [{ object: 'Claim a', expected: '0', actual: '1' }],
   ]);
 });
 
-it('gives an operator that has not retried the time of a long requeue', async () => {
-  const { found } = await searchOperator((play) => {
-    const isLong = (play.options.pause?.quietMs ?? 0) > 30_000;
-    ordering(play, isLong ? retry(play) : undefined, 10_000);
+it('waits for a long requeue if the operator has not retried', async () => {
+  const { result } = await searchOperator((run) => {
+    const isLong = (run.options.pause?.quietMs ?? 0) > 30_000;
+    runOrderTest(run, isLong ? () => completeOrder(run) : undefined, 10_000);
   });
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('is to review when the pause alone fails the test, which expects a transient state', async () => {
-  const { found } = await searchOperator((play) => {
-    play.watch();
-    play.write('test', 'create', 'Order tea');
-    let isSeen = play.write('operator', 'update', 'Order tea', { status: { phase: 'Running' } });
-    play.read(() => {
-      const status = { phase: 'Done', after: play.options.failure?.kind };
-      play.write('operator', 'update', 'Order tea', { status });
-      isSeen = false;
+it('marks a run for review if the pause alone fails the test, which expects a transient state', async () => {
+  const { result } = await searchOperator((run) => {
+    run.watch();
+    run.write('test', 'create', 'Order tea');
+    let isRunning = run.write('operator', 'update', 'Order tea', { status: { phase: 'Running' } });
+    run.read(() => {
+      const status = { phase: 'Done', after: run.options.failure?.kind };
+      run.write('operator', 'update', 'Order tea', { status });
+      isRunning = false;
     });
-    if (!isSeen) play.fail('it is not running');
+    if (!isRunning) run.fail('it is not running');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('is to review when the operator keeps failing with an error that the test provokes', async () => {
-  const { found } = await searchOperator((play) => {
-    ordering(play, undefined, 40_000);
-    play.logAt = play.failure === undefined ? 0 : 20_000;
-    play.output.push('ERROR Reconciler error {"error": "the mock has no lease"}');
+it('marks a run for review if the operator keeps failing with an error that the test provokes', async () => {
+  const { result } = await searchOperator((run) => {
+    runOrderTest(run, undefined, 40_000);
+    run.outputAt = run.failure === undefined ? 0 : 20_000;
+    run.output.push('ERROR Reconciler error {"error": "the mock has no lease"}');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['unexplained'] });
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['unexplained'] });
 });
 
-it('is a finding when the operator stops at the error', async () => {
-  const { found } = await searchOperator((play) => {
-    ordering(play, undefined, 10_000);
-    if (play.failure !== undefined) play.seen[0] = { ...play.seen[0]!, endedAt: 50 };
+it('reports a finding if the operator stops at the error', async () => {
+  const { result } = await searchOperator((run) => {
+    runOrderTest(run, undefined, 10_000);
+    if (run.failure !== undefined) run.closeWatch(50);
   });
 
-  expect(ranksOf(found)).toEqual({ findings: ['crashed'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['crashed'], toReview: [] });
 });
 
 it.each([
   ['a run that hung and was stopped', { isHung: true }],
-  ['a test that cannot be inspected any more', {}],
-])("does not take the clean-up of %s for the operator's late work", async (_, extra) => {
-  const { found } = await searchOperator((play) => {
-    ordering(play, undefined, 40_000);
-    if (play.failure !== undefined) Object.assign(play, { extra, isInspected: false });
-    play.cleanUp('Order tea');
+  ['a test that can no longer be inspected', {}],
+])("does not mistake the cleanup of %s for the operator's late work", async (_, overrides) => {
+  const { result } = await searchOperator((run) => {
+    runOrderTest(run, undefined, 40_000);
+    if (run.failure !== undefined) Object.assign(run, { overrides, isInspected: false });
+    run.cleanUp('Order tea');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('stays a finding when the pause fails only the clean-up of the baseline run', async () => {
-  const { found } = await searchOperator((play) => {
-    ordering(play);
-    if (play.failure !== undefined || play.options.pause === undefined) return;
-    play.failure = { kind: 'assertion', message: 'timed out', phase: 'clean-up', at: play.now };
+it('keeps a finding if the pause fails only the cleanup of the baseline run', async () => {
+  const { result } = await searchOperator((run) => {
+    runOrderTest(run);
+    if (run.failure !== undefined || run.options.pause === undefined) return;
+    run.failure = { kind: 'assertion', message: 'timed out', phase: 'clean-up', at: run.now };
   });
 
-  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('compares with the end of the baseline runs where one of their steps is optional', async () => {
-  const { found } = await searchOperator((play) => {
-    play.watch();
-    play.write('test', 'create', 'Order tea');
-    if (play.number === 2) play.write('test', 'update', 'Order tea');
-    if (!play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } })) {
-      play.now += 40_000;
-      play.fail('the order is not done');
+it('compares with the end of the baseline runs if one of their steps is optional', async () => {
+  const { result } = await searchOperator((run) => {
+    run.watch();
+    run.write('test', 'create', 'Order tea');
+    if (run.number === 2) run.write('test', 'update', 'Order tea');
+    if (!run.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } })) {
+      run.now += 40_000;
+      run.fail('the order is not done');
     }
-    play.cleanUp('Order tea');
+    run.cleanUp('Order tea');
   });
 
-  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });

@@ -1,101 +1,143 @@
-// Runs of a command from a few words, and pages of them.
+// Builds runs, outcomes and findings from a short notation, and renders reports of them.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { applyVocabulary } from '@corral/witness';
 import type {
-  RequestFault,
-  RequestFaultKind,
-  RecordedRequest,
-  RequestType,
   KeyVocabulary,
+  RecordedRequest,
+  RequestFaultKind,
+  RequestType,
 } from '@corral/witness';
+import type {
+  Category,
+  Classification,
+  ClassifiedOutcome,
+  Outcome,
+} from '../../src/classifier/outcome.js';
+import { collectFindings } from '../../src/findings/findings.js';
 import type { Findings } from '../../src/findings/findings.js';
-import { findingsOf } from '../../src/findings/findings.js';
+import { writeJunit } from '../../src/report/junit.js';
 import { writeFindingsPage } from '../../src/report/page/page.js';
 import type { TestRun } from '../../src/runs/test-run.js';
-import type { Outcome } from '../../src/runs/examine.js';
 
-const sorts: Readonly<Record<string, RequestType>> = {
+const requestTypes: Readonly<Record<string, RequestType>> = {
   Get: 'read',
   Watch: 'watch',
   Event: 'event',
 };
 
-/** Each line is a request: `A: Put stock -> taken !answer-lost`. A millisecond lies between two of them. */
-export function runOf(
+/** Each line is a request, such as `A: Put stock -> taken !answer-lost`. Requests are 1 ms apart. */
+export function parseRun(
   text: string,
-  given: Partial<TestRun> = {},
+  overrides: Partial<TestRun> = {},
   vocabulary?: KeyVocabulary,
 ): TestRun {
   const counts = new Map<string, number>();
   const lines = text.split('\n').filter((line) => line.trim() !== '');
-  const seen = lines.map((line, at): RecordedRequest & { readonly client?: string } => {
-    const [, client, name = '', answer, failure] =
+  const requests = lines.map((line, at): RecordedRequest => {
+    const [, client, name = '', answer, fault] =
       /^\s*(?:(\w): )?(.+?)(?: -> (.+?))?(?: !([\w-]+))?$/.exec(line) ?? [];
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
-    const [word = '', key = ''] = name.split(' ');
+    const [verb = '', key = ''] = name.split(' ');
     const keys = [{ from: key, to: `${key}\0` }];
-    const sort = sorts[word] ?? 'write';
+    const type = requestTypes[verb] ?? 'write';
     return {
       at,
       text: name,
       name,
       count,
       answer,
-      sort,
-      parts: key === '' ? [name] : [`${word} `, key, name.slice(word.length + 1 + key.length)],
+      sort: type,
+      parts: key === '' ? [name] : [`${verb} `, key, name.slice(verb.length + 1 + key.length)],
       keys,
-      ...(client === undefined ? {} : { client }),
-      ...(failure === undefined ? {} : { failure: failure as RequestFaultKind }),
-      ...(sort === 'write' && failure !== 'refused' && { wrote: keys }),
+      ...(client !== undefined && { client }),
+      ...(fault !== undefined && { failure: fault as RequestFaultKind }),
+      ...(type === 'write' && fault !== 'refused' && { wrote: keys }),
     };
   });
-  const ended = {
-    protocol: 'etcd' as const,
+  return {
+    protocol: 'etcd',
+    failure: undefined,
     from: 0,
     code: 0,
     isHung: false,
     lengthMs: lines.length,
     output: [],
+    seen: vocabulary ? applyVocabulary(vocabulary, requests) : requests,
+    ...overrides,
   };
+}
+
+const failingCategories: readonly Category[] = ['finding', 'to-review', 'passed-up', 'expected'];
+
+/** Returns an outcome for the fault in `run`, by default a confirmed finding. A run without a fault gets a late start. */
+export function createOutcome(
+  run: TestRun,
+  classification: Partial<Classification> = {},
+  overrides: Partial<Outcome> = {},
+): ClassifiedOutcome {
+  const request = run.seen.find(({ failure }) => failure !== undefined);
+  const { name = '', count = 1, failure: kind = 'late-start' } = request ?? {};
+  const fault = { name, count, kind };
+  const { rank = 'finding' } = classification;
   return {
-    failure: undefined,
-    ...ended,
-    seen: vocabulary ? applyVocabulary(vocabulary, seen) : seen,
-    ...given,
+    failure: fault,
+    verdict: 'broken',
+    failed: 3,
+    tries: 3,
+    plainFailed: 0,
+    plainTries: 4,
+    shown: { ...run, failure: fault, code: Number(failingCategories.includes(rank)) },
+    classification: { rank, evidence: 'test-failed', said: '', ...classification },
+    ...overrides,
   };
 }
 
-/** The run fails by the failure in it. */
-export function brokenBy(shown: TestRun): Outcome {
-  const hit = shown.seen.find((one) => one.failure !== undefined);
-  const { name = '', count = 1, failure: kind = 'late-start' } = hit ?? {};
-  const failure: RequestFault = { name, count, kind };
-  const counts = { failed: 3, tries: 3, plainFailed: 0, plainTries: 4 };
-  return { failure, verdict: 'broken', ...counts, shown: { ...shown, failure, code: 1 } };
+export function createFindings(
+  outcomes: readonly ClassifiedOutcome[],
+  details?: Parameters<typeof collectFindings>[2],
+): Findings {
+  return collectFindings(outcomes, new Set(), details);
 }
 
-export function findingsIn(runs: readonly TestRun[], plain?: TestRun): Findings {
-  return findingsOf(runs.map(brokenBy), [], new Set(), plain === undefined ? {} : { plain });
+/** Returns the result of a search in which this run is the only finding. */
+export function createFinding(requests: string, overrides: Partial<TestRun> = {}): Findings {
+  return createFindings([createOutcome(parseRun(requests, overrides))]);
 }
 
-export function pageOf(found: Findings, command: readonly string[] = ['go', 'test']): string {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-try-'));
+export function renderPage(result: Findings, command: readonly string[] = ['go', 'test']): string {
+  return captureFile((path) => writeFindingsPage(path, result, command));
+}
+
+export function renderJunit(result: Findings, options: readonly string[] = []): string {
+  return captureFile((path) => writeJunit(path, result, ['go', 'test'], options));
+}
+
+/** Returns what `corral try` found in examples/jobs/node. */
+export function loadRecordedSearch(): { command: readonly string[]; result: Findings } {
+  const path = join(import.meta.dirname, '../report/page/jobs.json');
+  const { command, found: recorded } = JSON.parse(readFileSync(path, 'utf8')) as {
+    command: readonly string[];
+    found: Findings;
+  };
+  const outcomes = [
+    ...recorded.findings.map(({ outcome }) => createOutcome(outcome.shown, {}, outcome)),
+    ...recorded.survived.map((outcome) =>
+      createOutcome(outcome.shown, { rank: 'survived' }, outcome),
+    ),
+  ];
+  return { command, result: createFindings(outcomes, { plain: recorded.plain! }) };
+}
+
+function captureFile(write: (path: string) => void): string {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-try-'));
   try {
-    const file = join(folder, 'page.html');
-    writeFindingsPage(file, found, command);
-    return readFileSync(file, 'utf8');
+    const path = join(directory, 'report');
+    write(path);
+    return readFileSync(path, 'utf8');
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
-}
-
-/** What `corral try` found in examples/jobs/node. */
-export function recorded(): { readonly command: readonly string[]; readonly found: Findings } {
-  const file = join(import.meta.dirname, '../page/jobs.json');
-  const { command, found } = JSON.parse(readFileSync(file, 'utf8')) as ReturnType<typeof recorded>;
-  const outcomes = [...found.findings.map(({ outcome }) => outcome), ...found.survived];
-  return { command, found: findingsOf(outcomes, [], new Set(), { plain: found.plain! }) };
 }

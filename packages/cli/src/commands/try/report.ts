@@ -41,10 +41,11 @@ export async function reportFindings(
   if (flags.accept === true)
     writeAccepted(resolve(context.folder, acceptedFileName), accepted, findings);
   const { kill, operator, list } = flags;
+  const runTimeout = flags.runTimeout ?? flags.limit;
   const options = [
     ...formatBootFlags(flags),
-    ...Object.entries({ kill, operator, list }).flatMap(([name, value]) =>
-      value === undefined ? [] : `--${name} ${shellQuote(value)}`,
+    ...Object.entries({ kill, operator, list, 'run-timeout': runTimeout }).flatMap(
+      ([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(value)}`),
     ),
   ];
   const variables = reproduceVariables.flatMap((name) => {

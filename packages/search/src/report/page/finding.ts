@@ -1,77 +1,111 @@
-// One finding: what the test says, the picture of the run, and how to see it again.
+// Renders a finding or a run to review: the rule, the test's failure, the requests, and how to reproduce it.
 import { escapeHtml } from '@corral/checker';
-import { assertionOf, placeOf } from '../../findings/assertion.js';
+import type { Outcome } from '../../classifier/outcome.js';
 import type { Finding } from '../../findings/findings.js';
+import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import type { TestRun } from '../../runs/test-run.js';
-import type { Outcome } from '../../runs/examine.js';
-import { adviceOn } from '../advice.js';
-import { againWith } from '../again.js';
-import type { Origin } from '../again.js';
-import { asTest } from '../as-test.js';
-import { diffOf, differencesSaid } from '../differences.js';
-import { legendOf } from '../trace.js';
-import { describeFault, howItEnded, occurrenceOf, wordsOf } from '../words.js';
-import { drawRuns } from './picture.js';
+import { diffHeading, formatDiff } from '../differences.js';
+import { formatReproduceCommand } from '../reproduce-command.js';
+import type { CommandLine } from '../reproduce-command.js';
+import { createTestSnippet } from '../test-snippet.js';
+import { explainNotation, formatTrace } from '../trace.js';
+import {
+  describeEnding,
+  describeExtent,
+  describeHarm,
+  describeOccurrence,
+  describeRates,
+  describeRule,
+  explainFinding,
+  formatTitle,
+  getFaultWording,
+} from '../wording.js';
+import { renderDiagram } from './diagram.js';
 
-export type Told = Origin & {
-  /** Of its part of the page. */
-  readonly id: string;
-  /** For a run that has no baseline of its own. */
-  readonly plain: TestRun | undefined;
-};
+/** Matches a line of a test runner's diff, except for the legend, which starts with the same signs. */
+const changedLinePattern = /^\s*[-+] (?!\s*(?:actual|expected|received)\b)/i;
 
-export function renderFinding(finding: Finding, told: Told): string {
-  const { outcome, alike } = finding;
-  const { failure, shown } = outcome;
-  const { id, plain, command } = told;
-  const sentences = adviceOn(finding);
-  const test = asTest(failure, command, shown);
-  const name =
-    failure.name === ''
+/** `defaultBaseline` is shown next to a run that has no baseline of its own. */
+export function renderFinding(
+  finding: Finding,
+  id: string,
+  commandLine: CommandLine,
+  defaultBaseline: TestRun | undefined,
+): string {
+  const { outcome, ranking } = finding;
+  const { failure: fault, shown: run } = outcome;
+  const snippet = createTestSnippet(fault, commandLine.command, run);
+  const request =
+    fault.name === ''
       ? ''
-      : `<p class="reason"><code>${escapeHtml(failure.name)}</code> (${occurrenceOf(failure)})</p>`;
-  const others = alike.map(
-    (one) => `<li><code>${escapeHtml(describeFault(one.failure))}</code></li>`,
-  );
+      : ` <code>${escapeHtml(fault.name)}</code> (${describeOccurrence(fault)})`;
   return [
     `<section class="finding" id="${id}" aria-labelledby="${id}-name">`,
-    `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(wordsOf(outcome).story)}</h2>`,
-    name,
+    `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(describeRule(finding))}</h2>`,
+    `<p class="reason">${escapeHtml(getFaultWording(outcome).description)}${request}</p>`,
     `<div class="facts">${renderHarm(outcome)}`,
-    `<div>${sentences.map((line) => `<p>${escapeHtml(line)}</p>`).join('')}</div></div>`,
-    drawRuns(shown, shown.baseline ?? plain, `${id}-difference`),
-    ...legendOf(shown).map((line) => `<p class="note">${escapeHtml(line)}</p>`),
-    renderCode('Reproduce', againWith(outcome, told)),
-    test === undefined ? '' : renderCode(test.where, test.lines.join('\n')),
-    others.length === 0
-      ? ''
-      : `<details><summary>Other faults with the same result: ${others.length}</summary><ul>${others.join('')}</ul></details>`,
+    `<div>${explainFinding(finding).map(renderParagraph).join('')}</div></div>`,
+    renderDiagram(run, run.baseline ?? defaultBaseline, ranking.proof ?? [], `${id}-difference`),
+    ...explainNotation(run).map((note) => `<p class="note">${escapeHtml(note)}</p>`),
+    '<h3>Reproduce</h3>',
+    renderCode([formatReproduceCommand(outcome, commandLine)]),
+    snippet ? `<h3>${escapeHtml(snippet.heading)}</h3>${renderCode(snippet.lines)}` : '',
+    renderOtherFaults(finding),
     '</section>',
   ].join('\n');
 }
 
-function renderCode(where: string, code: string): string {
-  return `<h3>${escapeHtml(where)}</h3><pre class="command">${escapeHtml(code)}</pre>`;
+export function renderRunToReview(entry: Finding, commandLine: CommandLine): string {
+  const { outcome, ranking } = entry;
+  return [
+    `<h3>${escapeHtml(describeRule(entry))}</h3>`,
+    `<p><code>${escapeHtml(formatTitle(outcome))}</code></p>`,
+    renderParagraph(describeHarm(outcome)),
+    renderLines(formatTrace(outcome.shown, ranking.proof)),
+    renderParagraph(`${describeRates(outcome)} Reproduce:`),
+    renderCode([formatReproduceCommand(outcome, commandLine)]),
+    renderOtherFaults(entry),
+  ].join('');
 }
 
-/** What was lost or doubled, in the output of most test runners. They explain their signs in such a line, too. */
-const isChange = /^\s*[-+] (?!\s*(?:actual|expected|received)\b)/i;
+/** Renders a collapsed list, or nothing if there are no items. */
+export function renderList(heading: string, items: readonly string[]): string {
+  if (items.length === 0) return '';
+  const list = items.map((item) => `<li><code>${escapeHtml(item)}</code></li>`).join('');
+  return `<details><summary>${escapeHtml(heading)}</summary><ul>${list}</ul></details>`;
+}
 
-function renderHarm({ shown, differences = [] }: Outcome): string {
-  const assertion = assertionOf(shown);
-  const tests = assertion.tests.map((test) => `<b>${escapeHtml(test)}</b>`);
-  const names = tests.length === 0 ? '' : `: ${tests.join(', ')}`;
-  const place = placeOf(assertion);
-  const where = place === undefined ? '' : `, at <code>${escapeHtml(place)}</code>`;
-  const diff =
-    differences.length === 0 ? '' : `<p>${differencesSaid}</p>${renderLines(diffOf(differences))}`;
-  const why = renderLines(assertion.message) + diff;
-  return `<div class="harm"><p>Your test ${howItEnded(shown)}${names}${where}</p>${why}</div>`;
+function renderOtherFaults(finding: Finding): string {
+  const titles = finding.alike.map((outcome) => formatTitle(outcome));
+  return renderList(`Found by ${describeExtent(finding)}. The others`, titles);
+}
+
+function renderHarm(outcome: Outcome): string {
+  const { shown: run, differences = [] } = outcome;
+  const summary = summarizeFailure(run);
+  const tests = summary.tests.map((test) => `<b>${escapeHtml(test)}</b>`);
+  const location = formatLocation(summary);
+  return [
+    `<div class="harm"><p>Your test ${describeEnding(outcome)}`,
+    tests.length === 0 ? '' : `: ${tests.join(', ')}`,
+    location === undefined ? '' : `, at <code>${escapeHtml(location)}</code>`,
+    `</p>${renderLines(summary.message)}`,
+    differences.length === 0 ? '' : `<p>${diffHeading}</p>${renderLines(formatDiff(differences))}`,
+    '</div>',
+  ].join('');
 }
 
 function renderLines(lines: readonly string[]): string {
   const marked = lines.map((line) =>
-    isChange.test(line) ? `<b>${escapeHtml(line)}</b>` : escapeHtml(line),
+    changedLinePattern.test(line) ? `<b>${escapeHtml(line)}</b>` : escapeHtml(line),
   );
   return lines.length === 0 ? '' : `<pre>${marked.join('\n')}</pre>`;
+}
+
+function renderParagraph(text: string): string {
+  return `<p>${escapeHtml(text)}</p>`;
+}
+
+function renderCode(lines: readonly string[]): string {
+  return `<pre class="command">${escapeHtml(lines.join('\n'))}</pre>`;
 }

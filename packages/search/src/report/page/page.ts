@@ -1,114 +1,89 @@
-// The findings of a search as one HTML file.
+// The report as a single HTML file.
 import { writeFileSync } from 'node:fs';
 import { escapeHtml, htmlPage } from '@corral/checker';
-import { outcomesOf } from '../../findings/findings.js';
-import type { Finding, Findings } from '../../findings/findings.js';
-import { isFresh, judge } from '../../findings/verdict.js';
-import { isSuspect } from '../../runs/examine.js';
-import { againWith } from '../again.js';
-import type { Origin } from '../again.js';
+import { pluralize } from '@corral/kit';
+import { isNew } from '../../findings/findings.js';
+import type { Findings } from '../../findings/findings.js';
+import { countTried, explainVerdict } from '../../findings/verdict.js';
 import {
-  briefly,
-  lineOfAside,
-  sentenceOnCounts,
-  sentenceOnTests,
-  sentenceOnTime,
-  whyUnfinished,
-} from '../coverage.js';
-import { harmOf, titleOf, passedUpSaid, ratesOf, senderAdviceOn, whyMissed } from '../words.js';
-import { arrowSymbols } from './arrow-symbols.js';
-import { renderFinding } from './finding.js';
-import { pictureStyle } from './style.js';
+  describeCoverage,
+  describeEarlyEnd,
+  formatSenderAdvice,
+  listTriedRows,
+  listUntriedRows,
+} from '../summary.js';
+import { describeExclusion, formatTitle } from '../wording.js';
+import { arrowSymbols } from './arrows.js';
+import { renderFinding, renderList, renderRunToReview } from './finding.js';
+import { pageStyle } from './style.js';
 
-const signs = { broken: '✗', survived: '✓', 'passed-up': '↑', untested: '?' };
+const verdictMarks = { broken: '✗', survived: '✓', 'passed-up': '↑', untested: '?' };
 
-/** See `Origin` for the last three. */
+/** `CommandLine` describes the last three parameters. */
 export function writeFindingsPage(
   path: string,
-  found: Findings,
+  result: Findings,
   command: readonly string[],
   options: readonly string[] = [],
   variables: readonly string[] = [],
 ): void {
-  const origin = { command, options, variables };
-  const broken = found.findings.filter(isFresh);
+  const commandLine = { command, options, variables };
   const title = ['corral try', ...options, '--', ...command].join(' ');
-  const links = broken.map(({ outcome }, i) => {
-    const parts = [outcome.shown.test ?? '', outcome.failure.kind, outcome.failure.name];
-    const text = parts.filter((part) => part !== '').join(': ');
+  const { verdict, headline } = explainVerdict(result);
+  const findings = result.findings.filter(isNew);
+  const links = findings.map(({ outcome, ranking }, i) => {
+    const text = `${ranking.evidence}: ${formatTitle(outcome)}`;
     return `<li><a href="#finding-${i + 1}">${escapeHtml(text)}</a></li>`;
   });
-  const { verdict, said } = judge(found);
+  const toReview = result.toReview
+    .filter(isNew)
+    .map((entry) => renderRunToReview(entry, commandLine));
   const body = [
     arrowSymbols,
     `<p class="note">${escapeHtml(title)}</p>`,
-    `<h1><b>${signs[verdict]}</b> ${escapeHtml(said)}</h1>`,
+    `<h1><b>${verdictMarks[verdict]}</b> ${escapeHtml(headline)}</h1>`,
     links.length > 1 ? `<nav aria-label="Findings"><ol>${links.join('')}</ol></nav>` : '',
-    ...broken.map((finding, i) =>
-      renderFinding(finding, { id: `finding-${i + 1}`, plain: found.plain, ...origin }),
+    ...findings.map((finding, i) =>
+      renderFinding(finding, `finding-${i + 1}`, commandLine, result.plain),
     ),
-    renderToReview(found.toReview.filter(isFresh), origin),
-    ...restOf(found),
-    ...senderAdviceOn(found, command).map((line, i) =>
+    toReview.length > 0
+      ? `<section class="finding"><h2><b>?</b> To review</h2>${toReview.join('\n')}</section>`
+      : '',
+    ...renderSummary(result),
+    ...formatSenderAdvice(result, command).map((line, i) =>
       i === 0 ? `<p>${escapeHtml(line)}</p>` : `<pre class="command">${escapeHtml(line)}</pre>`,
     ),
   ];
-  writeFileSync(path, htmlPage(title, body, pictureStyle));
+  writeFileSync(path, htmlPage(title, body, pageStyle));
 }
 
-function renderToReview(toReview: readonly Finding[], origin: Origin): string {
-  if (toReview.length === 0) return '';
-  const items = toReview.map(({ outcome, alike, ranking }) => {
-    const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
-    return [
-      `<h3><code>${escapeHtml(titleOf(outcome))}</code>${more}</h3>`,
-      `<p>${escapeHtml(harmOf(outcome))}</p>`,
-      `<p>${escapeHtml(`${ranking.said}; ${ratesOf(outcome)}`)}</p>`,
-      '<p>Reproduce:</p>',
-      `<pre class="command">${escapeHtml(againWith(outcome, origin))}</pre>`,
-    ].join('');
-  });
-  return `<section class="finding"><h2><b>?</b> To review</h2>${items.join('\n')}</section>`;
-}
-
-function restOf(found: Findings): readonly string[] {
-  const { passedUp, coverage } = found;
-  const accepted = [...found.findings, ...found.toReview].filter(({ isAccepted }) => isAccepted);
-  const lists: readonly (readonly [string, readonly string[]])[] = [
-    ['Survived', found.survived.map(titleOf)],
-    [
-      'Errors propagated to the test',
-      passedUp.map((one) => `${titleOf(one)}: ${briefly(one.shown)}`),
-    ],
-    [
-      'Not counted, because the request may come from the test code',
-      found.unattributed.map(titleOf),
-    ],
-    ['Inconclusive', found.unclear.filter((one) => !isSuspect(one)).map(titleOf)],
-    ['Not injected', found.missed.map((one) => `${titleOf(one)}: ${whyMissed(one)}`)],
-    ['Accepted in corral-try.json', accepted.flatMap(outcomesOf).map(titleOf)],
-    ['Excluded tests', coverage?.setAside.map(lineOfAside) ?? []],
-    [
-      `Tests not run (${whyUnfinished(coverage)})`,
-      coverage?.unrun.map((test) => test ?? 'the command') ?? [],
-    ],
-    [`Faults not tried (${whyUnfinished(coverage)})`, found.untried.map(titleOf)],
-    ['Faults not tried (similar requests)', found.similar.map(titleOf)],
-    ['Skipped, because the request seems to come from the test code', found.ofTest.map(titleOf)],
-  ];
-  const sentences = [
-    passedUp.length === 0 ? undefined : `↑ ${passedUpSaid(passedUp.length)}`,
-    sentenceOnCounts(found),
-    coverage && sentenceOnTests(coverage),
-    sentenceOnTime(found),
-  ];
+function renderSummary(result: Findings): readonly string[] {
+  const { coverage } = result;
+  const { setAside: exclusions = [], unrun = [] } = coverage ?? {};
   return [
-    ...lists
-      .filter(([, some]) => some.length > 0)
-      .map(([name, some]) => {
-        const items = some.map((one) => `<li><code>${escapeHtml(one)}</code></li>`).join('');
-        return `<details><summary>${name}: ${some.length}</summary><ul>${items}</ul></details>`;
-      }),
-    ...sentences.flatMap((one) => (one === undefined ? [] : `<p>${escapeHtml(one)}</p>`)),
+    `<h2>${pluralize(countTried(result), 'fault')} tried</h2>`,
+    ...listTriedRows(result).map(({ mark, label, outcomes, explain }) =>
+      renderList(
+        `${mark} ${outcomes.length} ${label}`,
+        outcomes.map((outcome) =>
+          [formatTitle(outcome), explain?.(outcome)].filter(Boolean).join(': '),
+        ),
+      ),
+    ),
+    ...listUntriedRows(result).map(({ reason, faults }) =>
+      renderList(
+        `${pluralize(faults.length, 'fault')} not tried: ${reason}`,
+        faults.map((fault) => formatTitle(fault)),
+      ),
+    ),
+    renderList(
+      `${pluralize(exclusions.length, 'test')} skipped or excluded`,
+      exclusions.map(describeExclusion),
+    ),
+    renderList(
+      `${pluralize(unrun.length, 'test')} not run: ${describeEarlyEnd(coverage)}`,
+      unrun.map((test) => test ?? 'the command'),
+    ),
+    ...describeCoverage(result).map((sentence) => `<p>${escapeHtml(sentence)}</p>`),
   ];
 }

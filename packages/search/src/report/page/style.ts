@@ -1,6 +1,6 @@
-// How the page looks. Its colours are those of the pages of `corral check`.
+// The style sheet of the page. Its colors are those of the pages of `corral check`.
 
-export const pictureStyle = `
+export const pageStyle = `
 main { padding: 20px clamp(12px, 3vw, 24px) 40px; }
 h1, h2, h3, p, li, summary { overflow-wrap: anywhere; }
 pre { margin: 0; font-size: 13px; white-space: pre-wrap; overflow-wrap: anywhere; }
@@ -34,22 +34,22 @@ mark { padding: 0 5px; border: 1px solid; border-radius: 8px; background: none; 
 .step time { grid-area: 1 / 1; font-size: 12px; color: var(--soft); white-space: nowrap; }
 .step p { margin: 0; padding: 0 6px; }
 .text { grid-area: 1 / -3; }
-.said { grid-area: 3 / -3; text-align: right; color: var(--soft); }
+.status { grid-area: 3 / -3; text-align: right; color: var(--soft); }
 .step > svg {
   grid-column: calc(var(--lane) + 2) / -1; height: 10px; overflow: visible;
   width: calc(100% - (var(--store-width) + var(--lane-width)) / 2);
   margin-left: calc(var(--lane-width) / 2);
   fill: none; stroke: var(--ink); stroke-width: 1.5;
 }
-.step > .go { grid-row: 2; }
-.step > .back { grid-row: 4; }
-.who { grid-area: 2 / calc(var(--lane) + 2); place-self: center; z-index: 2; width: 16px; border: 1px solid var(--edge); border-radius: 9px; background: var(--paper); font-size: 11px; line-height: 16px; text-align: center; margin: -4px 0; }
+.step > .request { grid-row: 2; }
+.step > .response { grid-row: 4; }
+.client { grid-area: 2 / calc(var(--lane) + 2); place-self: center; z-index: 2; width: 16px; border: 1px solid var(--edge); border-radius: 9px; background: var(--paper); font-size: 11px; line-height: 16px; text-align: center; margin: -4px 0; }
 .hit > svg { stroke: var(--wrong); stroke-width: 2; }
-.hit mark, .hit .said, .cross { color: var(--wrong); }
-.who.event { grid-row: 4; }
-.who.event ~ .back { margin-left: calc(var(--lane-width) / 2 + 9px); width: calc(100% - (var(--store-width) + var(--lane-width)) / 2 - 9px); }
+.hit mark, .hit .status, .cross { color: var(--wrong); }
+.client.event { grid-row: 4; }
+.client.event ~ .response { margin-left: calc(var(--lane-width) / 2 + 9px); width: calc(100% - (var(--store-width) + var(--lane-width)) / 2 - 9px); }
 .cross { grid-area: 3 / calc(var(--lane) + 2); justify-self: center; z-index: 1; font-size: 20px; }
-.cross.store { grid-column: -2; }
+.cross.at-store { grid-column: -2; }
 .moment .cross { grid-row: 1; }
 .different { background: var(--state); }
 .output { grid-area: 5 / -3; min-width: 0; padding: 0 6px; font-size: 12px; color: var(--soft); }
@@ -59,10 +59,10 @@ mark { padding: 0 5px; border: 1px solid; border-radius: 8px; background: none; 
 .more { padding: 6px 0; font-size: 13px; }
 @media print { .step, .harm, .command { break-inside: avoid; } }
 @media (max-width: 1300px) {
-  /* Words have no room beside many lanes, and stand on them. */
+  /* Text does not fit next to many lanes, so it covers them. */
   .many { --lane-width: 20px; }
-  .many .text, .many .said, .many .output { grid-column: 2 / -2; z-index: 1; background: inherit; }
-  .many .said { grid-column: -3; }
+  .many .text, .many .status, .many .output { grid-column: 2 / -2; z-index: 1; background: inherit; }
+  .many .status { grid-column: -3; }
   .many .fold summary { margin-left: var(--time); }
 }
 @media (min-width: 1000px) {

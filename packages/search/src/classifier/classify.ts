@@ -1,0 +1,113 @@
+// Classifies one fault in one test: applies the protocol's rules, and checks that the fault is the
+// cause. The result depends only on the arguments, not on what else the search has tried.
+import type { RequestFault } from '@corral/witness';
+import { wasFaultInjected } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import type { Category, ClassifiedOutcome, Outcome } from './outcome.js';
+import { applyRules } from './rule.js';
+import type { Evidence, FollowUp, Rule, RuleMatch } from './rule.js';
+import { isConfirmed, planConfirmation } from './statistics.js';
+import type { RunCounts, Tally } from './statistics.js';
+
+export type BaselineTallies = {
+  /** All baseline runs of the test. */
+  readonly all: Tally;
+  /** The baseline runs that were made to confirm this fault. */
+  readonly controls: Tally;
+};
+
+export type Assessment = {
+  readonly outcome: ClassifiedOutcome;
+  /** The run that would make the outcome more certain. Undefined if the outcome is final. */
+  readonly next: FollowUp | undefined;
+};
+
+export function classify(
+  fault: RequestFault,
+  evidence: Evidence,
+  rules: readonly Rule[],
+  baselines: BaselineTallies,
+): Assessment {
+  const match = diagnose(evidence, rules);
+  const { category, rule, message, advice, proof, cause, differences } = match;
+  const counts = {
+    ...countOccurrences(match, evidence, rules),
+    plainTries: baselines.all.total,
+    plainFailed: baselines.all.failed,
+  };
+  const { verdict, next } = checkCause(match, evidence.run, counts, baselines.controls);
+  const classification = {
+    rank: category,
+    evidence: rule,
+    said: message,
+    advice,
+    proof,
+    cause: cause === undefined ? undefined : `${rule} ${cause}`,
+  };
+  const shown = match.run ?? evidence.run;
+  return {
+    outcome: { failure: fault, verdict, ...counts, shown, differences, classification },
+    next,
+  };
+}
+
+export function isReportable(category: Category): boolean {
+  return category === 'finding' || category === 'to-review';
+}
+
+function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
+  const { run, isStrict } = evidence;
+  const unmatched = (category: Category): RuleMatch => ({ category, rule: category, message: '' });
+  if (!wasFaultInjected(run)) return unmatched('missed');
+  if (run.code === 0 && run.result?.status === 'skipped') return unmatched('skipped');
+  if (run.code === 0 && run.result?.status === 'not-run') return unmatched('missed');
+  const match = applyRules(rules, evidence);
+  if (run.code === 0) return match ?? unmatched('survived');
+  if (match?.category === 'finding' || match?.category === 'test-request') return match;
+  if (isStrict || match === undefined) {
+    // A rule that is still undecided may yet name the bug.
+    const next = match?.next?.isUrgent === true ? match.next : undefined;
+    return { category: 'finding', rule: 'test-failed', message: '', next };
+  }
+  return match.category === 'undecided' ? { ...match, category: 'to-review' } : match;
+}
+
+function countOccurrences(
+  { category, occurrences = 1 }: RuleMatch,
+  evidence: Evidence,
+  rules: readonly Rule[],
+): Pick<RunCounts, 'tries' | 'failed'> {
+  const { run, repetitions } = evidence;
+  if (category === 'missed' || category === 'skipped') return { tries: 0, failed: 0 };
+  if (run.code === 0) {
+    const tries = 1 + repetitions.filter(({ isHeld }) => isHeld !== true).length;
+    return { tries, failed: isReportable(category) ? occurrences : 0 };
+  }
+  // The hold may change the test's result, so held runs only inform the rules.
+  const heldRuns = repetitions.filter(({ isHeld }) => isHeld === true);
+  const counted = repetitions.filter(({ isHeld }) => isHeld !== true);
+  const reproduces = (repetition: TestRun): boolean =>
+    repetition.code !== 0 &&
+    isReportable(diagnose({ ...evidence, run: repetition, repetitions: heldRuns }, rules).category);
+  return { tries: 1 + counted.length, failed: 1 + counted.filter(reproduces).length };
+}
+
+function checkCause(
+  { category, next }: RuleMatch,
+  run: TestRun,
+  counts: RunCounts,
+  controls: Tally,
+): Pick<Outcome, 'verdict'> & Pick<Assessment, 'next'> {
+  if (category === 'missed' || category === 'skipped') return { verdict: 'missed', next };
+  if (!isReportable(category)) {
+    return { verdict: run.code === 0 && category !== 'undecided' ? 'survived' : 'unclear', next };
+  }
+  if (next !== undefined) return { verdict: 'unclear', next };
+  // A rule that finds harm in a passing run has asked for its own repetitions.
+  if (run.code === 0) return { verdict: 'broken', next };
+  const purpose = planConfirmation(counts, controls);
+  return {
+    verdict: isConfirmed(counts, controls) ? 'broken' : 'unclear',
+    next: purpose && { purpose },
+  };
+}

@@ -1,0 +1,48 @@
+// Recognizes the requests that acquire and release a lock.
+import type { EtcdRequestRecord, KeyWrite } from '@corral/witness';
+import { hasSucceeded } from './fault-trace.js';
+
+const lockKeyPattern = /lock|mutex|claim|owner|leader|semaphore/i;
+
+/** Returns the key that a request created on the condition that it did not exist yet. */
+export function getAcquiredKey(request: EtcdRequestRecord): KeyWrite | undefined {
+  const [write, ...others] = request.writes ?? [];
+  const isConditional = /does not exist|^(Lock|Campaign) /.test(request.name);
+  return isConditional && others.length === 0 && write?.isDelete === false ? write : undefined;
+}
+
+/** A conditional create may also store an ordinary record, which has no lease and another name. */
+export function looksLikeLock(request: EtcdRequestRecord): boolean {
+  const write = getAcquiredKey(request);
+  return write !== undefined && (write.lease !== undefined || lockKeyPattern.test(write.keys.from));
+}
+
+/** No other client can create a key that is named after this client's lease, as in etcd's lock recipe. */
+export function isOwnedByLease({ name }: EtcdRequestRecord): boolean {
+  return name.includes('{lease}') || /^(Lock|Campaign) /.test(name);
+}
+
+/**
+ * Returns the first request after `acquisition` that tries to delete its key or revoke its lease. A
+ * range delete does not count, because that is how tests clean up.
+ */
+export function findRelease(
+  requests: readonly EtcdRequestRecord[],
+  acquisition: EtcdRequestRecord,
+): EtcdRequestRecord | undefined {
+  const write = getAcquiredKey(acquisition);
+  if (write === undefined || !hasSucceeded(acquisition)) return undefined;
+  return requests
+    .slice(requests.indexOf(acquisition) + 1)
+    .find((request) => removesKey(request, write));
+}
+
+/** Whether a request, successful or not, targets exactly this key or its lease for deletion. */
+export function removesKey(
+  { name, sort, keys = [], lease }: EtcdRequestRecord,
+  write: KeyWrite,
+): boolean {
+  if (name.startsWith('LeaseRevoke')) return lease === write.lease;
+  const isTarget = keys.some(({ from, to }) => from === write.keys.from && to === write.keys.to);
+  return sort === 'write' && isTarget && /\bdelete /i.test(name);
+}

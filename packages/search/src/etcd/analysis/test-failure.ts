@@ -1,0 +1,133 @@
+// Tells whether a test failed with the fault's error, or on a result that it checked.
+import { basename } from 'node:path';
+import { injectedMark } from '@corral/witness';
+import { summarizeFailure } from '../../runs/failure-summary.js';
+import { maskIds } from '../../runs/request-shapes.js';
+import { getOutputLines } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
+import { findAbandonedRequest, getServerError, hasSucceeded } from './fault-trace.js';
+import type { FaultEffect, FaultTrace } from './fault-trace.js';
+
+/** A closed connection carries no message, so each client has its own wording. */
+const connectionErrors = [
+  injectedMark,
+  // Matches the gRPC status, but not every use of the word.
+  '(14|code =|statuscode\\.|status:|:|service) ?unavailable\\b|^unavailable:|grpcunavailable',
+  'econnre(set|fused)',
+  'epipe|broken pipe',
+  'connection ?(was )?(reset|refused|closed|aborted|failed|dropped|error|lost)',
+  '(failed|unable) to connect|could(n.t| not) connect|failure when receiving|empty reply',
+  'socket (hang ?up|closed)|other side closed|remote end closed|premature close|fetch failed',
+  '\\beof\\b|transport is closing|transport error|rst_stream|server stopped',
+  'circuit ?breaker',
+];
+const outageErrors = ['no leader', 'leader changed', 'request timed out', 'deadline.?exceeded'];
+const leaseErrors = [
+  'lease\\b.{0,40}\\b(not found|expired|invalid|revoked|gone|lost)|LeaseInvalid',
+  'session (is |has )?(expired|closed)',
+];
+const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
+  error: matchAny(connectionErrors),
+  'closed-stream': matchAny([...connectionErrors, 'compacted']),
+  // A short lease may expire during an outage.
+  outage: matchAny([...connectionErrors, ...outageErrors, ...leaseErrors]),
+  'lease-loss': matchAny(leaseErrors),
+  interleaving: undefined,
+};
+/** Go's etcd client logs every failed call, whether or not the application gets to see the error. */
+const clientLogPattern = /"logger":"etcd-client"|retry_interceptor\.go/;
+const missingKeyPattern = /not.?found|no such|does ?n.t exist/i;
+const errorTypePattern = /\b(?!Assertion|Mismatch)[A-Z]\w+(Error|Exception)\b/;
+/** Without a runner's report, an error counts as the reason for a failure only if it is this recent. */
+const finalOutputMs = 1_000;
+
+/** Whether the test failed because the fault's error reached it, perhaps wrapped in another type. */
+export function isErrorPropagated(trace: FaultTrace): boolean {
+  const { run, effect } = trace;
+  if (run.code === 0 || effect === 'interleaving') return false;
+  const failure = run.result?.failure;
+  if (failure === undefined) {
+    const isRecovered = effect === 'error' && findAbandonedRequest(trace) === undefined;
+    return !isRecovered && getFinalError(run).some((line) => mentionsFault(trace, line));
+  }
+  if (failure.message.split('\n').some((line) => mentionsFault(trace, line))) return true;
+  const isWrapped =
+    failure.kind === 'error'
+      ? failure.origin !== 'test'
+      : failure.kind === 'assertion' && errorTypePattern.test(failure.message);
+  if (isWrapped && hasUnhandledError(trace)) return !isReportedAsMissing(trace);
+  return hasKilledTestThread(trace);
+}
+
+/** Whether a failed read of an existing key reached the test as a "not found" error. */
+export function isReportedAsMissing(trace: FaultTrace): boolean {
+  const request = findAbandonedRequest(trace);
+  const wasFound = request?.sort === 'read' && /^(?!no ).*found$/.test(request.answer ?? '');
+  return wasFound && missingKeyPattern.test(trace.run.result?.failure?.message ?? '');
+}
+
+/** Whether the application logged the fault's error, which shows that it received it. */
+export function isErrorLogged(trace: FaultTrace): boolean {
+  return getOutputLines(trace.run).some(
+    (line) => !clientLogPattern.test(line) && mentionsFault(trace, line),
+  );
+}
+
+/** Whether the test failed on a value that it was given, in an assertion or in its own code. */
+export function hasFailedOnResult(run: TestRun): boolean {
+  const failure = run.result?.failure;
+  if (failure === undefined) return !run.isHung && run.code !== 0;
+  return failure.kind === 'assertion' || failure.origin === 'test';
+}
+
+function mentionsFault({ run, effect, faulted, later }: FaultTrace, line: string): boolean {
+  const serverErrors = [faulted ?? [], later]
+    .flat()
+    .flatMap((request) => getServerError(request) ?? []);
+  const isMatch =
+    errorPatterns[effect]?.test(line) === true ||
+    serverErrors.some((error) => line.includes(error));
+  const baselineLines = isMatch && run.baseline !== undefined ? getOutputLines(run.baseline) : [];
+  return isMatch && baselineLines.every((other) => maskIds(other) !== maskIds(line));
+}
+
+/** The last lines of a hung run are just whatever it logged last. */
+function getFinalError(run: TestRun): readonly string[] {
+  if (run.isHung) return [];
+  const lastAt = run.output.at(-1)?.at ?? 0;
+  const finalText = run.output
+    .flatMap(({ at, text }) => (at >= lastAt - finalOutputMs ? text : []))
+    .join('\n');
+  return summarizeFailure(run).message.filter((line) => finalText.includes(line.trim()));
+}
+
+/** Whether the client was left with an error that it could have passed on. */
+function hasUnhandledError(trace: FaultTrace): boolean {
+  const { effect, faulted, later } = trace;
+  if (effect === 'error') return findAbandonedRequest(trace) !== undefined;
+  if (effect === 'lease-loss')
+    return [faulted ?? [], later].flat().some((request) => getServerError(request));
+  const hasResumed = later.some(
+    (request) =>
+      hasSucceeded(request) && (faulted === undefined || faulted.name.startsWith(request.name)),
+  );
+  return !hasResumed || findAbandonedRequest(trace) !== undefined;
+}
+
+/** Python tests often send a request from a thread, whose exception only shows in the output. */
+function hasKilledTestThread(trace: FaultTrace): boolean {
+  const { file } = summarizeFailure(trace.run);
+  const lines = getOutputLines(trace.run);
+  const start = lines.findIndex((line) => /Exception in thread /.test(line));
+  if (start === -1 || file === undefined) return false;
+  const end = lines.findIndex((line, i) => i > start && /^={10}/.test(line));
+  const report = lines.slice(start, end === -1 ? undefined : end);
+  return (
+    report.some((line) => line.includes(basename(file))) &&
+    report.some((line) => mentionsFault(trace, line))
+  );
+}
+
+function matchAny(patterns: readonly string[]): RegExp {
+  return new RegExp(patterns.join('|'), 'i');
+}

@@ -1,0 +1,74 @@
+// Follows a watch that a fault has closed: its replacement, and the changes that it missed.
+import { singleKeyRange } from '@corral/witness';
+import type { EtcdRequestRecord, KeyRange } from '@corral/witness';
+import { coversKey, findInBaseline } from './fault-trace.js';
+import type { FaultTrace } from './fault-trace.js';
+
+export type ClosedWatch = {
+  readonly watch: EtcdRequestRecord;
+  readonly closedAt: number;
+  /** The first watch on the same keys that the server confirmed afterwards, and did not cancel. */
+  readonly replacement: EtcdRequestRecord | undefined;
+};
+
+export type Change = {
+  readonly key: KeyRange;
+  readonly revision: number;
+  /** The write, or the event that the fault dropped. Undefined if only the store shows the change. */
+  readonly request?: EtcdRequestRecord;
+};
+
+export function findClosedWatches({ requests, faultStartAt }: FaultTrace): readonly ClosedWatch[] {
+  const watches = requests.filter(({ sort }) => sort === 'watch');
+  return watches.flatMap((watch, i) => {
+    const { isInterrupted, endedAt: closedAt = 0, keys: [range] = [] } = watch;
+    if (isInterrupted !== true || closedAt < faultStartAt || range === undefined) return [];
+    const replacement = watches
+      .slice(i + 1)
+      .find(
+        (other) =>
+          other.at >= faultStartAt && other.answer === 'watching' && coversKey(other, range),
+      );
+    return { watch, closedAt, replacement };
+  });
+}
+
+/** Returns the changes that a closed watch never delivered, if its baseline delivered more. */
+export function findUndeliveredChanges(
+  trace: FaultTrace,
+  { watch }: ClosedWatch,
+): readonly Change[] {
+  const { run, requests, baseline } = trace;
+  const listDelivered = (all: readonly EtcdRequestRecord[]): readonly EtcdRequestRecord[] =>
+    all.filter(({ name, answer }) => answer === 'delivered' && name.startsWith(`${watch.name}: `));
+  const delivered = listDelivered(requests);
+  if (delivered.length >= listDelivered(baseline).length) return [];
+  const ownEvents = delivered.filter((event) => event.watch === watch.watch);
+  const firstRevision = watch.startRevision ?? (watch.revision ?? Infinity) + 1;
+  const nextRevision = Math.max(
+    firstRevision,
+    ...ownEvents.map(({ revision = 0 }) => revision + 1),
+  );
+  const dropped = requests.flatMap((request): readonly Change[] => {
+    const { eventKey: key, revision = 0, answer } = request;
+    return key && answer === undefined && request.watch === watch.watch
+      ? [{ key, revision, request }]
+      : [];
+  });
+  const written = [
+    ...requests.flatMap((request) =>
+      (request.wrote ?? []).map((key) => ({ key, revision: request.revision ?? 0, request })),
+    ),
+    ...(run.store ?? []).map(({ key, revision }) => ({ key: singleKeyRange(key), revision })),
+  ].filter(({ key, revision }) => revision >= nextRevision && coversKey(watch, key));
+  const isDeliveredLater = ({ revision }: Change): boolean =>
+    delivered.some((event) => event.revision === revision && event.at >= trace.faultStartAt);
+  return [...dropped, ...written].filter((change) => !isDeliveredLater(change));
+}
+
+/** When the baseline run stops watching. A v2 client sends a new request after each event. */
+export function findBaselineWatchEnd(trace: FaultTrace, watch: EtcdRequestRecord): number {
+  const lastPoll = trace.baseline.findLast(({ name }) => name === watch.name);
+  const last = watch.isV2 === true ? lastPoll : (findInBaseline(trace, watch) ?? lastPoll);
+  return last === undefined ? 0 : (last.endedAt ?? Infinity);
+}

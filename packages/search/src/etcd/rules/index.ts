@@ -1,0 +1,37 @@
+// The rules for etcd clients. The first one that applies decides.
+import type { Rule } from '../../classifier/rule.js';
+import { getRequestShape } from '../../runs/request-shapes.js';
+import { expiredKeys, injectedError, shortWait } from './expected-failures.js';
+import { ignoredLeaseError, writeWithoutLease } from './lost-lease.js';
+import { ownWrite } from './own-write.js';
+import { crashed, hung, timedOut } from './process-failures.js';
+import { wrongResult } from './wrong-result.js';
+
+const unexplained: Rule = {
+  name: 'unexplained',
+  check: ({ run }) =>
+    run.code === 0
+      ? undefined
+      : {
+          category: 'to-review',
+          message: 'The test failed with an error other than the injected one.',
+          cause: getRequestShape(run.failure?.name ?? '', run.test),
+        },
+};
+
+export const etcdRules: readonly Rule[] = [
+  // Harm that the trace proves, whatever error the test reports.
+  ownWrite,
+  writeWithoutLease,
+  crashed,
+  injectedError,
+  // Harm that the test has seen, or could have seen, instead of the injected error.
+  ignoredLeaseError,
+  hung,
+  wrongResult,
+  // Failures without proof of harm.
+  expiredKeys,
+  shortWait,
+  timedOut,
+  unexplained,
+];

@@ -1,0 +1,62 @@
+// The application ignored that it had lost a lease.
+import type { Rule } from '../../classifier/rule.js';
+import { getRequestShape } from '../../runs/request-shapes.js';
+import {
+  findInBaseline,
+  findSuccessfulRetry,
+  getServerError,
+  readTrace,
+} from '../analysis/fault-trace.js';
+import { getAcquiredKey } from '../analysis/locks.js';
+import { hasFailedOnResult, isErrorPropagated } from '../analysis/test-failure.js';
+
+/** It kept writing after its lock had expired. */
+export const writeWithoutLease: Rule = {
+  name: 'lost-lease',
+  check({ run }) {
+    const trace = readTrace(run);
+    const write = trace.requests.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
+    // Losing an ordinary key with a TTL does not forbid further writes.
+    const lock = trace.requests.find(
+      (request) => request.at < trace.faultStartAt && getAcquiredKey(request)?.lease !== undefined,
+    );
+    if (run.code === 0 || write === undefined || lock === undefined) return undefined;
+    // If the runner reports the lease error as the failure, the test has not seen the write do harm.
+    const isHarmVisible = run.result?.failure === undefined || !isErrorPropagated(trace);
+    return {
+      category: isHarmVisible ? 'finding' : 'to-review',
+      message: `The application kept writing after it had lost its lease: ${write.text}`,
+      proof: [
+        { request: lock, label: 'lock acquired' },
+        { request: write, label: 'written without the lock' },
+      ],
+      cause: getRequestShape(lock.name, run.test),
+    };
+  },
+};
+
+/** It did not report that etcd had rejected a write because of the lease. */
+export const ignoredLeaseError: Rule = {
+  name: 'lost-lease',
+  check({ run }) {
+    const trace = readTrace(run);
+    const rejected = trace.requests.find(
+      (request) =>
+        request.sort === 'write' &&
+        !request.name.startsWith('Lease') &&
+        /lease not found/.test(getServerError(request) ?? '') &&
+        // Some tests provoke this error on purpose.
+        findInBaseline(trace, request)?.answer !== request.answer &&
+        findSuccessfulRetry(trace, request) === undefined,
+    );
+    if (trace.effect !== 'lease-loss' || rejected === undefined) return undefined;
+    if (!hasFailedOnResult(run)) return undefined;
+    return {
+      category: run.result?.failure?.mayIgnoreErrors === true ? 'to-review' : 'finding',
+      message: `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${rejected.text}`,
+      advice: 'Return the error, or repeat the write with a new lease.',
+      proof: [{ request: rejected, label: 'rejected' }],
+      cause: getRequestShape(rejected.name, run.test),
+    };
+  },
+};

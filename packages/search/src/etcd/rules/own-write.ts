@@ -1,0 +1,27 @@
+// A retry ran into the write of its own first attempt, and the application took that for a conflict.
+import { conditionUnmet } from '@corral/witness';
+import type { Rule } from '../../classifier/rule.js';
+import { getRequestShape } from '../../runs/request-shapes.js';
+import { findRetry } from '../../runs/test-run.js';
+import { readTrace } from '../analysis/fault-trace.js';
+import { isOwnedByLease } from '../analysis/locks.js';
+
+export const ownWrite: Rule = {
+  name: 'own-write',
+  check({ run }) {
+    const { faulted, later } = readTrace(run);
+    const wasApplied = faulted?.failure === 'answer-lost' && (faulted.wrote ?? []).length > 0;
+    if (run.code === 0 || !wasApplied || isOwnedByLease(faulted)) return undefined;
+    const retry = later.findLast(({ failure }) => failure !== undefined) ?? findRetry(faulted, run);
+    const isKeyGone = /^no (such key|keys deleted)$/.test(retry?.answer ?? '');
+    if (retry === undefined || (retry.answer !== conditionUnmet && !isKeyGone)) return undefined;
+    return {
+      category: 'finding',
+      message: isKeyGone
+        ? 'The application retried a delete, and did not expect that its first attempt had removed the key.'
+        : 'The application mistook its own write for that of another client.',
+      proof: [{ request: retry, label: 'retry' }],
+      cause: getRequestShape(faulted.name, run.test),
+    };
+  },
+};

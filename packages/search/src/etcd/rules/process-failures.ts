@@ -1,0 +1,69 @@
+// The application crashed or hung, or the test ran into its own timeout.
+import type { Rule } from '../../classifier/rule.js';
+import { hasCrashedOutsideTest } from '../../runners/output.js';
+import { summarizeFailure } from '../../runs/failure-summary.js';
+import { getRequestShape, maskIds } from '../../runs/request-shapes.js';
+import { getOutputLines } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
+import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
+import { isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
+
+/** No library raises these on purpose, so they are a bug even if the fault's error is their cause. */
+const programmingErrorPattern =
+  /^(AttributeError|UnboundLocalError|NameError|ReferenceError|TypeError(?!: (fetch failed|terminated))|java\.lang\.NullPointerException)\b/;
+
+export const crashed: Rule = {
+  name: 'crashed',
+  check({ run }) {
+    const failure = run.result?.failure;
+    const isProgrammingError =
+      failure?.origin === 'application' && programmingErrorPattern.test(failure.message);
+    if (!isProgrammingError && (!hasCrashed(run) || isErrorPropagated(readTrace(run))))
+      return undefined;
+    return {
+      category: 'finding',
+      message: 'The application crashed with an error other than the injected one.',
+      advice: 'Check the code that handles the error of this request.',
+      cause: maskIds(summarizeFailure(run).message[0] ?? ''),
+    };
+  },
+};
+
+export const hung: Rule = {
+  name: 'hung',
+  check({ run }) {
+    if (!run.isHung || run.result?.failure !== undefined) return undefined;
+    const trace = readTrace(run);
+    const cause = getRequestShape(run.failure?.name ?? '', run.test);
+    // The test may be waiting for one of its own threads, which has ended with the error.
+    return findAbandonedRequest(trace) !== undefined && isErrorLogged(trace)
+      ? {
+          category: 'to-review',
+          message: 'The injected error was logged, and then the test hung.',
+          cause,
+        }
+      : {
+          category: 'finding',
+          message: 'The application hung without reporting an error to the test.',
+          cause,
+        };
+  },
+};
+
+export const timedOut: Rule = {
+  name: 'timed-out',
+  check({ run }) {
+    if (run.result?.failure?.kind !== 'timeout') return undefined;
+    return {
+      category: 'to-review',
+      message: 'The test timed out. Its timeout may simply be too short.',
+      cause: readTrace(run).effect,
+    };
+  },
+};
+
+function hasCrashed(run: TestRun): boolean {
+  const failure = run.result?.failure;
+  if (failure !== undefined) return failure.kind === 'crash' && failure.origin !== 'test';
+  return run.code !== 0 && !run.isHung && hasCrashedOutsideTest(getOutputLines(run));
+}

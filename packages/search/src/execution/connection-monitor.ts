@@ -1,0 +1,154 @@
+// Supervises the runs of a search until the first request arrives. Until then, the tests may be
+// connecting to another address, where the user's own server may be listening.
+import { ClusterError, systemClock } from '@corral/kit';
+import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
+import type { SearchOptions } from './options.js';
+
+/** After this silence the cluster also listens on the default port. After twice as long, the user gets advice. */
+const defaultSilenceMs = 8_000;
+const pollIntervalMs = 100;
+const buildOutputLinesMax = 20;
+
+/** Wraps the first test environment. Once a request has arrived, it only forwards runs. */
+export class ConnectionMonitor implements TestEnvironment {
+  readonly #environment: TestEnvironment;
+  readonly #options: SearchOptions;
+  #isConnected = false;
+  #silentMs = 0;
+  #hasPrintedAdvice = false;
+  #portRequest: Promise<boolean> | undefined;
+  #hasDefaultPort = false;
+  /** The output of a failed build. Cleared if the command passes anyway. */
+  #buildErrors: readonly string[] | undefined;
+
+  constructor(environment: TestEnvironment, options: SearchOptions) {
+    this.#environment = environment;
+    this.#options = options;
+  }
+
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
+  get hasPrintedAdvice(): boolean {
+    return this.#hasPrintedAdvice;
+  }
+
+  /** Throws ClusterError E_FAILED if no request arrives and another program listens on the default port. */
+  async run(options: RunOptions): Promise<RunResult> {
+    if (this.#isConnected) return this.#environment.run(options);
+    const isAborted = (): boolean => options.signal?.aborted === true;
+    if (options.invocation !== undefined && (await this.#isPortInUse())) {
+      // A single test may not need a server, so the only permitted run is the user's whole command.
+      const connected = new AbortController();
+      const signal = AbortSignal.any([
+        connected.signal,
+        ...(options.signal ? [options.signal] : []),
+      ]);
+      const result = await this.observe({ signal, limitMs: Infinity }, () => connected.abort());
+      if (!this.isConnected && !isAborted()) throw this.#createPortInUseError();
+      return { ...result, isToRepeat: true };
+    }
+    const hadDefaultPort = this.#hasDefaultPort;
+    const result = await this.observe(options);
+    if (hadDefaultPort || isAborted()) return result;
+    if (this.isConnected)
+      return { ...result, isToRepeat: this.#hasDefaultPort && result.code !== 0 };
+    if (await this.listenOnDefaultPort()) return { ...result, isToRepeat: true };
+    if (await this.#isPortInUse()) throw this.#createPortInUseError();
+    return result;
+  }
+
+  /** Like `run`, but for a command that may not need a server, such as one that lists the tests. */
+  async observe(options: RunOptions, onRequest?: () => void): Promise<RunResult> {
+    if (this.#isConnected) return this.#environment.run(options);
+    const { protocol, silenceMs = protocol.silenceMs ?? defaultSilenceMs } = this.#options;
+    let checkedAt = systemClock.now();
+    const timer = systemClock.every(pollIntervalMs, () => {
+      if (this.#hasRequests()) this.#isConnected = true;
+      const now = systemClock.now();
+      this.#silentMs += now - checkedAt;
+      checkedAt = now;
+      if (this.#isConnected) return onRequest?.();
+      if (this.#silentMs < silenceMs) return;
+      // An error is reported by the call in `run`, which gets the same promise.
+      this.listenOnDefaultPort().catch(() => undefined);
+      if (this.#silentMs >= 2 * silenceMs) this.printAdvice();
+    });
+    const result = await this.#environment.run(options).finally(() => timer.cancel());
+    if (result.code === 0) this.#buildErrors = undefined;
+    if (result.seen.length > 0 || this.#hasRequests()) this.#isConnected = true;
+    this.#silentMs += systemClock.now() - checkedAt;
+    return result;
+  }
+
+  /** Returns false if the environment cannot listen on that port. */
+  listenOnDefaultPort(): Promise<boolean> {
+    const { usualPort: port } = this.#environment;
+    this.#portRequest ??= (port?.take() ?? Promise.resolve(false)).then((isListening) => {
+      this.#hasDefaultPort = isListening;
+      if (isListening) {
+        this.#options.say(
+          `no request has arrived yet, so the cluster now also listens on localhost:${port?.number}\n`,
+        );
+      }
+      return isListening;
+    });
+    return this.#portRequest;
+  }
+
+  /** Only one environment can have the default port. Returns false if the tests need it. */
+  releaseDefaultPort(): boolean {
+    if (this.#hasDefaultPort && this.#environment.usualPort?.releaseIfUnused() === true) {
+      this.#hasDefaultPort = false;
+    }
+    return !this.#hasDefaultPort;
+  }
+
+  recordFailedBuild(lines: readonly string[]): void {
+    this.#buildErrors = lines;
+  }
+
+  /** `details` continues the sentence "no request reached the cluster". */
+  createNoRequestError(details: string, log: readonly string[] = []): ClusterError {
+    if (this.#buildErrors !== undefined) {
+      return new ClusterError('E_FAILED', 'the tests failed to build, so no fault was injected', {
+        remedies: ['correct the build errors, and run corral try again'],
+        details: { log: log.length > 0 ? log : this.#buildErrors.slice(-buildOutputLinesMax) },
+      });
+    }
+    const { said: advice = '', remedies = [] } = this.#options.protocol.unreachable ?? {};
+    return new ClusterError('E_FAILED', `no request reached the cluster${details}. ${advice}`, {
+      remedies,
+      details: { log },
+    });
+  }
+
+  printAdvice(): void {
+    const { protocol, say: print } = this.#options;
+    if (this.#hasPrintedAdvice || protocol.unreachable === undefined) return;
+    this.#hasPrintedAdvice = true;
+    const { said: advice, remedies } = protocol.unreachable;
+    const lines = remedies.map((remedy) => `  ${remedy}\n`).join('');
+    print(`no request has reached the cluster yet. ${advice}\n${lines}`);
+  }
+
+  #hasRequests(): boolean {
+    try {
+      return (this.#environment.requestsSoFar?.() ?? 0) > 0;
+    } catch {
+      // The proxy has failed while handling a request. The run reports that error.
+      return true;
+    }
+  }
+
+  async #isPortInUse(): Promise<boolean> {
+    return (await this.#environment.usualPort?.isFree()) === false;
+  }
+
+  #createPortInUseError(): ClusterError {
+    return this.createNoRequestError(
+      `, and port ${this.#environment.usualPort?.number} is in use by another program. Your tests may be connecting to that server and deleting its keys, so Corral will not run them again`,
+    );
+  }
+}

@@ -1,0 +1,93 @@
+// Explains a search that had no fault to try, however much time it was given.
+import { ClusterError } from '@corral/kit';
+import type { Exclusion } from '../findings/findings.js';
+import { exclusionReasons } from '../report/wording.js';
+import { getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import type { SearchState } from '../state/search-state.js';
+import type { TestState } from '../state/test-state.js';
+import type { ConnectionMonitor } from './connection-monitor.js';
+import type { Deadline } from './deadline.js';
+import { isKillableWrite, listKillableProcesses } from './kill-targets.js';
+import type { SearchOptions } from './options.js';
+import { getTestName } from './progress.js';
+
+const outputLinesMax = 20;
+
+/** Throws ClusterError if the search was empty. */
+export function rejectEmptySearch(
+  { tests }: SearchState,
+  { protocol, kill, shard, signal, say: print }: SearchOptions,
+  monitor: ConnectionMonitor,
+  deadline: Deadline,
+): void {
+  if (signal.aborted) return;
+  const runs = tests.flatMap(({ baselines }) => baselines);
+  if (!monitor.isConnected && protocol.unreachable !== undefined) {
+    if (runs.length === 0 && !monitor.hasPrintedAdvice) return monitor.printAdvice();
+    throw createNoRequestError(runs, monitor, deadline);
+  }
+  const requests = runs.flatMap(({ code, seen }) => (code === 0 ? seen : []));
+  if (kill !== undefined && !requests.some(isKillableWrite)) {
+    if (deadline.hasPassed) {
+      print(
+        `--kill ${kill}: no matching process sent a write before the search stopped, so none was killed\n`,
+      );
+    } else if (requests.length > 0) listKillableProcesses(requests, kill);
+  }
+  if (deadline.hasPassed || tests.some(({ trials, pending }) => trials.length + pending.length > 0))
+    return;
+  const excluded = tests.filter(({ exclusion }) => exclusion !== undefined);
+  const [first] = excluded;
+  if (first?.exclusion !== undefined && excluded.length === tests.length) {
+    throw createExclusionError(first, first.exclusion, protocol.run);
+  }
+  if (first === undefined && shard === undefined) throw protocol.unasked(runs);
+}
+
+function createNoRequestError(
+  runs: readonly TestRun[],
+  monitor: ConnectionMonitor,
+  deadline: Deadline,
+): ClusterError {
+  const failed = runs.findLast(({ code }) => code !== 0);
+  if (failed !== undefined) {
+    return monitor.createNoRequestError(
+      ', and the tests failed. If the cause in the output below is not the connection, fix that first',
+      getOutputLines(failed).slice(-outputLinesMax),
+    );
+  }
+  const result =
+    runs.length === 0
+      ? 'did not finish'
+      : `passed or were skipped${deadline.hasPassed ? ' until time ran out' : ''}`;
+  return monitor.createNoRequestError(`, and the tests ${result}`);
+}
+
+function createExclusionError(
+  state: TestState,
+  { reason, shown: run }: Exclusion,
+  runCommand: SearchOptions['protocol']['run'],
+): ClusterError {
+  const name = getTestName(state);
+  const runCount = state.baselines.length;
+  if (reason === 'flaky') {
+    const failedCount = state.baselines.filter(({ code }) => code !== 0).length;
+    const message = `${name} failed ${failedCount} of ${runCount} runs without a fault, and it has no concurrent writes that Corral could reorder`;
+    return new ClusterError('E_FAILED', message, {
+      remedies: [`make it pass without faults first: ${runCommand} --repeat 20 -- COMMAND`],
+    });
+  }
+  const problem =
+    reason === 'fails-alone'
+      ? `exited with ${run.code} without a fault, ${runCount === 2 ? 'twice' : `${runCount} times`} in a row`
+      : exclusionReasons[reason];
+  const lines = getOutputLines(run).slice(-outputLinesMax);
+  return new ClusterError(
+    'E_FAILED',
+    `${name} ${problem}:\n${lines.map((line) => `  ${line}`).join('\n')}`,
+    {
+      remedies: [`make it pass without faults first: ${runCommand} -- COMMAND`],
+    },
+  );
+}

@@ -1,0 +1,78 @@
+// Executes one run in a test environment.
+import { systemClock } from '@corral/kit';
+import type { ProtocolName } from '@corral/witness';
+import type { PreparedRun, TestResult } from '../runners/runner.js';
+import type { RunResult, TestEnvironment } from '../runs/test-environment.js';
+import { getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import type { RunSpec } from '../state/run-log.js';
+
+/** How long a process may live on after its runner has finished. A failed test often leaks a thread. */
+const exitGraceMs = 500;
+const pollIntervalMs = 100;
+
+/** Returns undefined if `signal` was aborted, because a run that was cut short proves nothing. */
+export async function executeRun(
+  environment: TestEnvironment,
+  spec: RunSpec,
+  { protocol, signal }: { readonly protocol: ProtocolName; readonly signal: AbortSignal },
+): Promise<TestRun | undefined> {
+  const { test, fault, pause, hold } = spec;
+  const context = spec.planned?.context;
+  const prepared = test?.start();
+  using lingering = watchForLingering(prepared);
+  const rawRun = await environment.run({
+    invocation: prepared?.invocation,
+    inspector: prepared?.inspector,
+    failure: fault,
+    vocabulary: context?.vocabulary,
+    spares: context?.isTestRequest,
+    pause,
+    hold,
+    needsNewServer: spec.needsNewServer,
+    limitMs: spec.timeoutMs,
+    signal: AbortSignal.any([signal, lingering.signal]),
+  });
+  if (signal.aborted) return undefined;
+  if (rawRun.isToRepeat === true) return executeRun(environment, spec, { protocol, signal });
+  const reported = prepared?.read({ code: rawRun.code, lines: getOutputLines(rawRun) });
+  // A runner mistakes the signal that kills a hung run for a crash.
+  const wasKilled = rawRun.isHung && reported?.failure?.kind === 'crash';
+  const result = wasKilled ? { status: reported.status } : reported;
+  // The exit code of a lingering process only says that it was killed.
+  const exit = lingering.signal.aborted ? { code: 0, isHung: false } : rawRun;
+  return {
+    ...rawRun,
+    code: normalizeExitCode(exit, result),
+    isHung: exit.isHung,
+    protocol,
+    test: test?.id,
+    result,
+    pause,
+    isHeld: hold !== undefined,
+    baseline: context?.baseline,
+  };
+}
+
+/** Aborts its signal if the process is still alive shortly after its runner has finished. */
+function watchForLingering(
+  prepared: PreparedRun | undefined,
+): Disposable & { readonly signal: AbortSignal } {
+  const controller = new AbortController();
+  let finishedAt: number | undefined;
+  const timer = systemClock.every(pollIntervalMs, () => {
+    finishedAt ??= prepared?.hasFinished?.() === true ? systemClock.now() : undefined;
+    if (finishedAt !== undefined && systemClock.now() - finishedAt >= exitGraceMs)
+      controller.abort();
+  });
+  return { signal: controller.signal, [Symbol.dispose]: () => timer.cancel() };
+}
+
+/** Some runners are configured to ignore failed tests, and some fail if all tests are skipped. */
+function normalizeExitCode(
+  { code, isHung }: Pick<RunResult, 'code' | 'isHung'>,
+  result: TestResult | undefined,
+): number {
+  if (result?.status === 'skipped' && !isHung) return 0;
+  return code === 0 && result?.status === 'failed' ? 1 : code;
+}

@@ -1,0 +1,27 @@
+// Checks the text given with `--kill` against the processes of a baseline run.
+import { ClusterError } from '@corral/kit';
+import type { RecordedRequest } from '@corral/witness';
+
+export function isKillableWrite({ sort, isKillable }: RecordedRequest): boolean {
+  return sort === 'write' && isKillable === true;
+}
+
+/** Returns the command lines that match `text` and sent a write. Throws ClusterError E_USAGE if none do. */
+export function listKillableProcesses(
+  requests: readonly RecordedRequest[],
+  text: string,
+): readonly string[] {
+  const listSenders = (selected: readonly RecordedRequest[]): readonly string[] => [
+    ...new Set(selected.flatMap(({ process: commandLine }) => commandLine ?? [])),
+  ];
+  const killable = listSenders(requests.filter(isKillableWrite));
+  if (killable.length > 0) return killable;
+  const writers = listSenders(requests.filter(({ sort }) => sort === 'write'));
+  throw new ClusterError(
+    'E_USAGE',
+    `--kill ${text}: no process with this text in its command line sent a write. The test command and test runners are never killed. ` +
+      (writers.length === 0
+        ? 'No other process sent a write either.'
+        : `These processes sent writes:${writers.map((line) => `\n  ${line}`).join('')}`),
+  );
+}

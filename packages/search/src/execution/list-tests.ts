@@ -1,0 +1,102 @@
+// Asks the command's test runner for its tests.
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { ClusterError, pluralize } from '@corral/kit';
+import { detectRunner } from '../runners/detect-runner.js';
+import { TestListingError } from '../runners/runner.js';
+import type { Runner, RunnerContext, Test } from '../runners/runner.js';
+import { selectTest } from '../runs/select-test.js';
+import type { RunResult, TestEnvironment } from '../runs/test-environment.js';
+import { getOutputLines } from '../runs/test-run.js';
+import type { ConnectionMonitor } from './connection-monitor.js';
+import type { Deadline } from './deadline.js';
+import type { SearchOptions, Suite } from './options.js';
+
+export type TestList = {
+  /** The runner's name. Undefined if the whole command counts as one test. */
+  readonly runner: string | undefined;
+  readonly tests: readonly (Test | undefined)[];
+};
+
+type Dependencies = {
+  readonly environment: TestEnvironment;
+  readonly monitor: ConnectionMonitor;
+  readonly deadline: Deadline;
+  readonly scratchDir: string;
+};
+
+export const wholeCommand: TestList = { runner: undefined, tests: [undefined] };
+
+/** Throws ClusterError E_USAGE if `--test` or `--list` needs a list, and there is none. */
+export async function listTests(
+  options: SearchOptions,
+  dependencies: Dependencies,
+): Promise<TestList> {
+  const { suite, only, say: print } = options;
+  if (suite === undefined) return wholeCommand;
+  const isListRequired = suite.test !== undefined || suite.runner !== undefined;
+  if (!isListRequired && only.length > 0) return wholeCommand;
+  const runner = suite.runner ?? detectRunner(suite.command, suite);
+  try {
+    if (runner === undefined)
+      throw new TestListingError('the command is not a supported test runner');
+    const tests = await queryRunner(runner, suite, options, dependencies);
+    if (tests.length === 0) throw new TestListingError(`${runner.name} found no tests`);
+    if (suite.test !== undefined)
+      return { runner: runner.name, tests: [selectTest(suite.test, tests)] };
+    print(`${runner.name}: ${pluralize(tests.length, 'test')} found, running one at a time\n`);
+    return { runner: runner.name, tests };
+  } catch (error) {
+    if (dependencies.deadline.hasPassed) return wholeCommand;
+    if (!(error instanceof TestListingError)) throw error;
+    if (isListRequired)
+      throw new ClusterError('E_USAGE', `cannot list the tests: ${error.message}`);
+    print(`each run executes the whole command (see --list): ${error.message}\n`);
+    return wholeCommand;
+  }
+}
+
+async function queryRunner(
+  runner: Runner,
+  { command, cwd, env }: Suite,
+  { signal, say: print }: SearchOptions,
+  { environment, monitor, deadline, scratchDir }: Dependencies,
+): Promise<readonly Test[]> {
+  const toExit = (run: RunResult) => ({ code: run.code, lines: getOutputLines(run) });
+  const progress = { hasCompiled: false, hasFailed: false };
+  const exec: RunnerContext['exec'] = async (invocation) => {
+    const run = await monitor.observe({ invocation, limitMs: Infinity, signal: deadline.signal });
+    progress.hasFailed ||= run.code !== 0;
+    return toExit(run);
+  };
+  const compile: RunnerContext['compile'] = async (
+    invocation,
+    { mayWaitForServer = false } = {},
+  ) => {
+    if (!progress.hasCompiled) print('compiling (does not count against --time)\n');
+    progress.hasCompiled = true;
+    const runOptions = { invocation, limitMs: Infinity, signal };
+    const run = await deadline.suspendDuring(() =>
+      mayWaitForServer ? monitor.observe(runOptions) : environment.run(runOptions),
+    );
+    // A step that waits for a server may have failed only because it found none.
+    if (run.code !== 0 && !mayWaitForServer) monitor.recordFailedBuild(getOutputLines(run));
+    return toExit(run);
+  };
+  const list = (): Promise<readonly Test[]> =>
+    runner.list(command, {
+      cwd,
+      env,
+      scratch: mkdtempSync(join(scratchDir, 'tests-')),
+      exec,
+      compile,
+    });
+  try {
+    return await list();
+  } catch (error) {
+    // Some suites connect to etcd while they are being loaded.
+    const mayNeedPort = progress.hasFailed && !monitor.isConnected && !deadline.hasPassed;
+    if (mayNeedPort && (await monitor.listenOnDefaultPort())) return list();
+    throw error;
+  }
+}

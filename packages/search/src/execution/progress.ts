@@ -1,0 +1,131 @@
+// Prints what each run has changed in the state of a search.
+import { pluralize } from '@corral/kit';
+import type { Category, ClassifiedOutcome } from '../classifier/outcome.js';
+import { categoryMarks, describeExclusion, describeFault } from '../report/wording.js';
+import type { Test } from '../runners/runner.js';
+import type { TestRun } from '../runs/test-run.js';
+import { selectRequired } from '../state/backlog.js';
+import type { SearchState } from '../state/search-state.js';
+import type { TestState } from '../state/test-state.js';
+import type { Trial } from '../state/trials.js';
+import { isKillableWrite, listKillableProcesses } from './kill-targets.js';
+import type { SearchOptions } from './options.js';
+
+export class ProgressPrinter {
+  readonly #options: SearchOptions;
+  readonly #printedNotes = new Set<string>();
+  /** The last result that was printed for each trial, by the trial's first run. */
+  readonly #printedResults = new Map<TestRun, string>();
+
+  constructor(options: SearchOptions) {
+    this.#options = options;
+  }
+
+  /** Throws ClusterError E_USAGE if the only test shows that `--kill` matches no process. */
+  update(search: SearchState): void {
+    const latest = search.log.at(-1);
+    const [port] = latest?.run.fixedPorts ?? [];
+    if (port !== undefined && this.#options.jobs > 1) {
+      const advice = search.settings.protocol.adviceOnPort?.(port);
+      const note = `running one job at a time: the tests listen on port ${port}`;
+      this.#printOnce(advice === undefined ? note : `${note}; ${advice}`, 'port');
+    }
+    const state = search.tests.find(({ test }) => test?.id === latest?.spec.test?.id);
+    if (state === undefined || state.needsBaseline) return;
+    this.#printNotes(search, state);
+    // An urgent follow-up comes next, and may change the result.
+    for (const trial of state.trials)
+      if (!trial.next?.isUrgent) this.#printTrial(search, state, trial);
+    if (state.exclusion !== undefined) {
+      this.#printOnce(
+        `  - excluded: ${describeExclusion(state.exclusion)}`,
+        `excluded ${getTestName(state)}`,
+      );
+    }
+  }
+
+  /** Prints the trials whose follow-ups ran out of time, so that every fault in the report has a line. */
+  finish(search: SearchState): void {
+    for (const state of search.tests) {
+      for (const trial of state.trials) this.#printTrial(search, state, trial);
+    }
+  }
+
+  #printNotes({ tests, log, isSerial }: SearchState, state: TestState): void {
+    const { plan, baselines, pending, exclusion } = state;
+    if (plan === undefined) return;
+    const name = getTestName(state);
+    if (
+      state.needsNewServer &&
+      log.some(({ run }) => run.test === state.test?.id && run.hasReusedServer)
+    ) {
+      this.#printOnce(`${name} fails on a reused server, so each of its runs starts a new one`);
+    }
+    if (state.needsExclusiveRuns && !isSerial) {
+      this.#printOnce(
+        `${name} fails when other tests run in parallel, so it runs serially from now on`,
+      );
+    }
+    for (const note of plan.selection.said ?? []) this.#printOnce(note);
+    const requests = plan.trace.map(({ request }) => request);
+    const isOnlyTest = tests.length === 1 && requests.length > 0;
+    const { kill } = this.#options;
+    if (kill !== undefined && (isOnlyTest || requests.some(isKillableWrite))) {
+      const processes = listKillableProcesses(requests, kill);
+      this.#printOnce(`processes that may be killed: ${processes.join(', ')}`, 'kill');
+    }
+    const failedCount = baselines.filter(({ code }) => code !== 0).length;
+    if (exclusion !== undefined || (failedCount === 0 && !isOnlyTest)) return;
+    const faultCount = pending.filter(({ priority }) => priority === 'primary').length;
+    const summary =
+      failedCount === 0
+        ? `passed ${pluralize(baselines.length, 'baseline run')}`
+        : `is flaky (failed ${failedCount} of ${baselines.length} runs without a fault), so Corral only reorders its requests`;
+    this.#printOnce(`${name} ${summary}; ${pluralize(faultCount, 'fault')} to try`, `plan ${name}`);
+  }
+
+  #printTrial({ tests, candidates }: SearchState, state: TestState, { run, outcome }: Trial): void {
+    const { rank: category } = outcome.classification;
+    const isUnconfirmed = category === 'finding' && outcome.verdict !== 'broken';
+    const mark = categoryMarks[isUnconfirmed ? 'to-review' : category];
+    const name = tests.length === 1 ? '' : `${getTestName(state)}: `;
+    const result = `${mark} ${name}${describeFault(outcome.failure)}${describeResult(outcome)}`;
+    if (this.#printedResults.get(run) === result) return;
+    this.#printedResults.set(run, result);
+    const waitingCount = tests.filter(({ needsBaseline }) => needsBaseline).length;
+    const testCounts =
+      tests.length === 1
+        ? ''
+        : `tests: ${tests.length - waitingCount} started, ${waitingCount} left; `;
+    const faultCounts = `faults: ${this.#printedResults.size} tried, ${selectRequired(tests, candidates).length} left`;
+    this.#options.say(`  ${result}   (${testCounts}${faultCounts})\n`);
+  }
+
+  #printOnce(note: string, key = note): void {
+    if (!this.#printedNotes.has(key)) this.#options.say(`${note}\n`);
+    this.#printedNotes.add(key);
+  }
+}
+
+export function getTestName({ test }: { readonly test: Test | undefined }): string {
+  return test?.id ?? 'the command';
+}
+
+function describeResult({ classification, verdict, shown: run }: ClassifiedOutcome): string {
+  const { rank: category, evidence: rule } = classification;
+  if (category === 'finding')
+    return `, ${rule}${verdict === 'broken' ? '' : ', not confirmed yet'}`;
+  if (category === 'to-review') return `, ${rule}, to review`;
+  if (category === 'missed')
+    return run.code === 0 ? ', not injected' : ', the test failed before the fault';
+  return resultNotes[category] ?? '';
+}
+
+const resultNotes: Readonly<Partial<Record<Category, string>>> = {
+  'passed-up': ', error propagated',
+  expected: ', expected failure',
+  undecided: ', undecided',
+  skipped: ', the test skipped itself',
+  unattributed: ', sender unknown',
+  'test-request': ', sent by the test code',
+};

@@ -1,0 +1,81 @@
+// Turns the final state of a search into its findings and its coverage.
+import { collectFindings } from '../findings/findings.js';
+import type { Coverage, Exclusion, Findings, UntriedFault } from '../findings/findings.js';
+import { selectRequired } from '../state/backlog.js';
+import type { Candidate } from '../state/backlog.js';
+import type { TestState } from '../state/test-state.js';
+import type { PoolResult } from './worker-pool.js';
+
+type Circumstances = Pick<Coverage, 'runner' | 'isShard' | 'isInterrupted' | 'spentMs'>;
+
+export function summarizeSearch(result: PoolResult, circumstances: Circumstances): Findings {
+  const { tests, candidates, redundant, settings } = result.state;
+  const required = new Set(selectRequired(tests, candidates));
+  const toUntried = ({ state, planned }: Candidate): UntriedFault => ({
+    ...planned.fault,
+    test: state.test?.id,
+  });
+  const triedTests = tests.filter(({ trials }) => trials.length > 0);
+  const outcomes = triedTests.flatMap(({ trials }) => trials.map(({ outcome }) => outcome));
+  return collectFindings(outcomes, settings.accepted, {
+    untried: [...required].map(toUntried),
+    similar: candidates.filter((candidate) => !required.has(candidate)).map(toUntried),
+    redundant: redundant.map(toUntried),
+    ofTest: tests.flatMap(({ testFaults }) => testFaults),
+    failsAlone: triedTests.length > 0 && triedTests.every((state) => findRacyRun(state)),
+    problems: result.problems,
+    coverage: measureCoverage(result, circumstances),
+  });
+}
+
+function measureCoverage(result: PoolResult, circumstances: Circumstances): Coverage {
+  const { tests, candidates, redundant } = result.state;
+  const isFaulted = ({ trials }: TestState): boolean =>
+    trials.some(
+      ({ outcome }) => outcome.tries > 0 && outcome.classification.rank !== 'test-request',
+    );
+  const withCandidates = new Set(candidates.map(({ state }) => state));
+  const withRedundant = new Set(redundant.map(({ state }) => state));
+  const untouched = tests.filter(
+    (state) =>
+      state.plan && !state.exclusion && state.trials.length === 0 && !withCandidates.has(state),
+  );
+  return {
+    ...circumstances,
+    tests: tests.length,
+    faulted: tests.filter(isFaulted).length,
+    idle: untouched.filter((state) => !withRedundant.has(state)).length,
+    redundant: untouched.filter((state) => withRedundant.has(state)).length,
+    unrun: tests.filter(({ needsBaseline }) => needsBaseline).map(({ test }) => test?.id),
+    setAside: tests.flatMap((state) => state.exclusion ?? findRacyRun(state) ?? []),
+    tried: sum(tests.map(({ trials }) => trials.length)),
+    completeMs: estimateCompleteMs(result, circumstances.spentMs),
+  };
+}
+
+function estimateCompleteMs({ state: search, workerCount }: PoolResult, spentMs: number): number {
+  const { tests, candidates } = search;
+  const startedCount = tests.filter(({ needsBaseline }) => !needsBaseline).length;
+  const delays = tests.flatMap(({ trials, durationMs }) =>
+    trials.map(({ run }) => run.lengthMs - durationMs),
+  );
+  const meanDelayMs = Math.max(0, sum(delays) / Math.max(1, delays.length));
+  // A stress test has thousands of similar requests, which would swamp the estimate.
+  const primary = candidates.filter(({ planned }) => planned.priority === 'primary');
+  const remaining = primary.length > 0 || startedCount < tests.length ? primary : candidates;
+  const remainingMs = sum(remaining.map(({ state }) => state.durationMs + meanDelayMs));
+  // Tests that never ran are assumed to be like the others.
+  return (
+    ((spentMs + remainingMs / Math.max(1, workerCount)) * tests.length) / Math.max(1, startedCount)
+  );
+}
+
+/** A test that has both passed and failed its baseline runs is only searched for races. */
+function findRacyRun({ plan, baselines }: TestState): Exclusion | undefined {
+  const failedRun = plan && baselines.findLast(({ code }) => code !== 0);
+  return failedRun && { reason: 'racy', shown: failedRun };
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}

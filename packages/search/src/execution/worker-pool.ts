@@ -1,0 +1,172 @@
+// The main loop of a search: asks the scheduler for runs, executes them, and appends them to the log.
+import { errorMessage } from '@corral/kit';
+import { summarizeFailure } from '../runs/failure-summary.js';
+import type { TestEnvironment } from '../runs/test-environment.js';
+import type { TestRun } from '../runs/test-run.js';
+import { createParallelCheckSpec } from '../scheduler/run-specs.js';
+import { scheduleRun } from '../scheduler/scheduler.js';
+import type { LogEntry, RunSpec } from '../state/run-log.js';
+import { deriveState } from '../state/search-state.js';
+import type { SearchState } from '../state/search-state.js';
+import type { SearchSettings } from '../state/settings.js';
+import type { TestState } from '../state/test-state.js';
+import type { ConnectionMonitor } from './connection-monitor.js';
+import type { Deadline } from './deadline.js';
+import { executeRun } from './executor.js';
+import type { SearchOptions } from './options.js';
+import { getTestName, ProgressPrinter } from './progress.js';
+
+export type PoolResult = {
+  readonly state: SearchState;
+  /** The errors that each put one test environment out of use. */
+  readonly problems: readonly Error[];
+  readonly workerCount: number;
+};
+
+type Job = {
+  readonly spec: RunSpec;
+  readonly environment: TestEnvironment;
+  readonly result: Promise<{ readonly run: TestRun | undefined } | { readonly error: unknown }>;
+  wasConcurrent: boolean;
+};
+
+export class WorkerPool {
+  readonly #options: SearchOptions;
+  readonly #monitor: ConnectionMonitor;
+  readonly #deadline: Deadline;
+  readonly #progress: ProgressPrinter;
+  readonly #problems: Error[] = [];
+  readonly #jobs = new Set<Job>();
+  readonly #idle: TestEnvironment[];
+  #state: SearchState;
+  #hasTriedScaling = false;
+
+  constructor(
+    options: SearchOptions,
+    settings: SearchSettings,
+    monitor: ConnectionMonitor,
+    deadline: Deadline,
+  ) {
+    this.#options = options;
+    this.#monitor = monitor;
+    this.#deadline = deadline;
+    this.#progress = new ProgressPrinter(options);
+    this.#idle = [monitor];
+    this.#state = deriveState(settings, []);
+  }
+
+  /** Runs until nothing is left or the deadline passes. Throws an error that occurs before the first fault. */
+  async run(): Promise<PoolResult> {
+    try {
+      do {
+        if (this.#jobs.size === 0) await this.#scaleUp();
+        while (this.#startJob());
+      } while (await this.#finishJob());
+    } finally {
+      await Promise.all([...this.#jobs].map(({ result }) => result));
+    }
+    this.#progress.finish(this.#state);
+    return { state: this.#state, problems: this.#problems, workerCount: this.#idle.length };
+  }
+
+  /** Returns false if no job can start now. */
+  #startJob(): boolean {
+    const [environment] = this.#idle;
+    const running = [...this.#jobs].map(({ spec }) => spec);
+    const isBlocked = this.#deadline.hasPassed || running.some(({ isExclusive }) => isExclusive);
+    if (environment === undefined || isBlocked) return false;
+    const spec = scheduleRun(this.#state, running, this.#deadline.elapsedMs);
+    if (spec === undefined || (spec.isExclusive && running.length > 0)) return false;
+    this.#idle.shift();
+    for (const job of this.#jobs) job.wasConcurrent = true;
+    const result = this.#execute(environment, spec).then(
+      (run) => ({ run }),
+      (error: unknown) => ({ error }),
+    );
+    this.#jobs.add({ spec, environment, result, wasConcurrent: running.length > 0 });
+    return true;
+  }
+
+  /** Waits for the next job to end. Returns false if none is running. */
+  async #finishJob(): Promise<boolean> {
+    if (this.#jobs.size === 0) return false;
+    const [job, result] = await Promise.race(
+      [...this.#jobs].map(async (other) => [other, await other.result] as const),
+    );
+    const { spec, environment, wasConcurrent } = job;
+    this.#jobs.delete(job);
+    if ('run' in result || this.#deadline.hasPassed) {
+      this.#idle.push(environment);
+      if ('run' in result && result.run) this.#append({ spec, run: result.run, wasConcurrent });
+      return true;
+    }
+    if (spec.purpose === 'baseline' && this.#findFaultedTest() === undefined) throw result.error;
+    this.#problems.push(result.error as Error);
+    this.#options.say(`  ! ${getTestName(spec)}: ${errorMessage(result.error)}\n`);
+    return true;
+  }
+
+  #append(entry: LogEntry): void {
+    const { settings, log } = this.#state;
+    // The first run of a whole command may have compiled. The next one that passes shows for how long.
+    const [first, ...others] = log.map(({ run }) => run);
+    const isComparable = entry.run.code === 0 && others.every(({ code }) => code !== 0);
+    if (entry.spec.test === undefined && first !== undefined && isComparable) {
+      this.#deadline.refund(Math.max(0, first.lengthMs - entry.run.lengthMs));
+    }
+    this.#state = deriveState(settings, [...log, entry]);
+    this.#progress.update(this.#state);
+  }
+
+  /** Opens the other environments after the first fault, so that the first result does not wait for them. */
+  async #scaleUp(): Promise<void> {
+    const { jobs, open, say: print } = this.#options;
+    const { tests, candidates, isSerial } = this.#state;
+    const faultedTest = this.#findFaultedTest();
+    if (this.#hasTriedScaling || isSerial || this.#idle.length !== 1 || !faultedTest) return;
+    const waitingCount = tests.filter(({ needsBaseline }) => needsBaseline).length;
+    const hasWork = jobs > 1 && candidates.length + waitingCount > 1;
+    if (!hasWork || this.#deadline.hasPassed || !this.#monitor.releaseDefaultPort()) return;
+    this.#hasTriedScaling = true;
+    const count = Math.min(jobs, candidates.length + waitingCount * jobs);
+    const environments = [...this.#idle];
+    const obstacle = await (async () => {
+      while (environments.length < count && !this.#deadline.hasPassed)
+        environments.push(await open());
+      return this.#findParallelObstacle(environments, faultedTest);
+    })().catch(errorMessage);
+    if (this.#deadline.signal.aborted) return;
+    if (obstacle === undefined) this.#idle.push(...environments.slice(1));
+    print(
+      obstacle ? `running one job at a time: ${obstacle}\n` : `running ${count} jobs in parallel\n`,
+    );
+  }
+
+  /** Runs one test in all environments at once, where it collides with itself on any fixed port or file. */
+  async #findParallelObstacle(
+    environments: readonly TestEnvironment[],
+    state: TestState,
+  ): Promise<string | undefined> {
+    const spec = createParallelCheckSpec(this.#state, state);
+    const pending = environments.map((environment) => this.#execute(environment, spec));
+    // Wait for all runs before an error is thrown, so that none is left in progress.
+    await Promise.allSettled(pending);
+    const runs = (await Promise.all(pending)).flatMap((run) => run ?? []);
+    const failed = runs.find(({ code }) => code !== 0);
+    if (failed !== undefined) {
+      const lines = summarizeFailure(failed).message.map((line) => `\n    ${line}`);
+      return `${getTestName(state)} fails when it runs in parallel with itself${lines.join('')}`;
+    }
+    const isBypassed = runs.some(({ seen }) => seen.length === 0);
+    return isBypassed ? 'only one of the clusters received requests' : undefined;
+  }
+
+  #execute(environment: TestEnvironment, spec: RunSpec): Promise<TestRun | undefined> {
+    const { signal } = this.#deadline;
+    return executeRun(environment, spec, { protocol: this.#options.protocol.name, signal });
+  }
+
+  #findFaultedTest(): TestState | undefined {
+    return this.#state.tests.find(({ trials }) => trials.length > 0);
+  }
+}

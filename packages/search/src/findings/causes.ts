@@ -1,0 +1,90 @@
+// Decides which outcomes have the same cause, and are therefore reported as one entry.
+import { isSilent } from '../classifier/outcome.js';
+import type { ClassifiedOutcome } from '../classifier/outcome.js';
+import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
+import { formatFaultId } from '../runs/fault-id.js';
+import { maskIds } from '../runs/request-shapes.js';
+
+/** A longer value is probably a message that names the failed request, and so differs for each fault. */
+const comparedValueLengthMax = 24;
+
+type Symptoms = {
+  /** Undefined if the rule names no cause. */
+  readonly cause: string | undefined;
+  readonly test: string | undefined;
+  /** Undefined if the harm only shows in the objects. */
+  readonly assertion: string | undefined;
+  /** Undefined if the objects show nothing. */
+  readonly objects: string | undefined;
+};
+
+type Group = [ClassifiedOutcome, ...ClassifiedOutcome[]];
+
+export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
+  return areAlike(extractSymptoms(a), extractSymptoms(b));
+}
+
+/** Keeps the order of the outcomes, both among the groups and within each. */
+export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly Readonly<Group>[] {
+  // Likeness is not transitive, so only a group's first member and those with a named cause attract others.
+  const anchors: { readonly symptoms: Symptoms; readonly group: Group }[] = [];
+  for (const outcome of outcomes) {
+    const symptoms = extractSymptoms(outcome);
+    const matches = anchors.filter((anchor) => areAlike(anchor.symptoms, symptoms));
+    const match = matches.find((anchor) => anchor.symptoms.cause === symptoms.cause) ?? matches[0];
+    match?.group.push(outcome);
+    if (match === undefined || symptoms.cause !== undefined) {
+      anchors.push({ symptoms, group: match?.group ?? [outcome] });
+    }
+  }
+  return [...new Set(anchors.map(({ group }) => group))];
+}
+
+/** One bug leaves the same wrong objects in many tests, but two assertions of one test are two bugs. */
+function areAlike(a: Symptoms, b: Symptoms): boolean {
+  if (a.cause !== undefined && a.cause === b.cause) return true;
+  const haveAssertions = a.assertion !== undefined && b.assertion !== undefined;
+  if (haveAssertions && a.test === b.test) return a.assertion === b.assertion;
+  return a.objects !== undefined && a.objects === b.objects;
+}
+
+function extractSymptoms(outcome: ClassifiedOutcome): Symptoms {
+  const { rank: category, evidence: rule, cause } = outcome.classification;
+  const kind = category === 'finding' ? category : rule;
+  const qualify = (prefix: string, text: string | undefined): string | undefined =>
+    text === undefined ? undefined : `${prefix}\n${text}`;
+  return {
+    cause: qualify(category, cause),
+    test: outcome.shown.test,
+    assertion: qualify(kind, identifyAssertion(outcome)),
+    objects: qualify(kind, identifyDifferences(outcome)),
+  };
+}
+
+function identifyAssertion(outcome: ClassifiedOutcome): string | undefined {
+  const { failure: fault, shown: run, classification } = outcome;
+  if (isSilent(outcome)) return undefined;
+  // In a passing run, the rule takes the place of the assertion.
+  if (run.code === 0) return classification.cause ?? classification.evidence;
+  const summary = summarizeFailure(run);
+  const { tests, message, line } = summary;
+  const hasNoMessage = message.length === 0 || (run.isHung && !run.result?.failure);
+  const text = line === undefined ? message.map(maskIds) : [];
+  const details = hasNoMessage ? [formatFaultId(fault)] : text;
+  return [...tests, formatLocation(summary), ...details].join('\n');
+}
+
+function identifyDifferences(outcome: ClassifiedOutcome): string | undefined {
+  const { verdict, classification, differences = [] } = outcome;
+  const major = differences.filter(({ isMinor }) => !isMinor);
+  const relevant = major.length > 0 ? major : differences;
+  const isUnconfirmed = verdict !== 'broken' && classification.rank === 'finding';
+  // Until the finding is confirmed, the application may just be late.
+  if (relevant.length === 0 || (isUnconfirmed && relevant.every(({ isLagging }) => isLagging))) {
+    return undefined;
+  }
+  const keys = relevant.map(({ key, actual }) =>
+    actual.length > comparedValueLengthMax ? key : `${key} ${maskIds(actual)}`,
+  );
+  return [...new Set(keys)].sort().join('\n');
+}

@@ -1,0 +1,78 @@
+// The analysis that the rules for a failed test share. Operators converge, so a failed check does not
+// prove a bug: the test may just not have waited long enough.
+import type { Diagnosis, Evidence, FollowUp, Rule } from '../classifier/rule.js';
+import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
+import type { TestRun } from '../runs/test-run.js';
+import { findDifferences } from './differences.js';
+import type { ObjectDifference } from './differences.js';
+import {
+  chooseRecoveryMs,
+  createPause,
+  defaultRecoveryMs,
+  findPausedRun,
+  hasWaited,
+} from './pauses.js';
+
+export type FailedRunAnalysis = {
+  /** The repetition whose test was paused before its final checks. */
+  readonly pausedRun: TestRun | undefined;
+  /** The baseline run whose test was paused at the same step. */
+  readonly pausedControl: TestRun | undefined;
+  /** The failed run that gave the operator the most time: the paused one if it failed, else the first. */
+  readonly longestRun: TestRun;
+  /** Whether the operator had enough time to recover in `longestRun`. */
+  readonly hadTime: boolean;
+  /** The paused repetition that would give the operator enough time, unless it has been made. */
+  readonly next: FollowUp | undefined;
+  readonly reportedRun: TestRun;
+  /** Undefined if the objects are unknown. */
+  readonly differences: readonly ObjectDifference[] | undefined;
+};
+
+const analyses = new WeakMap<Evidence, FailedRunAnalysis>();
+
+/** Creates a rule that applies only if the first run failed, and that reports the differences. */
+export function createFailedRunRule(
+  name: string,
+  check: (analysis: FailedRunAnalysis, evidence: Evidence) => Diagnosis | undefined,
+): Rule {
+  return {
+    name,
+    check(evidence) {
+      if (evidence.run.code === 0) return undefined;
+      const analysis = analyses.get(evidence) ?? analyze(evidence);
+      analyses.set(evidence, analysis);
+      const { reportedRun, differences = [] } = analysis;
+      const diagnosis = check(analysis, evidence);
+      return diagnosis && { run: reportedRun, differences, ...diagnosis };
+    },
+  };
+}
+
+function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
+  const pausedRun = [run, ...repetitions].find(({ pause }) => pause !== undefined);
+  const longestRun = pausedRun !== undefined && pausedRun.code !== 0 ? pausedRun : run;
+  const recoveryMs = chooseRecoveryMs(run);
+  const hadTime = hasWaited(longestRun, recoveryMs);
+  // Some test steps are optional, so a run may be compared with the wrong moment of the baseline
+  // runs. The first run gives a second opinion, if its objects have settled too.
+  const isFirstSettled = longestRun !== run && hasWaited(run, defaultRecoveryMs);
+  const comparisons = [longestRun, ...(isFirstSettled ? [run] : [])].map((settledRun) =>
+    findDifferences(settledRun, baselines),
+  );
+  const isSameFailure =
+    formatLocation(summarizeFailure(longestRun)) === formatLocation(summarizeFailure(run));
+  return {
+    pausedRun,
+    pausedControl: findPausedRun(baselines, createPause(run, defaultRecoveryMs)),
+    longestRun,
+    hadTime,
+    next:
+      hadTime || pausedRun !== undefined
+        ? undefined
+        : { purpose: 'repetition', pause: createPause(run, recoveryMs) },
+    // Prefer the first run, because the pause distorts the times in the trace.
+    reportedRun: isSameFailure ? run : longestRun,
+    differences: comparisons.find((differences) => differences?.length !== 0) ?? comparisons[0],
+  };
+}

@@ -1,0 +1,47 @@
+// Recognizes the field changes that a correct operator may cause by recording that it had to retry.
+import { injectedMark } from '@corral/witness';
+import { unset } from './objects.js';
+
+const durationPattern = /^"([\d.]+(h|m|s|ms|µs|ns))+"$/;
+
+/** `expected` and `actual` are JSON. */
+export function isMinorChange(path: string, expected: string, actual: string): boolean {
+  if (actual.includes(injectedMark) && !path.includes('[')) return false;
+  if (/(message|reason)$/i.test(path)) return !actual.includes(injectedMark);
+  const isBookkeeping = /^(status|metadata\.annotations)\./.test(path);
+  const hasGrown = parseNumber(actual) > parseNumber(expected);
+  if (isBookkeeping && (hasGrown || durationPattern.test(actual))) return true;
+  if (expected !== unset) return false;
+  // A new list entry is assumed to be part of a history, unless it is a condition that is true.
+  if (path.includes('[')) return !(/conditions\[.*\]\.status$/.test(path) && actual === '"True"');
+  return ['"<time>"', '0', 'false'].includes(actual);
+}
+
+/**
+ * Returns a predicate for the paths inside status lists that have more entries than in the baseline
+ * runs. A new entry in such a history may have shifted all the others.
+ */
+export function matchLongerHistories(
+  actualPaths: readonly string[],
+  baselinePaths: readonly string[],
+): (path: string) => boolean {
+  const baselineEntries = new Set(baselinePaths.map(getEntryPath));
+  const longerLists = new Set(
+    actualPaths
+      .filter((path) => !baselineEntries.has(getEntryPath(path)))
+      .flatMap((path) => getStatusListPath(path) ?? []),
+  );
+  return (path) => longerLists.has(getStatusListPath(path) ?? '');
+}
+
+function parseNumber(json: string): number {
+  return json === unset ? 0 : Number(json.replaceAll('"', ''));
+}
+
+function getEntryPath(path: string): string {
+  return path.slice(0, path.indexOf(']') + 1);
+}
+
+function getStatusListPath(path: string): string | undefined {
+  return /^(status\.[^[]*)\[\d+\]/.exec(path)?.[1];
+}

@@ -1,0 +1,157 @@
+// The analysis that the rules for a passed test share. A passed test does not prove the operator
+// correct: the objects may have ended up in a wrong state that no assertion checks.
+import { settledMs } from '@corral/witness/kubernetes';
+import type { Diagnosis, Evidence, FollowUp, Rule } from '../classifier/rule.js';
+import { findFaultedRequest } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import { findDifferences, includesDifference, isDuplicate } from './differences.js';
+import type { ObjectDifference } from './differences.js';
+import {
+  chooseRecoveryMs,
+  createPause,
+  defaultRecoveryMs,
+  findPausedRun,
+  hasWaited,
+} from './pauses.js';
+import { findCheckTime, measureQuietMs } from './timeline.js';
+
+export type PassedRunAnalysis = {
+  /** Never empty. */
+  readonly differences: readonly ObjectDifference[];
+  /** Of the runs that show the differences, the one that gave the operator the most time. */
+  readonly longestRun: TestRun;
+  /** The number of faulted runs that show the differences. */
+  readonly occurrences: number;
+  /** Whether too many faulted runs lack the differences to blame the fault. */
+  readonly isIntermittent: boolean;
+  /** Whether the operator had enough time to recover in `longestRun`. */
+  readonly hadTime: boolean;
+  /** Whether the operator had too little time to recover, although a pause was tried. */
+  readonly isCutShort: boolean;
+  /** Whether the objects were still changing shortly before the final checks of `longestRun`. */
+  readonly isUnsettled: boolean;
+};
+
+/** This many baseline runs reveal most of what varies between runs. */
+const maskingBaselinesMin = 3;
+/**
+ * With these numbers of runs, chance explains a difference in about 3% of cases. One faulted run may
+ * lack the difference, because a race does not occur every time.
+ */
+const confirmation = { occurrences: 3, missesMax: 1, baselines: 4, baselinesPerMiss: 2 };
+
+const analyses = new WeakMap<Evidence, PassedRunAnalysis | undefined>();
+
+/**
+ * Creates a rule that applies only if the first run passed but its objects differ. The rule reports
+ * the differences, and asks for the runs that confirm them.
+ */
+export function createPassedRunRule(
+  name: string,
+  check: (analysis: PassedRunAnalysis) => Diagnosis | undefined,
+): Rule {
+  return {
+    name,
+    check(evidence) {
+      if (!analyses.has(evidence)) analyses.set(evidence, analyze(evidence));
+      const analysis = analyses.get(evidence);
+      const diagnosis = analysis && check(analysis);
+      if (analysis === undefined || diagnosis === undefined) return undefined;
+      const { longestRun, differences, occurrences } = analysis;
+      const run = longestRun.code === 0 ? longestRun : evidence.run;
+      return { run, differences, occurrences, next: planNextRun(analysis, evidence), ...diagnosis };
+    },
+  };
+}
+
+/** Whether the test passed, and made its final checks after the fault. */
+export function hasPassedAfterFault(run: TestRun): boolean {
+  return run.code === 0 && (findFaultedRequest(run)?.at ?? 0) < findCheckTime(run);
+}
+
+/** Returns undefined if the runs show no harm. */
+function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis | undefined {
+  if (!hasPassedAfterFault(run)) return undefined;
+  const faultedRuns = [run, ...repetitions];
+  const lasting = findLastingDifferences(faultedRuns, baselines);
+  const [longestRun = run] = lasting.runs;
+  const recoveryMs = chooseRecoveryMs(run);
+  const isUnsettled = measureQuietMs(longestRun) < settledMs / 2;
+  const pause = createPause(run, isUnsettled ? settledMs : recoveryMs);
+  const hadTime = hasWaited(longestRun, recoveryMs);
+  const isCutShort = !hadTime && findPausedRun(faultedRuns, pause) !== undefined;
+  // If the operator never got enough time, a state that it passes through anyway proves nothing.
+  const differences = lasting.differences.filter(({ isLagging }) => !isCutShort || !isLagging);
+  const occurrences = lasting.runs.length;
+  const isIntermittent = faultedRuns.length - occurrences > confirmation.missesMax;
+  // A duplicate is worth a review even if it occurred only once.
+  const isChance = isIntermittent && occurrences === 1 && !differences.some(isDuplicate);
+  if (differences.length === 0 || isChance) return undefined;
+  return { differences, longestRun, occurrences, isIntermittent, hadTime, isCutShort, isUnsettled };
+}
+
+/**
+ * Of the first run's differences that no pause has removed, picks the most frequent one. Returns the
+ * runs that show it, longest wait first, and the differences that all of those runs share.
+ */
+function findLastingDifferences(
+  faultedRuns: readonly TestRun[],
+  baselines: readonly TestRun[],
+): { readonly differences: readonly ObjectDifference[]; readonly runs: readonly TestRun[] } {
+  const comparisons = faultedRuns.map((run) => ({
+    run,
+    differences: findDifferences(run, baselines) ?? [],
+  }));
+  const filterComparisons = (difference: ObjectDifference): typeof comparisons =>
+    comparisons.filter(({ differences }) => includesDifference(differences, difference));
+  const paused = comparisons.filter(({ run }) => run.pause !== undefined);
+  const lasting = (comparisons[0]?.differences ?? []).filter(
+    (difference) =>
+      difference.isSurplus ||
+      paused.every(({ differences }) => includesDifference(differences, difference)),
+  );
+  const [mostFrequent] = lasting.toSorted(
+    (a, b) =>
+      filterComparisons(b).length - filterComparisons(a).length ||
+      Number(a.isMinor) - Number(b.isMinor),
+  );
+  if (mostFrequent === undefined) return { differences: [], runs: [] };
+  const affected = filterComparisons(mostFrequent).toSorted(
+    (a, b) => measureQuietMs(b.run) - measureQuietMs(a.run),
+  );
+  const shared = (affected[0]?.differences ?? []).filter(
+    (difference) =>
+      includesDifference(lasting, difference) &&
+      affected.every(({ differences }) => includesDifference(differences, difference)),
+  );
+  return { differences: shared, runs: affected.map(({ run }) => run) };
+}
+
+function planNextRun(
+  analysis: PassedRunAnalysis,
+  { run, repetitions, baselines }: Evidence,
+): FollowUp | undefined {
+  const { differences, occurrences, hadTime } = analysis;
+  if (baselines.length < maskingBaselinesMin) return { purpose: 'control', isUrgent: true };
+  if (analysis.isIntermittent) return undefined;
+  const mayWaitingHelp =
+    !analysis.isCutShort &&
+    !differences.some(isDuplicate) &&
+    differences.some(({ isSurplus }) => !isSurplus);
+  if (mayWaitingHelp) {
+    if (analysis.isUnsettled) {
+      return { purpose: 'repetition', pause: createPause(run, settledMs), isUrgent: true };
+    }
+    const pause = createPause(run, defaultRecoveryMs);
+    if (findPausedRun(baselines, pause) === undefined) return { purpose: 'control', pause };
+  }
+  // Quick repetitions come before the long one, because they may make it unnecessary.
+  if (occurrences < confirmation.occurrences - 1) return { purpose: 'repetition' };
+  if (mayWaitingHelp && !hadTime) {
+    return { purpose: 'repetition', pause: createPause(run, chooseRecoveryMs(run)) };
+  }
+  if (occurrences < confirmation.occurrences) return { purpose: 'repetition' };
+  const misses = 1 + repetitions.length - occurrences;
+  const baselinesMin = confirmation.baselines + misses * confirmation.baselinesPerMiss;
+  return baselines.length < baselinesMin ? { purpose: 'control' } : undefined;
+}

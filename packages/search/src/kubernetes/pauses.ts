@@ -1,0 +1,47 @@
+// Decides how long an operator gets to recover from a fault. To give it that time, a run pauses the
+// test before its final checks.
+import type { Pause } from '@corral/witness/kubernetes';
+import { findFaultedRequest, findRetry } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import { countTestSteps, measureQuietMs } from './timeline.js';
+
+/** Informers back off for up to 5 s after two errors. */
+export const defaultRecoveryMs = 6_000;
+/** Many operators handle an error with a `RequeueAfter` of up to 30 s. */
+const requeueRecoveryMs = 32_000;
+/** A test that waits almost long enough by itself needs no pause. */
+const toleranceMs = 1_000;
+
+const errorFaultKinds: readonly unknown[] = ['answer-lost', 'refused', 'conflict', 'restarted'];
+
+/** Returns how long the operator may take to recover, judging by the first run with the fault. */
+export function chooseRecoveryMs(run: TestRun): number {
+  const request = findFaultedRequest(run);
+  const mayBeRequeued =
+    request !== undefined &&
+    errorFaultKinds.includes(request.failure) &&
+    findRetry(request, run) === undefined;
+  return mayBeRequeued ? requeueRecoveryMs : defaultRecoveryMs;
+}
+
+export function hasWaited(run: TestRun, quietMs: number): boolean {
+  return measureQuietMs(run) >= quietMs - toleranceMs;
+}
+
+/** Returns a pause at the step where the test in `run` made its final checks. */
+export function createPause(run: TestRun, quietMs: number): Pause {
+  return { afterWrites: countTestSteps(run), quietMs };
+}
+
+/** Returns the first run that was paused at the same step as `pause`, and for at least as long. */
+export function findPausedRun(
+  runs: readonly TestRun[],
+  { afterWrites, quietMs }: Pause,
+): TestRun | undefined {
+  return runs.find(({ pause }) => pause?.afterWrites === afterWrites && pause.quietMs >= quietMs);
+}
+
+export function describeNoRecovery(run: TestRun): string {
+  const seconds = Math.floor(measureQuietMs(run) / 1000);
+  return `The operator did not recover: no object changed for ${seconds} s.`;
+}

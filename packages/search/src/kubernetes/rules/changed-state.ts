@@ -1,0 +1,16 @@
+// Rules for a test that passed, although its objects ended up in a different state.
+import { createPassedRunRule } from '../passed-run.js';
+import { describeNoRecovery } from '../pauses.js';
+
+export const minorChange = createPassedRunRule('minor-change', ({ differences }) => {
+  if (!differences.every(({ isMinor }) => isMinor)) return undefined;
+  const message =
+    'The test passed, and the objects differ only in ways that recording or repairing the fault could explain.';
+  return { category: 'to-review', message };
+});
+
+/** Matches every difference that no earlier rule excuses. */
+export const changedState = createPassedRunRule('changed-state', ({ longestRun, hadTime }) => ({
+  category: 'finding',
+  message: hadTime ? describeNoRecovery(longestRun) : 'The final state of the objects differed.',
+}));

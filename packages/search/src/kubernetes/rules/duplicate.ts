@@ -1,0 +1,18 @@
+// The operator created an object too often. Waiting cannot undo that, so no run is paused.
+import type { Diagnosis } from '../../classifier/rule.js';
+import { isDuplicate } from '../differences.js';
+import { createFailedRunRule } from '../failed-run.js';
+import { createPassedRunRule } from '../passed-run.js';
+
+const diagnosis: Diagnosis = {
+  category: 'finding',
+  message: 'The operator created more objects than it does without the fault.',
+};
+
+export const duplicateInFailedRun = createFailedRunRule('duplicate', ({ differences = [] }) =>
+  differences.some(isDuplicate) ? diagnosis : undefined,
+);
+
+export const duplicateInPassedRun = createPassedRunRule('duplicate', ({ differences }) =>
+  differences.some(isDuplicate) ? diagnosis : undefined,
+);

@@ -1,0 +1,62 @@
+// A run may have thousands of requests, so a diagram folds all rows except those around the fault,
+// the labeled requests, the first difference and the end.
+import type { Row } from './alignment.js';
+import { endId } from './timeline.js';
+import type { Entry } from './timeline.js';
+
+/** Consecutive rows that look the same. */
+type Line = readonly Row[];
+
+/** A single visible line, or several lines that are folded. */
+export type Section = readonly Line[];
+
+/** Folding fewer lines would save no space. */
+const foldedLinesMin = 3;
+
+export function foldRows(rows: readonly Row[], difference: Row | undefined): readonly Section[] {
+  const lines = mergeRepeats(rows, difference);
+  const visible = new Set<number>();
+  const showAround = (isMatch: (row: Row) => boolean, before: number, after: number): void => {
+    const index = lines.findIndex((line) => line.some(isMatch));
+    if (index < 0) return;
+    for (let i = index - before; i <= index + after; i += 1) visible.add(i);
+  };
+  showAround(({ faulted }) => faulted?.isFaulted === true, 3, 8);
+  showAround((row) => row === difference, 1, 4);
+  showAround(({ faulted }) => faulted?.id === endId, 1, 0);
+  const sections: Section[] = [];
+  let hidden: Line[] = [];
+  for (const [i, line] of lines.entries()) {
+    // The last line is the end of the run, which is visible, so no hidden lines are left over.
+    if (visible.has(i) || line[0]?.faulted?.label !== undefined) {
+      if (hidden.length >= foldedLinesMin) sections.push(hidden);
+      else sections.push(...hidden.map((hiddenLine) => [hiddenLine]));
+      sections.push([line]);
+      hidden = [];
+    } else hidden.push(line);
+  }
+  return sections;
+}
+
+function mergeRepeats(rows: readonly Row[], difference: Row | undefined): readonly Line[] {
+  const lines: Row[][] = [];
+  for (const row of rows) {
+    const line = lines.at(-1);
+    const first = line?.[0];
+    const isRepeat =
+      first !== undefined &&
+      first !== difference &&
+      row !== difference &&
+      lookSame(first.faulted, row.faulted) &&
+      lookSame(first.baseline, row.baseline);
+    if (isRepeat) line?.push(row);
+    else lines.push([row]);
+  }
+  return lines;
+}
+
+function lookSame(a: Entry | undefined, b: Entry | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  const isLabeled = a.label !== undefined || b.label !== undefined;
+  return !isLabeled && a.text === b.text && a.response === b.response && a.client === b.client;
+}

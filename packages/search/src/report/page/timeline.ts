@@ -1,0 +1,95 @@
+// Converts a run into the entries of its sequence diagram, from top to bottom.
+import type { RecordedRequest } from '@corral/witness';
+import type { Proof } from '../../classifier/outcome.js';
+import type { Arrows } from '../../runs/protocol-wording.js';
+import { findFaultedRequest } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
+import { faultLabel, findFollowUp, labelRequests } from '../trace.js';
+import { describeResponse, getProtocolWording } from '../wording.js';
+
+/** A request with its response, or another event of the run. */
+export type Entry = {
+  /** Milliseconds since the start of the run. */
+  readonly at: number;
+  /** Identifies a request across runs. */
+  readonly id?: string;
+  readonly text: string;
+  readonly response: string;
+  /** The letter of the client. */
+  readonly client?: string | undefined;
+  readonly arrows: Arrows;
+  /** Says why the entry matters, such as `retry`. */
+  readonly label?: string | undefined;
+  readonly isFaulted: boolean;
+  /** Whether the request changes nothing. How often programs read, watch and renew depends on timing. */
+  readonly isRoutine: boolean;
+};
+
+/** The ID of the last entry, which says how the run ended. */
+export const endId = 'end';
+
+const defaults = { response: '', arrows: {}, isFaulted: false, isRoutine: false };
+
+export function buildTimeline(run: TestRun, proof: readonly Proof[] = []): readonly Entry[] {
+  const fault = { isFaulted: true, label: faultLabel, arrows: { cross: 'store' } } as const;
+  const events = getProtocolWording(run)
+    .listFaultEvents(run)
+    .map((event, i): Entry => ({ ...event, ...defaults, ...(i === 0 && fault) }));
+  const text = `the command ${run.isHung ? 'hung and was killed' : `exited with ${run.code}`}`;
+  return [
+    ...[...events, ...listRequestEntries(run, proof)].sort((a, b) => a.at - b.at),
+    { ...defaults, at: run.lengthMs, text, id: endId },
+  ];
+}
+
+function listRequestEntries(run: TestRun, proof: readonly Proof[]): readonly Entry[] {
+  const faulted = findFaultedRequest(run);
+  const isOvertaken = faulted?.failure === 'overtaken';
+  const labels = labelRequests(run, proof);
+  const followUp = findFollowUp(run);
+  const followUpLabel = isOvertaken ? 'applied first' : 'retry';
+  const entries = run.seen.map((request) => ({
+    ...toEntry(request, run),
+    label: labels.get(request) ?? (request === followUp ? followUpLabel : undefined),
+  }));
+  if (!isOvertaken) return entries;
+  // The delayed request reaches the store after the one that overtook it.
+  const { failure: _, ...delayed } = faulted;
+  const predecessor = followUp ?? faulted;
+  const release: Entry = {
+    ...defaults,
+    at: predecessor.at,
+    client: delayed.client,
+    text: `${delayed.text} is released`,
+    response: describeResponse(delayed, run),
+    arrows: { request: 'late', response: 'whole' },
+  };
+  const index = run.seen.indexOf(predecessor) + 1;
+  return [...entries.slice(0, index), release, ...entries.slice(index)];
+}
+
+function toEntry(request: RecordedRequest, run: TestRun): Entry {
+  const { at, text, name, count, client, sort: type, failure: fault } = request;
+  const isDeliveredEvent = type === 'event' && fault === undefined;
+  const response = fault === 'overtaken' ? 'delayed' : describeResponse(request, run);
+  return {
+    at,
+    id: `${name}#${count}`,
+    text,
+    response: isDeliveredEvent ? '' : response,
+    client,
+    arrows: selectArrows(request, run),
+    isFaulted: fault !== undefined,
+    isRoutine: type !== 'write' && type !== 'event',
+  };
+}
+
+function selectArrows(request: RecordedRequest, run: TestRun): Arrows {
+  const { failure: fault, sort: type, answer } = request;
+  const overrides = (fault && getProtocolWording(run).describeFault(fault, request)?.arrows) ?? {};
+  if (type === 'event')
+    return { response: answer === undefined ? 'broken' : 'whole', ...overrides };
+  // A request that has not reached the store has no response.
+  const hasResponse = answer !== undefined && overrides.request === undefined;
+  return { request: 'whole', ...(hasResponse && { response: 'whole' }), ...overrides };
+}

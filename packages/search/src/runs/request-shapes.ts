@@ -1,0 +1,55 @@
+// Generalizes request names step by step, to find the requests that are alike across tests.
+import { learnVocabulary } from '@corral/witness';
+import type { KeyVocabulary, RecordedRequest } from '@corral/witness';
+
+const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
+const longIdPattern = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;
+
+/**
+ * Learns which parts of keys are the same in all these runs. A single run cannot show what is
+ * random, so its UUIDs and other long IDs are assumed to be. This saves most slow tests a second
+ * baseline run.
+ */
+export function inferVocabulary(
+  runs: readonly { readonly seen: readonly RecordedRequest[] }[],
+): KeyVocabulary {
+  const traces = runs.map(({ seen }) => seen);
+  const [trace] = traces;
+  if (trace === undefined || traces.length > 1) return learnVocabulary(traces);
+  const changeIds = (part: string): string =>
+    part.replace(uuidPattern, '0').replace(longIdPattern, '0');
+  return learnVocabulary([trace, trace.map(({ parts }) => ({ parts: parts.map(changeIds) }))]);
+}
+
+/** Replaces numbers and IDs with `*`. */
+export function maskIds(text: string): string {
+  return text.replace(uuidPattern, '*').replace(/\b[a-z]*\d\w*/gi, '*');
+}
+
+/**
+ * Like `maskIds`, but also replaces the name of the test. Many suites use it as a key prefix, to
+ * keep their tests apart.
+ */
+export function generalizeName(name: string, testId: string | undefined): string {
+  const testNames = (testId?.split(/::|[./#]| > /) ?? []).filter(
+    (part, i, parts) => part.length > 3 && (i === parts.length - 1 || /^test./i.test(part)),
+  );
+  const withoutTest = testNames.reduceRight((text, testName) => {
+    const literal = testName.replace(/[^\w ]/g, '\\$&');
+    return text.replace(new RegExp(`(?<![a-z\\d])${literal}(?![a-z\\d])`, 'g'), '*');
+  }, name);
+  return maskIds(withoutTest).replace(/\*(?:[/.]\*)+/g, '*');
+}
+
+/** Like `generalizeName`, but keeps only the first two directories of each key: `Put jobs/running/`. */
+export function getRequestShape(name: string, testId: string | undefined): string {
+  return generalizeName(name, testId).replace(
+    /(?<!\S)((?:\/v2\/keys)?\/?(?:[^/\s]*\/){1,2})\S*/g,
+    '$1',
+  );
+}
+
+/** Returns the call and its condition without any keys: `Txn: if * exists: delete *`. */
+export function getOperation({ parts }: Pick<RecordedRequest, 'parts'>): string {
+  return parts.map((part, i) => (i % 2 === 0 ? part : '*')).join('');
+}

@@ -1,0 +1,153 @@
+// Picks the next run of a search. It is a pure function of the log, the runs in progress and the time.
+import type { Category } from '../classifier/outcome.js';
+import { isAccepted } from '../findings/accepted-entries.js';
+import { haveSameCause } from '../findings/causes.js';
+import { formatFaultId } from '../runs/fault-id.js';
+import { countBy } from '../state/backlog.js';
+import type { Candidate } from '../state/backlog.js';
+import type { RunSpec } from '../state/run-log.js';
+import type { SearchState } from '../state/search-state.js';
+import { baselinesForStableNames } from '../state/test-history.js';
+import type { TestState } from '../state/test-state.js';
+import type { Trial } from '../state/trials.js';
+import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
+import { minBy, selectFault } from './select-fault.js';
+
+/** Baseline runs have this head start, to reveal the shared requests and the cheapest tests. */
+const baselineHeadStart = { ms: 10_000, fraction: 1 / 10 };
+/** While tests await their baselines, confirmations get this fraction of the time, and the last part. */
+const confirmationTime = { fraction: 1 / 4, finalFraction: 1 / 6 };
+
+/** Returns undefined if nothing can start now. With no run in progress, the search is then complete. */
+export function scheduleRun(
+  search: SearchState,
+  running: readonly RunSpec[],
+  elapsedMs: number,
+): RunSpec | undefined {
+  const { tests, settings, candidates } = search;
+  const idleTests = tests.filter(({ test }) => running.every((spec) => spec.test?.id !== test?.id));
+  const followUp = (isWanted: (trial: Trial) => boolean): RunSpec | undefined =>
+    selectFollowUp(search, idleTests, isWanted);
+  const confirmation = (category: Category): RunSpec | undefined =>
+    followUp(({ outcome }) => outcome.classification.rank === category);
+  const baseline = (state: TestState | undefined): RunSpec | undefined =>
+    state && createBaselineSpec(search, state);
+  const fault = (isWanted: (candidate: Candidate) => boolean): RunSpec | undefined => {
+    const startable = candidates.filter((other) => isWanted(other) && canStart(other, running));
+    const best = selectFault(tests, startable);
+    return best && createFaultSpec(search, best.state, best.planned);
+  };
+  const isPrimary = ({ planned, isShared }: Candidate): boolean =>
+    planned.priority === 'primary' && !isShared;
+  const startedTest = idleTests.find(
+    (state) => state.needsBaseline && (state.baselines.length > 0 || state.needsExclusiveRuns),
+  );
+  const hasNewFinding = listConfirmed(tests).some(
+    ({ outcome }) =>
+      outcome.classification.rank === 'finding' && !isAccepted(settings.accepted, outcome),
+  );
+
+  return (
+    followUp(({ next }) => next?.isUrgent === true) ??
+    baseline(startedTest) ??
+    (hasTimeForConfirmations(search, elapsedMs) ? confirmation('finding') : undefined) ??
+    (areBaselinesAhead(search) ? fault(isPrimary) : undefined) ??
+    baseline(selectNewTest(tests, idleTests)) ??
+    confirmation('finding') ??
+    fault(isPrimary) ??
+    fault(({ planned }) => planned.priority === 'primary') ??
+    followUp(() => true) ??
+    // A user who has a bug to fix should get the report now.
+    (hasNewFinding
+      ? undefined
+      : (fault(({ planned }) => planned.priority === 'similar') ?? fault(() => true)))
+  );
+}
+
+/** Faults of one test may run in parallel, once no further run can change their names. */
+function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): boolean {
+  const allowsParallelFaults =
+    state.baselines.length >= baselinesForStableNames && !state.needsExclusiveRuns;
+  return running.every(
+    ({ test, purpose, fault }) =>
+      test?.id !== state.test?.id ||
+      (allowsParallelFaults &&
+        purpose === 'fault' &&
+        fault !== undefined &&
+        formatFaultId(fault) !== formatFaultId(planned.fault)),
+  );
+}
+
+/** Confirms one trial for each cause, and prefers a shape of fault that has no confirmed trial yet. */
+function selectFollowUp(
+  search: SearchState,
+  idleTests: readonly TestState[],
+  isWanted: (trial: Trial) => boolean,
+): RunSpec | undefined {
+  const confirmed = listConfirmed(search.tests);
+  const isKnown = ({ outcome, next }: Trial): boolean => {
+    if (search.settings.only.length > 0) return false;
+    if (next?.isUrgent !== true)
+      return confirmed.some((other) => haveSameCause(other.outcome, outcome));
+    // Holding a passing run takes seconds, and could only show a reported cause once more.
+    const { rank: category, cause } = outcome.classification;
+    return (
+      category === 'undecided' &&
+      confirmed.some((other) => other.outcome.classification.cause === cause)
+    );
+  };
+  const open = idleTests.flatMap((state) =>
+    state.trials
+      .filter((trial) => trial.next !== undefined && isWanted(trial) && !isKnown(trial))
+      .map((trial) => ({ state, ...trial })),
+  );
+  const best = minBy(open, ({ planned }) =>
+    Number(confirmed.some((other) => other.planned.shape === planned.shape)),
+  );
+  return best?.next && createFollowUpSpec(search, best.state, best.planned, best.next);
+}
+
+function listConfirmed(tests: readonly TestState[]): readonly Trial[] {
+  return tests.flatMap(({ trials }) =>
+    trials.filter(({ outcome }) => outcome.verdict === 'broken'),
+  );
+}
+
+/** Visits every group of tests before it returns to one. */
+function selectNewTest(
+  tests: readonly TestState[],
+  idleTests: readonly TestState[],
+): TestState | undefined {
+  const waiting = new Set(idleTests.filter(({ needsBaseline }) => needsBaseline));
+  const visits = countBy(
+    tests.filter((state) => !waiting.has(state)),
+    ({ test }) => test?.group,
+  );
+  return minBy([...waiting], ({ test }) => visits(test?.group));
+}
+
+/** After their head start, baseline runs get half of the time, so that a large suite gets faults too. */
+function areBaselinesAhead(search: SearchState): boolean {
+  const { ms, fraction } = baselineHeadStart;
+  const headStartMs = Math.min(ms, search.settings.timeMs * fraction);
+  const otherMs = sumDurations(search, ({ purpose }) => purpose !== 'baseline');
+  return (
+    sumDurations(search, ({ purpose }) => purpose === 'baseline') > Math.max(headStartMs, otherMs)
+  );
+}
+
+function hasTimeForConfirmations(search: SearchState, elapsedMs: number): boolean {
+  const { timeMs } = search.settings;
+  const spentMs = sumDurations(
+    search,
+    ({ purpose }) => purpose === 'repetition' || purpose === 'control',
+  );
+  return (
+    spentMs < timeMs * confirmationTime.fraction ||
+    elapsedMs > timeMs * (1 - confirmationTime.finalFraction)
+  );
+}
+
+function sumDurations({ log }: SearchState, isCounted: (spec: RunSpec) => boolean): number {
+  return log.reduce((total, { spec, run }) => total + (isCounted(spec) ? run.lengthMs : 0), 0);
+}

@@ -1,0 +1,46 @@
+// Picks the fault that is most likely to show new behavior.
+import { countBy, isPropagated } from '../state/backlog.js';
+import type { Candidate } from '../state/backlog.js';
+import type { TestState } from '../state/test-state.js';
+
+/** How many tiers a fault drops each time that one of these counts doubles. */
+const penalties = { triesOfShape: 1.5, triesInTest: 1, propagationsOfOperation: 1.5 };
+
+export function selectFault(
+  tests: readonly TestState[],
+  candidates: readonly Candidate[],
+): Candidate | undefined {
+  const trials = tests.flatMap((state) => state.trials);
+  const triesOfShape = countBy(trials, ({ planned }) => planned.shape);
+  const propagations = countBy(
+    trials.filter((trial) => isPropagated(trial) && trial.planned.errorClass !== undefined),
+    ({ planned }) => planned.errorClass?.byOperation,
+  );
+  const best = minBy(
+    candidates,
+    ({ state, planned }) =>
+      planned.tier +
+      penalties.triesOfShape * Math.log2(1 + triesOfShape(planned.shape)) +
+      penalties.triesInTest * Math.log2(1 + state.trials.length) +
+      penalties.propagationsOfOperation *
+        Math.log2(1 + propagations(planned.errorClass?.byOperation)),
+  );
+  if (best === undefined || trials.some(({ planned }) => planned.key === best.planned.key)) {
+    return best;
+  }
+  // Try a new request in the cheapest test that sends it.
+  const equivalents = candidates.filter(
+    ({ planned }) => planned.key === best.planned.key && planned.tier === best.planned.tier,
+  );
+  return minBy([best, ...equivalents], ({ state }) => state.durationMs);
+}
+
+/** Returns the first item with the lowest score. */
+export function minBy<T>(items: readonly T[], getScore: (item: T) => number): T | undefined {
+  let best: { readonly item: T; readonly score: number } | undefined;
+  for (const item of items) {
+    const score = getScore(item);
+    if (best === undefined || score < best.score) best = { item, score };
+  }
+  return best?.item;
+}

@@ -1,0 +1,79 @@
+// Runs a whole search: lists the tests, tries faults until none is left or time is up, and collects the findings.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ConnectionMonitor } from './execution/connection-monitor.js';
+import { Deadline } from './execution/deadline.js';
+import { rejectEmptySearch } from './execution/empty-search.js';
+import { listTests, wholeCommand } from './execution/list-tests.js';
+import type { TestList } from './execution/list-tests.js';
+import type { SearchOptions } from './execution/options.js';
+import { summarizeSearch } from './execution/results.js';
+import { WorkerPool } from './execution/worker-pool.js';
+import type { Findings } from './findings/findings.js';
+import type { SearchSettings } from './state/settings.js';
+import { selectWorkload } from './state/shard.js';
+import type { TestState } from './state/test-state.js';
+
+/** Throws ClusterError if no test can get a fault. */
+export async function runSearch(options: SearchOptions): Promise<Findings> {
+  const deadline = new Deadline(options.timeMs, options.signal);
+  const scratchDir = mkdtempSync(join(tmpdir(), 'corral-try-'));
+  try {
+    return await searchUntil(deadline, options, scratchDir);
+  } finally {
+    deadline.close();
+    rmSync(scratchDir, { recursive: true, force: true });
+  }
+}
+
+async function searchUntil(
+  deadline: Deadline,
+  options: SearchOptions,
+  scratchDir: string,
+): Promise<Findings> {
+  const { suite, shard, signal, say: print } = options;
+  const environment = await options.open();
+  const monitor = new ConnectionMonitor(environment, options);
+  const search = (testList: TestList) =>
+    new WorkerPool(options, createSettings(options, testList), monitor, deadline).run();
+  const isShard = (shard?.count ?? 1) > 1;
+  let list = await listTests(options, { environment, monitor, deadline, scratchDir });
+  let result = await search(list);
+  const canFallBack = suite?.test === undefined && suite?.runner === undefined && !isShard;
+  if (canFallBack && !deadline.hasPassed && result.state.tests.every(mayNeedOtherTests)) {
+    print(
+      'no test that sends requests passes in isolation, so each run executes the whole command\n',
+    );
+    list = wholeCommand;
+    result = await search(list);
+  }
+  rejectEmptySearch(result.state, options, monitor, deadline);
+  return summarizeSearch(result, {
+    runner: list.runner,
+    isShard,
+    isInterrupted: signal.aborted,
+    spentMs: deadline.elapsedMs,
+  });
+}
+
+function createSettings(options: SearchOptions, { tests }: TestList): SearchSettings {
+  const { protocol, suite, shard, only, isStrict = false, timeMs, limitMs, accepted } = options;
+  return {
+    ...selectWorkload(tests, shard),
+    protocol,
+    selectedTest: suite?.test,
+    only,
+    isStrict: isStrict || only.length > 0,
+    timeMs,
+    runTimeoutMs: limitMs,
+    accepted,
+  };
+}
+
+/** For a flaky or retried test this is false, because the whole command would only hide the problem. */
+function mayNeedOtherTests({ test, exclusion, plan }: TestState): boolean {
+  if (test === undefined) return false;
+  if (exclusion === undefined) return plan?.trace.length === 0;
+  return ['fails-alone', 'not-run', 'skipped'].includes(exclusion.reason);
+}

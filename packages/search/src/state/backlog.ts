@@ -1,0 +1,99 @@
+// Collects the pending faults of all tests, and removes those that would only repeat a known result.
+import type { PlannedFault } from './run-log.js';
+import type { SearchSettings } from './settings.js';
+import { findSharedRequests } from './shared-requests.js';
+import { failedWithoutFault } from './test-history.js';
+import type { TestState } from './test-state.js';
+import type { Trial } from './trials.js';
+
+/** How often the errors of a class must be propagated before its remaining faults are skipped. */
+const propagationsMax = 2;
+
+export type Candidate = {
+  readonly state: TestState;
+  readonly planned: PlannedFault;
+  /** Whether the fault targets the setup or cleanup that the tests share. */
+  readonly isShared: boolean;
+};
+
+export type Backlog = {
+  /** The faults that a complete search would still try. */
+  readonly candidates: readonly Candidate[];
+  /** The faults that are skipped, because their error would most likely be propagated again. */
+  readonly redundant: readonly Candidate[];
+};
+
+export function collectBacklog(tests: readonly TestState[], { isStrict }: SearchSettings): Backlog {
+  const sharedRequests = findSharedRequests(tests.map(({ plan }) => plan?.trace ?? []));
+  const trials = tests.flatMap((state) => state.trials);
+  const toKeys = (selected: readonly Trial[]): ReadonlySet<string> =>
+    new Set(selected.map(({ planned }) => planned.key));
+  const triedKeys = toKeys(trials.filter(({ run }) => !failedWithoutFault(run)));
+  const propagated = trials.filter(isPropagated);
+  const propagatedKeys = toKeys(propagated);
+
+  const specific: Candidate[] = [];
+  const cheapestShared = new Map<string, Candidate>();
+  for (const state of tests) {
+    for (const planned of state.pending) {
+      const { fault, key, tier } = planned;
+      // A late start affects whichever request comes first.
+      const request = fault.name === '' ? state.plan?.trace[0]?.request : planned.request;
+      // The most promising faults are worth a run in every test, since a bug may show in only one.
+      const isWorthRepeating = tier === 0 && !propagatedKeys.has(key);
+      if (request === undefined || !sharedRequests.has(request) || isWorthRepeating) {
+        specific.push({ state, planned, isShared: false });
+      } else if (!triedKeys.has(key)) {
+        const cheapestMs = cheapestShared.get(key)?.state.durationMs ?? Infinity;
+        if (state.durationMs < cheapestMs)
+          cheapestShared.set(key, { state, planned, isShared: true });
+      }
+    }
+  }
+
+  const propagations = countBy(propagated, ({ planned }) => planned.errorClass?.byShape);
+  const isRedundant = ({ planned: { errorClass } }: Candidate): boolean =>
+    !isStrict && errorClass !== undefined && propagations(errorClass.byShape) >= propagationsMax;
+  const all = [...specific, ...cheapestShared.values()];
+  return {
+    candidates: all.filter((candidate) => !isRedundant(candidate)),
+    redundant: all.filter(isRedundant),
+  };
+}
+
+/** Whether the test merely received the fault's error, or observed its effect. */
+export function isPropagated({ outcome, next }: Trial): boolean {
+  const { rank: category } = outcome.classification;
+  return next === undefined && (category === 'passed-up' || category === 'expected');
+}
+
+/**
+ * Returns the candidates that a search must try to count as complete: the primary faults of each
+ * shape in one test, and one fault for each test that has had none.
+ */
+export function selectRequired(
+  tests: readonly TestState[],
+  candidates: readonly Candidate[],
+): readonly Candidate[] {
+  const testsByShape = new Map(
+    tests.flatMap((state) => state.trials.map(({ planned }) => [planned.shape, state] as const)),
+  );
+  const covered = new Set(tests.filter(({ trials }) => trials.length > 0));
+  return candidates.filter(({ state, planned }) => {
+    if (planned.priority !== 'primary') return false;
+    if (!testsByShape.has(planned.shape)) testsByShape.set(planned.shape, state);
+    const isRequired = testsByShape.get(planned.shape) === state || !covered.has(state);
+    covered.add(state);
+    return isRequired;
+  });
+}
+
+/** Returns a function that tells how many of the items have a given key. */
+export function countBy<Item, Key>(
+  items: readonly Item[],
+  getKey: (item: Item) => Key,
+): (key: Key) => number {
+  const counts = new Map<Key, number>();
+  for (const key of items.map(getKey)) counts.set(key, (counts.get(key) ?? 0) + 1);
+  return (key) => counts.get(key) ?? 0;
+}

@@ -1,0 +1,48 @@
+// What a search needs to know about a protocol, such as etcd's or that of the Kubernetes API.
+import type { Remedy } from '@corral/kit';
+import type { KeyVocabulary, ProtocolName, RecordedRequest, RequestFault } from '@corral/witness';
+import type { Rule } from '../classifier/rule.js';
+import type { TestRequestFilter } from '../runs/test-environment.js';
+import type { TestRun } from '../runs/test-run.js';
+
+export interface Protocol {
+  readonly name: ProtocolName;
+  /** The command that runs this protocol's tests without faults. */
+  readonly run: `corral run${'' | ` ${string}`}`;
+  /** Selects the faults to try in a test, based on its passing baseline runs. */
+  choose(baselines: readonly TestRun[], vocabulary: KeyVocabulary): FaultSelection;
+  /** Creates the error for a command that passed, but sent no request that a fault applies to. */
+  unasked(baselines: readonly TestRun[]): Error;
+  /** The advice to give if no request arrives at all. Without it, `unasked` covers that case. */
+  readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
+  /** How long tests may run without a request before the search assumes that they connect elsewhere. */
+  readonly silenceMs?: number;
+  /** Explains how to stop tests from listening on a well-known fixed port. */
+  adviceOnPort?(port: number): string | undefined;
+  /** Returns a text that is equal for similar requests of all tests. Default: `getRequestShape`. */
+  shapeOf?(request: RecordedRequest): string;
+}
+
+export type FaultSelection = {
+  /** One fault for each class of similar requests, the most promising first. */
+  readonly cases: readonly RequestFault[];
+  /** The faults for the other requests of each class. They are tried if time is left. */
+  readonly similar: readonly RequestFault[];
+  /** All `overtaken` faults. A flaky test gets only these. */
+  readonly races: readonly RequestFault[];
+  /** Notes to print before the first fault. */
+  readonly said?: readonly string[];
+  readonly spares?: TestRequestFilter;
+  /** Rates a fault from 0 (finds the most bugs) to about 10. Default: its index in `cases`. */
+  readonly tierOf?: (fault: RequestFault, request: RecordedRequest | undefined) => number;
+  /** The rules, in order of precedence. A failed run that no rule explains is a finding. */
+  readonly rules?: readonly Rule[];
+  /**
+   * Returns a text that is equal for faults that a client handles with the same code, given similar
+   * requests. Once two of them have been propagated, the rest are skipped. Default: none are.
+   */
+  readonly getErrorClass?: (
+    fault: RequestFault,
+    request: RecordedRequest | undefined,
+  ) => string | undefined;
+};

@@ -1,0 +1,94 @@
+// Derives the state of a whole search from its log.
+import type { Test } from '../runners/runner.js';
+import { selectTest } from '../runs/select-test.js';
+import { collectBacklog } from './backlog.js';
+import type { Backlog } from './backlog.js';
+import { createCache } from './cache.js';
+import type { LogEntry, RunLog } from './run-log.js';
+import type { SearchSettings } from './settings.js';
+import { hasPassed, readHistory, usesFixedAddress } from './test-history.js';
+import type { TestHistory } from './test-history.js';
+import { deriveTestState } from './test-state.js';
+import type { TestState } from './test-state.js';
+
+export type SearchState = Backlog & {
+  readonly settings: SearchSettings;
+  readonly log: RunLog;
+  /** The tests in the runner's order. Subtests replace their parent once it has revealed them. */
+  readonly tests: readonly TestState[];
+  /** Whether a test has used a fixed address, so that runs must not overlap. */
+  readonly isSerial: boolean;
+};
+
+/** A test, and the test to fall back on if it only passes together with its siblings. */
+type Unit = { readonly test: Test | undefined; readonly parent: Test | undefined };
+
+const emptyHistory = readHistory([]);
+const cachedHistory = createCache<TestHistory>();
+const cachedTestState = createCache<TestState>();
+
+/** Throws ClusterError E_USAGE if the log shows that `--test` names a subtest that does not exist. */
+export function deriveState(settings: SearchSettings, log: RunLog): SearchState {
+  const entriesByTest = new Map<string | undefined, LogEntry[]>();
+  for (const entry of log) {
+    const entries = entriesByTest.get(entry.spec.test?.id) ?? [];
+    entriesByTest.set(entry.spec.test?.id, entries);
+    entries.push(entry);
+  }
+  const getHistory = (test: Test | undefined): TestHistory => {
+    const entries = entriesByTest.get(test?.id) ?? [];
+    const last = entries.at(-1);
+    return last === undefined ? emptyHistory : cachedHistory(last, 0, () => readHistory(entries));
+  };
+  const units = settings.tests.flatMap((test) =>
+    expandSubtests({ test, parent: test?.parent }, getHistory, settings.selectedTest),
+  );
+  const testCount = units.length;
+  const getState = (test: Test | undefined): TestState => {
+    const history = getHistory(test);
+    const derive = (): TestState => deriveTestState(test, history, testCount, settings);
+    return history === emptyHistory ? derive() : cachedTestState(history, testCount, derive);
+  };
+  const tests = restoreParents(units, getState);
+  const isSerial = log.some(({ run }) => usesFixedAddress(run));
+  return { settings, log, tests, isSerial, ...collectBacklog(tests, settings) };
+}
+
+function expandSubtests(
+  unit: Unit,
+  getHistory: (test: Test) => TestHistory,
+  selectedId: string | undefined,
+): readonly Unit[] {
+  const { test } = unit;
+  const run =
+    test === undefined || test.id === selectedId ? undefined : getHistory(test).baselines[0];
+  if (run === undefined) return [unit];
+  const subtests = (run.result?.subtests ?? []).filter(({ id }) => id !== test?.id);
+  if (subtests.length === 0 && (selectedId === undefined || !hasPassed(run))) return [unit];
+  const parent = selectedId === undefined && hasPassed(run) ? test : undefined;
+  return (selectedId === undefined ? subtests : [selectTest(selectedId, subtests)]).flatMap(
+    (subtest) => expandSubtests({ test: subtest, parent }, getHistory, selectedId),
+  );
+}
+
+/** Adds the parent of each test that fails alone, so that the test is searched as part of it. */
+function restoreParents(
+  units: readonly Unit[],
+  getState: (test: Test | undefined) => TestState,
+): readonly TestState[] {
+  const states = units.map((unit) => ({ ...unit, state: getState(unit.test) }));
+  const failureCounts = new Map<Test | undefined, number>();
+  for (const { parent, state } of states) {
+    if (parent === undefined || state.exclusion?.reason !== 'fails-alone') continue;
+    failureCounts.set(parent, (failureCounts.get(parent) ?? 0) + 1);
+  }
+  // The runner names a parent for tests that are known to depend on each other. Once two of them
+  // have failed alone, the rest would fail too, perhaps only after a long timeout.
+  const remaining = states.filter(
+    ({ test, state }) => state.baselines.length > 0 || (failureCounts.get(test?.parent) ?? 0) < 2,
+  );
+  return [
+    ...remaining.map(({ state }) => state),
+    ...[...failureCounts.keys()].map((parent) => getState(parent)),
+  ];
+}

@@ -1,0 +1,18 @@
+// The inputs of a search that stay the same while it runs.
+import type { RequestFault } from '@corral/witness';
+import type { Protocol } from './protocol.js';
+import type { Workload } from './shard.js';
+
+export type SearchSettings = Workload & {
+  readonly protocol: Protocol;
+  /** The ID given with `--test`. It may name a subtest, which only a run of its parent reveals. */
+  readonly selectedTest: string | undefined;
+  /** The faults given with `--only`. If empty, the search selects its own. */
+  readonly only: readonly RequestFault[];
+  /** Whether every failed test is a finding. */
+  readonly isStrict: boolean;
+  readonly timeMs: number;
+  /** The timeout of each run. Undefined: derived from the test's baseline runs. */
+  readonly runTimeoutMs: number | undefined;
+  readonly accepted: ReadonlySet<string>;
+};

@@ -1,0 +1,34 @@
+// Splits a search across machines. Each computes its own part, without talking to the others.
+import { createHash } from 'node:crypto';
+import type { RequestFault } from '@corral/witness';
+import type { Test } from '../runners/runner.js';
+import { maskIds } from '../runs/request-shapes.js';
+
+/** `index` starts at 1. */
+export type Shard = { readonly index: number; readonly count: number };
+
+export type Workload = {
+  /** Undefined stands for the whole command. */
+  readonly tests: readonly (Test | undefined)[];
+  /** Set if all shards run all tests, and split the faults instead. */
+  readonly ownsFault?: (test: Test | undefined, fault: RequestFault) => boolean;
+};
+
+/** Splits the tests if there are at least two for each shard, and otherwise the faults. */
+export function selectWorkload(tests: Workload['tests'], shard: Shard | undefined): Workload {
+  if (shard === undefined || shard.count === 1) return { tests };
+  const isOwned = (index: number): boolean => index % shard.count === shard.index - 1;
+  if (tests.length >= 2 * shard.count) {
+    // A runner may list the tests in a random order.
+    const ids = tests.map((test) => test?.id).sort();
+    const ownedIds = new Set(ids.filter((_, i) => isOwned(i)));
+    return { tests: tests.filter((test) => ownedIds.has(test?.id)) };
+  }
+  return {
+    tests,
+    ownsFault(test, { kind, name }) {
+      const text = `${test?.id ?? ''} ${kind} ${maskIds(name)}`;
+      return isOwned(createHash('sha256').update(text).digest().readUInt32BE());
+    },
+  };
+}

@@ -1,0 +1,33 @@
+// Finds the setup and cleanup requests that nearly all tests of a suite share.
+import type { RecordedRequest } from '@corral/witness';
+
+const sharingTestsMin = 3;
+const sharingFractionMin = 0.8;
+
+/** A test's requests, each with a name that is comparable across tests. */
+export type GeneralizedTrace = readonly {
+  readonly request: RecordedRequest;
+  readonly name: string;
+}[];
+
+/** Returns the requests at the start and the end of each trace that nearly all traces contain. */
+export function findSharedRequests(
+  allTraces: readonly GeneralizedTrace[],
+): ReadonlySet<RecordedRequest> {
+  const traces = allTraces.filter(({ length }) => length > 0);
+  const testCounts = new Map<string, number>();
+  for (const name of traces.flatMap((trace) => [...new Set(trace.map((entry) => entry.name))])) {
+    testCounts.set(name, (testCounts.get(name) ?? 0) + 1);
+  }
+  const threshold = Math.max(sharingTestsMin, sharingFractionMin * traces.length);
+  const isSpecific = ({ name }: GeneralizedTrace[number]): boolean =>
+    (testCounts.get(name) ?? 0) < threshold;
+  // If most tests send nothing else, the common requests are what the tests are about.
+  if (traces.filter((trace) => trace.some(isSpecific)).length < traces.length / 3) return new Set();
+  return new Set(
+    traces.flatMap((trace) => {
+      const [first, last] = [trace.findIndex(isSpecific), trace.findLastIndex(isSpecific)];
+      return trace.flatMap(({ request }, i) => (i < first || i > last ? request : []));
+    }),
+  );
+}

@@ -1,0 +1,80 @@
+// Reads one test's entries in the log: drops the invalid runs, and collects the baseline runs.
+import { isDeepStrictEqual } from 'node:util';
+import { inferVocabulary } from '../runs/request-shapes.js';
+import { isFaultFree } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import type { LogEntry, RunLog } from './run-log.js';
+
+/** A part of a key that is the same in this many runs is assumed not to be random. */
+export const baselinesForStableNames = 3;
+
+export type TestHistory = {
+  /** The runs that faults are planned from, whether they passed or not. */
+  readonly baselines: readonly TestRun[];
+  /** The valid runs with a planned fault, and their follow-ups. */
+  readonly faultEntries: RunLog;
+  /** Whether the test has failed without a fault while another run was in progress. */
+  readonly needsExclusiveRuns: boolean;
+  /** Whether the test only passes on a server that no earlier run has used. */
+  readonly needsNewServer: boolean;
+  /** The server that the next baseline run must use, to find out whether reuse makes the test fail. */
+  readonly serverToCheck: 'reused' | 'new' | undefined;
+};
+
+export function readHistory(entries: RunLog): TestHistory {
+  const isDisturbed = ({ run, wasConcurrent }: LogEntry): boolean =>
+    wasConcurrent && (failedWithoutFault(run) || usesFixedAddress(run));
+  const undisturbed = entries.filter((entry) => !isDisturbed(entry));
+  const onNewServer = undisturbed.filter(({ spec }) => spec.needsNewServer);
+  const needsNewServer = onNewServer.some(
+    (entry) => entry.run.code === 0 || entry === undisturbed[0],
+  );
+  const baselines: TestRun[] = [];
+  const faultEntries: LogEntry[] = [];
+  for (const entry of undisturbed.filter(({ spec }) => spec.needsNewServer === needsNewServer)) {
+    const { spec, run } = entry;
+    // A run that never sent the targeted request is another baseline. If it shows that a key is
+    // random, the fault had a wrong name, and is planned again.
+    const isExtraBaseline =
+      spec.purpose === 'fault' &&
+      baselines.length < baselinesForStableNames &&
+      isFaultFree(run) &&
+      hasPassed(run);
+    if (spec.purpose === 'baseline' || isExtraBaseline) baselines.push(run);
+    const isRenamed =
+      isExtraBaseline &&
+      !isDeepStrictEqual(inferVocabulary(baselines), spec.planned?.context.vocabulary);
+    if (spec.purpose !== 'baseline' && !isRenamed) faultEntries.push(entry);
+  }
+  return {
+    baselines,
+    faultEntries,
+    needsExclusiveRuns: entries.some(isDisturbed),
+    needsNewServer,
+    serverToCheck: onNewServer.length === 0 ? chooseServerToCheck(baselines) : undefined,
+  };
+}
+
+export function hasPassed({ code, result }: TestRun): boolean {
+  return code === 0 && (result?.status ?? 'passed') === 'passed';
+}
+
+/** A paused run does not count, because the pause itself may fail the test. */
+export function failedWithoutFault(run: TestRun): boolean {
+  return run.code !== 0 && run.pause === undefined && isFaultFree(run);
+}
+
+/** Whether the run could collide with a parallel run of any test. */
+export function usesFixedAddress({ hasOwnServer = false, fixedPorts = [] }: TestRun): boolean {
+  return hasOwnServer || fixedPorts.length > 0;
+}
+
+/** A single failure may be flakiness, so the test must fail twice on a reused server, or hang. */
+function chooseServerToCheck(baselines: readonly TestRun[]): TestHistory['serverToCheck'] {
+  const firstFailure = baselines.findIndex(({ code }) => code !== 0);
+  const runs = firstFailure === -1 ? [] : baselines.slice(firstFailure);
+  const isSuspect = ({ code, hasReusedServer = false }: TestRun): boolean =>
+    code !== 0 && hasReusedServer;
+  if (runs.length === 0 || !runs.every(isSuspect)) return undefined;
+  return runs.length > 1 || runs[0]?.isHung === true ? 'new' : 'reused';
+}

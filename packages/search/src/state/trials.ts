@@ -1,0 +1,115 @@
+// Groups a test's runs by the fault that they are for, and classifies each group.
+import type { RequestFault } from '@corral/witness';
+import { classify } from '../classifier/classify.js';
+import type { Assessment } from '../classifier/classify.js';
+import type { Rule } from '../classifier/rule.js';
+import type { Tally } from '../classifier/statistics.js';
+import { formatFaultId } from '../runs/fault-id.js';
+import { findFaultedRequest, findRetry, wasFaultInjected } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import { createCache } from './cache.js';
+import type { LogEntry, PlannedFault, RunLog } from './run-log.js';
+import type { SearchSettings } from './settings.js';
+import { failedWithoutFault } from './test-history.js';
+import type { TestHistory } from './test-history.js';
+
+/** A flaky test orders its requests differently each time, so a later run may send the targeted one. */
+const flakyTestAttemptsMax = 3;
+/** Each further baseline run makes all trials of the test be classified again. */
+const comparedBaselinesMax = 8;
+/** How many follow-ups may be of no use, because they missed their fault or failed without one. */
+const wastedRunsMax = { urgentOrPaused: 4, other: 12 };
+
+/** One fault in one test. */
+export type Trial = Assessment & {
+  readonly planned: PlannedFault;
+  /** The first run with the fault. */
+  readonly run: TestRun;
+};
+
+const cachedAssessment = createCache<Assessment>();
+
+export function collectTrials(
+  { baselines, faultEntries }: TestHistory,
+  rules: readonly Rule[],
+  settings: SearchSettings,
+): readonly Trial[] {
+  const controls = selectRuns(faultEntries, 'control');
+  const tally = countFailures([...baselines, ...controls]);
+  const compared = [...baselines, ...controls].filter(
+    ({ code, pause }, i) =>
+      pause !== undefined || (code === 0 && i < comparedBaselinesMax + tally.failed),
+  );
+  const probes = new Map<string, TestRun>();
+  for (const { spec, run } of faultEntries.toReversed()) {
+    const isFirstRun = spec.purpose === 'fault' || spec.purpose === 'probe';
+    if (isFirstRun && spec.fault && wasFaultInjected(run))
+      probes.set(formatFaultId(spec.fault), run);
+  }
+  const findProbe = (fault: RequestFault): TestRun | undefined => probes.get(formatFaultId(fault));
+  const attemptsMax = baselines.some(({ code }) => code !== 0) ? flakyTestAttemptsMax : 1;
+
+  return groupByFault(faultEntries).flatMap((entries): readonly Trial[] => {
+    const attempts = entries.filter(({ spec }) => spec.purpose === 'fault');
+    const first = attempts.find(({ run }) => wasFaultInjected(run)) ?? attempts[attemptsMax - 1];
+    const planned = first?.spec.planned;
+    if (first === undefined || planned === undefined || hidesFailure(first.run)) return [];
+    const { run } = first;
+    const evidence = {
+      run,
+      repetitions: selectRuns(entries, 'repetition').filter(wasFaultInjected),
+      baselines: compared,
+      findProbe,
+      isSelected: settings.only.length > 0,
+      isStrict: settings.isStrict,
+    };
+    const tallies = { all: tally, controls: countFailures(selectRuns(entries, 'control')) };
+    const classifyTrial = (): Assessment => classify(planned.fault, evidence, rules, tallies);
+    // Other faults matter only as probes, so they invalidate only an assessment that waits for one.
+    const version = [entries.length, baselines.length, controls.length].join();
+    const cached = cachedAssessment(first, version, classifyTrial);
+    const { outcome, next } = cached.next?.purpose === 'probe' ? classifyTrial() : cached;
+    const isCostly = next?.isUrgent === true || (next !== undefined && 'pause' in next);
+    const isFutile =
+      entries.filter(isWasted).length >= wastedRunsMax[isCostly ? 'urgentOrPaused' : 'other'];
+    return [{ planned, run, outcome, next: isFutile ? undefined : next }];
+  });
+}
+
+/** Whether the test failed, and its runner retried it until it passed. */
+export function hidesFailure({ code, result }: TestRun): boolean {
+  return code === 0 && result?.isRetried === true;
+}
+
+/** A paused run that failed is left out, because the pause itself may be the cause. */
+export function countFailures(runs: readonly TestRun[]): Tally {
+  const counted = runs.filter(({ code, pause }) => code === 0 || pause === undefined);
+  return { total: counted.length, failed: counted.filter(({ code }) => code !== 0).length };
+}
+
+/** If the application survived a fault by retrying a write, returns the fault that fails the retry too. */
+export function planSecondFault({ planned, run, outcome }: Trial): readonly PlannedFault[] {
+  const { fault, key } = planned;
+  const request = findFaultedRequest(run);
+  const isRepeatable = ['answer-lost', 'refused'].includes(fault.kind) && !fault.times;
+  const wasRetried = request?.sort === 'write' && findRetry(request, run) !== undefined;
+  if (outcome.classification.rank !== 'survived' || !isRepeatable || !wasRetried) return [];
+  return [{ ...planned, fault: { ...fault, times: 2 }, priority: 'twice', key: `twice ${key}` }];
+}
+
+function groupByFault(entries: RunLog): readonly RunLog[] {
+  const groups = new Map<string, LogEntry[]>();
+  for (const entry of entries) {
+    const id = entry.spec.planned === undefined ? '' : formatFaultId(entry.spec.planned.fault);
+    groups.set(id, [...(groups.get(id) ?? []), entry]);
+  }
+  return [...groups.values()];
+}
+
+function selectRuns(entries: RunLog, purpose: LogEntry['spec']['purpose']): readonly TestRun[] {
+  return entries.flatMap(({ spec, run }) => (spec.purpose === purpose ? run : []));
+}
+
+function isWasted({ spec, run }: LogEntry): boolean {
+  return spec.fault === undefined ? failedWithoutFault(run) : !wasFaultInjected(run);
+}

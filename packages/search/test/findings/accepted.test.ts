@@ -1,0 +1,128 @@
+// Which outcomes the entries of corral-try.json accept, in both versions of the file.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { readAccepted, writeAccepted } from '../../src/findings/accepted.js';
+import { isAccepted } from '../../src/findings/accepted-entries.js';
+import type { ClassifiedOutcome } from '../../src/classifier/outcome.js';
+import { createFindings, createOutcome, parseRun } from '../support/runs.js';
+
+function createFile(content?: string | Buffer): string {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-try-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'corral-try.json');
+  if (content !== undefined) writeFileSync(file, content);
+  return file;
+}
+
+/** `test` is undefined for a run of the whole command. */
+function createFailure(requests: string, failedTests: string, test?: string): ClassifiedOutcome {
+  const output = failedTests
+    .split(' ')
+    .map((name) => ({ at: 0, text: `--- FAIL: ${name} (0.1s)` }));
+  return createOutcome(parseRun(requests, { output, test }));
+}
+
+function accepts(file: string, outcome: ClassifiedOutcome): boolean {
+  return isAccepted(readAccepted(file), outcome);
+}
+
+it('accepts only the same fault in the same test, whatever the numbers in the request', () => {
+  const file = createFile();
+  const result = createFindings([createFailure('Put q/0 !answer-lost', 'TestQ', 'shop.TestQ')]);
+
+  writeAccepted(file, readAccepted(file), result);
+
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
+    version: 2,
+    faults: [{ test: 'shop.TestQ', request: 'Put q/*', fault: 'answer-lost' }],
+  });
+  expect(accepts(file, createFailure('Put q/7 !answer-lost', 'TestQ', 'shop.TestQ'))).toBe(true);
+  expect(accepts(file, createFailure('Put q/0 !refused', 'TestQ', 'shop.TestQ'))).toBe(false);
+  expect(accepts(file, createFailure('Put q/0 !answer-lost', 'TestR', 'shop.TestR'))).toBe(false);
+  expect(accepts(file, createFailure('Put r/0 !answer-lost', 'TestQ', 'shop.TestQ'))).toBe(false);
+});
+
+it.each([
+  ['Put q/0 !refused', 'TestQ', true],
+  ['Put q/0 !refused', 'TestQ TestQ/empty', true],
+  ['Put q/0 !refused', 'TestQ TestR', false],
+  ['Put q/0 !refused', 'Test', false],
+  ['Put q/0 !answer-lost', 'TestQ', false],
+])(
+  'applies an entry for one test to a whole command with %s, in which %s failed: %s',
+  (requests, failedTests, expected) => {
+    const faults = [{ test: 'shop.TestQ', request: 'Put q/*', fault: 'refused' }];
+    const file = createFile(JSON.stringify({ version: 2, faults }));
+
+    expect(accepts(file, createFailure(requests, failedTests))).toBe(expected);
+  },
+);
+
+describe('a file of version 1', () => {
+  const accepted = ['Put a#3=no-leader', 'TestP, TestQ: write Put q/*'];
+  const text = JSON.stringify({ version: 1, accepted });
+
+  it.each<[string, ClassifiedOutcome, boolean]>([
+    ['the same fault', createFailure('Put a\nPut a\nPut a !no-leader', 'TestA'), true],
+    [
+      'a kind that was split from no-leader',
+      createFailure('Put a\nPut a\nPut a !unavailable', 'TestA'),
+      true,
+    ],
+    ['another count in the whole command', createFailure('Put a !no-leader', 'TestA'), false],
+    ['a lower count in a single test', createFailure('Put a !no-leader', 'TestA', 'TestA'), true],
+    ['another kind in a single test', createFailure('Put a !refused', 'TestA', 'TestA'), false],
+    [
+      'any kind in one of its tests',
+      createFailure('Put q/4 !refused', 'TestQ', 'shop.TestQ'),
+      true,
+    ],
+    ['another test', createFailure('Put q/4 !refused', 'TestR', 'shop.TestR'), false],
+  ])('decides on %s', (_, outcome, expected) =>
+    expect(accepts(createFile(text), outcome)).toBe(expected),
+  );
+
+  it('ignores a fault ID if another entry limits the request to certain tests', () => {
+    const both = JSON.stringify({ version: 1, accepted: ['Put q/0#7=refused', ...accepted] });
+
+    expect(
+      accepts(createFile(both), createFailure('Put q/0 !refused', 'TestR', 'shop.TestR')),
+    ).toBe(false);
+  });
+
+  it('keeps its entries when others are added', () => {
+    const file = createFile(text);
+    const result = createFindings([createFailure('Put b !refused', 'TestB')]);
+
+    writeAccepted(file, readAccepted(file), result);
+
+    expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ version: 2, accepted });
+    expect(accepts(file, createFailure('Put q/4 !refused', 'TestQ', 'shop.TestQ'))).toBe(true);
+    expect(accepts(file, createFailure('Put b !refused', 'TestB'))).toBe(true);
+  });
+
+  it('is read in UTF-16', () => {
+    const file = createFile(Buffer.from(`\ufeff${text}`, 'utf16le'));
+
+    expect([...readAccepted(file)]).toEqual(accepted);
+  });
+});
+
+it.each([
+  ['<<<<<<< HEAD', 'JSON'],
+  ['null', '"version" must be 1 or 2'],
+  ['{"version":1,"accepted":3}', '"accepted" is not a list'],
+  ['{"version":2,"faults":[{"test":"a"}]}', '"faults" is not a list'],
+  ['{"version":3}', 'needs a newer Corral'],
+])('rejects %s, and suggests remedies', (text, reason) => {
+  const file = createFile(text);
+
+  expect(() => readAccepted(file)).toThrow(
+    expect.objectContaining({
+      message: expect.stringContaining(reason) as string,
+      remedies: [expect.stringContaining('correct the file'), expect.stringContaining('removed')],
+    }),
+  );
+});

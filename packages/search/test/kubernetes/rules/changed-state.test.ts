@@ -1,0 +1,88 @@
+import { settledMs } from '@corral/witness/kubernetes';
+import { describe, expect, it } from 'vitest';
+import { changedState, minorChange } from '../../../src/kubernetes/rules/changed-state.js';
+import { createEvidence, recordBaseline, recordFaulted, statusOperator } from './evidence.js';
+
+describe('minorChange', () => {
+  it('matches a counter that has grown', () => {
+    const evidence = createEvidence(statusOperator({ attempts: 1 }, { attempts: 2 }));
+
+    expect(minorChange.check(evidence)).toMatchObject({
+      category: 'to-review',
+      differences: [{ what: 'status.attempts' }],
+    });
+  });
+
+  it('does not match if another field differs too', () => {
+    const script = statusOperator({ attempts: 1, phase: 'Done' }, { attempts: 2, phase: 'Failed' });
+
+    expect(minorChange.check(createEvidence(script))).toBeUndefined();
+  });
+});
+
+describe('changedState', () => {
+  const script = statusOperator({ phase: 'Done' }, { phase: 'Failed' });
+
+  it('urgently asks for three baseline runs, to learn what varies between runs', () => {
+    const evidence = createEvidence(script, { baselines: [recordBaseline(script)] });
+
+    expect(changedState.check(evidence)?.next).toEqual({ purpose: 'control', isUrgent: true });
+  });
+
+  it('urgently asks for a short pause if the objects had not settled', () => {
+    const run = recordFaulted((scripted) => {
+      const cleanUp = scripted.cleanUp.bind(scripted);
+      scripted.cleanUp = (object) => cleanUp(object, 0);
+      script(scripted);
+    });
+
+    expect(changedState.check(createEvidence(script, { run }))?.next).toEqual({
+      purpose: 'repetition',
+      pause: { afterWrites: 1, quietMs: settledMs },
+      isUrgent: true,
+    });
+  });
+
+  it('confirms a difference with a paused baseline run, a quick repetition and a paused one', () => {
+    const initial = createEvidence(script);
+    const controlled = {
+      ...initial,
+      baselines: [...initial.baselines, recordBaseline(script, 6_000)],
+    };
+    const repeated = { ...controlled, repetitions: [recordFaulted(script)] };
+    const pausedRun = recordFaulted(script, 6_000);
+    const confirmed = { ...repeated, repetitions: [...repeated.repetitions, pausedRun] };
+    const pause = { afterWrites: 1, quietMs: 6_000 };
+
+    expect(
+      [initial, controlled, repeated].map((evidence) => changedState.check(evidence)?.next),
+    ).toEqual([
+      { purpose: 'control', pause },
+      { purpose: 'repetition' },
+      { purpose: 'repetition', pause },
+    ]);
+    expect(changedState.check(confirmed)).toMatchObject({
+      category: 'finding',
+      message: 'The operator did not recover: no object changed for 6 s.',
+      run: pausedRun,
+      occurrences: 3,
+      next: undefined,
+    });
+  });
+
+  it('does not claim that the operator is stuck before it has had time to recover', () => {
+    expect(changedState.check(createEvidence(script))?.message).toBe(
+      'The final state of the objects differed.',
+    );
+  });
+
+  it('ignores a difference that disappears after a pause', () => {
+    const repetitions = [recordFaulted(statusOperator({}, { phase: 'Done' }), 6_000)];
+
+    expect(changedState.check(createEvidence(script, { repetitions }))).toBeUndefined();
+  });
+
+  it('does not match if the objects are the same', () => {
+    expect(changedState.check(createEvidence(statusOperator({}, {})))).toBeUndefined();
+  });
+});

@@ -1,0 +1,173 @@
+// Simulates one run of an operator's test. A script decides what happens, given the run's fault and pause.
+import { applyVocabulary } from '@corral/witness';
+import type { KubernetesRequestRecord, ObjectChange } from '@corral/witness/kubernetes';
+import type { Phase, TestFailure, TestResult } from '../../src/runners/runner.js';
+import type { RunOptions } from '../../src/runs/test-environment.js';
+import type { TestRun } from '../../src/runs/test-run.js';
+
+type Sender = 'test' | 'operator';
+type WriteVerb = 'create' | 'update' | 'delete';
+type ObjectBody = { readonly metadata?: object } & Readonly<Record<string, unknown>>;
+
+export type Script = (run: ScriptedRun) => void;
+
+export const injectedError =
+  'the server is currently unable to handle the request (injected by corral)';
+/** The line with which controller-runtime logs the injected error. */
+export const reconcilerErrorLine = `E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${injectedError}"`;
+
+const changeTypes = { create: 'created', update: 'changed', delete: 'deleted' } as const;
+
+/** Records a run step by step. Each step takes 10 ms. */
+export class ScriptedRun {
+  readonly options: RunOptions;
+  /** The position of this run in its search, starting at 1. */
+  readonly number: number;
+  readonly requests: KubernetesRequestRecord[] = [];
+  readonly changes: ObjectChange[] = [];
+  readonly output: string[] = [];
+  /** Whether requests are labeled with their sender and phase, as they are with Ginkgo. */
+  isInspected = true;
+  hasOperatorProcess = false;
+  /** The time of all lines in `output`. */
+  outputAt = 0;
+  now = 0;
+  failure: TestFailure | undefined;
+  overrides: Partial<TestRun> = {};
+  readonly #phases: { phase: Phase; at: number }[] = [{ phase: 'body', at: 0 }];
+  #phase: 'body' | 'clean-up' = 'body';
+
+  constructor(options: RunOptions, number: number) {
+    this.options = options;
+    this.number = number;
+  }
+
+  watch(): void {
+    this.#record('operator', 'watch', 'Order', '', {
+      sort: 'watch',
+      answer: 'watching',
+      isOfOne: false,
+    });
+  }
+
+  /** Closes the watch, which must have been the first request. */
+  closeWatch(endedAt = this.now): void {
+    this.requests[0] = { ...this.requests[0]!, endedAt };
+  }
+
+  /** Returns false if the fault hit this write. `object` has the form `Kind name`. */
+  write(sender: Sender, verb: WriteVerb, object: string, body: ObjectBody = {}): boolean {
+    const [kind = '', name = ''] = object.split(' ');
+    const isGenerated = body.metadata !== undefined && 'generateName' in body.metadata;
+    const { failure: faultKind } = this.#record(sender, verb, kind, isGenerated ? '' : name);
+    if (faultKind !== 'refused') {
+      const metadata = {
+        name,
+        uid: crypto.randomUUID(),
+        resourceVersion: String(this.number),
+        ...body.metadata,
+      };
+      this.changes.push({
+        at: this.now,
+        type: changeTypes[verb],
+        object: { apiVersion: 'v1', kind, ...body, metadata },
+      });
+    }
+    return faultKind === undefined;
+  }
+
+  /** Simulates the test's final read. If the run has a pause, `duringPause` is called first. */
+  read(duringPause?: () => void): void {
+    const { pause } = this.options;
+    if (pause === undefined) return;
+    duringPause?.();
+    this.now += pause.quietMs;
+  }
+
+  fail(message: string, line = 7): void {
+    const at = (this.now += 10);
+    this.failure = { kind: 'assertion', message, file: 'order_test.go', line, at };
+  }
+
+  /** The proxy delays the cleanup by `delayMs`, until the operator is quiet. */
+  cleanUp(object: string, delayMs = 300): void {
+    this.#phase = 'clean-up';
+    this.#phases.push({ phase: 'clean-up', at: (this.now += 10) });
+    this.now += delayMs;
+    this.write('test', 'delete', object);
+  }
+
+  getResult(): TestResult {
+    const { failure } = this;
+    return {
+      status: failure ? 'failed' : 'passed',
+      ...(failure && { failure }),
+      phases: this.#phases,
+    };
+  }
+
+  /** Returns the run as a test environment reports it, without the runner's result. */
+  toTestRun(): TestRun {
+    return {
+      protocol: 'kubernetes',
+      failure: this.options.failure,
+      seen: this.requests,
+      changes: this.changes,
+      from: 0,
+      code: this.failure ? 1 : 0,
+      isHung: false,
+      lengthMs: this.now + 10,
+      output: this.output.map((text) => ({ at: this.outputAt, text })),
+      ...this.overrides,
+    };
+  }
+
+  #record(
+    sender: Sender,
+    verb: KubernetesRequestRecord['verb'],
+    kind: string,
+    key: string,
+    overrides: Partial<KubernetesRequestRecord> = {},
+  ): KubernetesRequestRecord {
+    const { failure: fault, vocabulary = { paths: [key], words: [] } } = this.options;
+    const operation = `${verb} ${kind.toLowerCase()}`;
+    const parts = key === '' ? [operation] : [`${operation} `, key];
+    const keys = [{ from: `${kind}/${key}`, to: `${kind}/${key}\0` }];
+    const at = (this.now += 10);
+    const request: KubernetesRequestRecord = {
+      at,
+      text: parts.join(''),
+      name: '',
+      count: 0,
+      parts,
+      keys,
+      sort: 'write',
+      answer: 'taken',
+      caller:
+        this.hasOperatorProcess && sender === 'operator'
+          ? { name: 'operator', program: 'operator', agent: '', isTest: false }
+          : { name: 'a.test', program: 'a.test', agent: '', isTest: true },
+      verb,
+      resource: kind,
+      class: `${verb} ${kind}`,
+      isOfOne: true,
+      isConditional: false,
+      ...(this.isInspected && { sender, phase: this.#phase, isSpared: sender === 'test' }),
+      ...(verb !== 'watch' && { endedAt: at }),
+      ...overrides,
+    };
+    if (this.options.spares?.(request) === true) Object.assign(request, { isSpared: true });
+    const trace = applyVocabulary(vocabulary, [...this.requests, request]);
+    const named = trace.at(-1) as KubernetesRequestRecord;
+    const isFaulted =
+      named.isSpared !== true && named.name === fault?.name && named.count === fault.count;
+    const isApplied = named.sort === 'write' && !(isFaulted && fault.kind === 'refused');
+    const record = {
+      ...named,
+      wrote: isApplied ? keys : [],
+      ...(isFaulted && { failure: fault.kind }),
+    };
+    this.requests.push(record);
+    return record;
+  }
+}
