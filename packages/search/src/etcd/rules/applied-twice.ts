@@ -1,0 +1,78 @@
+// The application retried a write whose response was lost, and the write was not idempotent.
+import type { EtcdRequestRecord } from '@corral/witness';
+import type { Rule } from '../../classifier/rule.js';
+import { getRequestShape } from '../../runs/request-shapes.js';
+import type { StoredKey } from '../../runs/test-run.js';
+import { findSuccessfulRetry, readTrace } from '../analysis/fault-trace.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
+
+export const appliedTwice: Rule = {
+  name: 'applied-twice',
+  check({ run, baselines }) {
+    const trace = readTrace(run);
+    const { faulted } = trace;
+    const retry = findAppliedRetry(trace);
+    if (run.code === 0 || !faulted || !retry || isIdempotent(faulted, retry)) return undefined;
+    const { store } = run;
+    const key = faulted.wrote?.[0]?.from ?? '';
+    const usualStores = baselines.flatMap((baseline) => (baseline.store ? [baseline.store] : []));
+    const isDifferent =
+      store !== undefined && usualStores.length > 0 && differs(key, store, usualStores);
+    if (!isDifferent) return undefined;
+    return {
+      category: 'finding',
+      message:
+        'The retry applied the write a second time, so the store ended up with different contents.',
+      advice:
+        'Make the write idempotent: store a request ID with it, and check for that ID before you retry.',
+      proof: [{ request: retry, label: 'applied again' }],
+      cause: getRequestShape(faulted.name, run.test),
+    };
+  },
+};
+
+/** An idempotent retry leaves the same data, but a test that counts events or versions notices it. */
+export const repeatedWrite: Rule = {
+  name: 'fault-effect',
+  check({ run }) {
+    const trace = readTrace(run);
+    const retry = findAppliedRetry(trace);
+    if (run.code === 0 || !trace.faulted || !retry || !isIdempotent(trace.faulted, retry))
+      return undefined;
+    return {
+      category: 'expected',
+      message: 'The test noticed that a retry wrote the same value again.',
+    };
+  },
+};
+
+function findAppliedRetry(trace: FaultTrace): EtcdRequestRecord | undefined {
+  const { faulted } = trace;
+  if (faulted?.failure !== 'answer-lost' || !faulted.wrote?.length) return undefined;
+  const retry = findSuccessfulRetry(trace, faulted);
+  return retry?.wrote?.length ? retry : undefined;
+}
+
+function isIdempotent(first: EtcdRequestRecord, retry: EtcdRequestRecord): boolean {
+  const describe = ({ writes = [] }: EtcdRequestRecord): string =>
+    JSON.stringify(writes.map(({ keys, digest }) => [keys, digest]));
+  return describe(first) === describe(retry);
+}
+
+/** Compares the key's value, if it is the same in all baselines, and the number of keys beside it. */
+function differs(
+  key: string,
+  store: readonly StoredKey[],
+  usualStores: readonly (readonly StoredKey[])[],
+): boolean {
+  const directory = key.slice(0, key.lastIndexOf('/') + 1);
+  const getDigest = (keys: readonly StoredKey[]) => keys.find((other) => other.key === key)?.digest;
+  const countSiblings = (keys: readonly StoredKey[]) =>
+    keys.filter((other) => other.key.startsWith(directory)).length;
+  const [usualDigest, ...otherDigests] = new Set(usualStores.map(getDigest));
+  const hasStableValue = usualDigest !== undefined && otherDigests.length === 0;
+  return (
+    (hasStableValue && getDigest(store) !== usualDigest) ||
+    usualStores.every((usual) => countSiblings(usual) !== countSiblings(store))
+  );
+}

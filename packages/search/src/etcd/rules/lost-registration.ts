@@ -1,0 +1,103 @@
+// The application kept a key alive with a lease, lost the lease, and never wrote the key again.
+import type { EtcdRequestRecord } from '@corral/witness';
+import type { Rule } from '../../classifier/rule.js';
+import { getRequestShape } from '../../runs/request-shapes.js';
+import { findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
+import { removesKey } from '../analysis/locks.js';
+import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
+import { isErrorPropagated } from '../analysis/test-failure.js';
+
+export const lostRegistration: Rule = {
+  name: 'lost-registration',
+  check(evidence) {
+    const { run, findProbe } = evidence;
+    const trace = readTrace(run);
+    const put = trace.requests.find(
+      (request) => isRegistration(trace, request) && isLost(trace, request),
+    );
+    const inBaseline = put && findInBaseline(trace, put);
+    const renewal = inBaseline && findRenewals(trace.baseline, inBaseline)[0];
+    if (!put || !inBaseline || !renewal || run.code === 0) return undefined;
+    const notice = findExpiryNotice(trace, put);
+    const details = {
+      advice:
+        'When a renewal fails or the lease is gone, request a new lease and write the key again.',
+      proof: [
+        { request: put, label: 'registered' },
+        ...(notice === undefined ? [] : [{ request: notice, label: 'never registered again' }]),
+      ],
+      cause: getRequestShape(put.name, run.test),
+    };
+    const undecided = {
+      ...details,
+      category: 'undecided',
+      message: 'A key vanished with its lease, and the test failed before it was written again.',
+    } as const;
+
+    // If the error of a renewal reaches the test, the test renews the lease, and nothing has to recover.
+    const fault = { name: renewal.name, count: renewal.count, kind: 'renewal-lost' } as const;
+    const probe = trace.kind === 'renewal-lost' ? run : findProbe(fault);
+    if (probe === undefined)
+      return { ...undecided, next: { purpose: 'probe', fault, isUrgent: true } };
+    if (isErrorPropagated(readTrace(probe))) return undefined;
+
+    const recovery = checkRecovery(evidence, {
+      hasRecovered: (held) => isWrittenAgain(held, put),
+      possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt),
+      stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
+    });
+    if (recovery.status === 'late') return slowRecovery;
+    if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
+    const message =
+      'The application lost the lease that kept its key alive, and never wrote the key again.';
+    return { ...details, category: 'finding', message };
+  },
+};
+
+/** A conditional write is a lock or an election, which an application is right to give up. */
+function isRegistration(
+  { faultStartAt }: FaultTrace,
+  { at, name, writes = [] }: EtcdRequestRecord,
+): boolean {
+  return at < faultStartAt && /^(Put |Txn: put )/.test(name) && writes[0]?.lease !== undefined;
+}
+
+function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
+  const { run, requests, effect } = trace;
+  const notice = findExpiryNotice(trace, put);
+  const removedAt = findRemoval(requests, put)?.at ?? Infinity;
+  if (isWrittenAgain(trace, put) || effect === 'interleaving') return false;
+  if (notice !== undefined) return removedAt > notice.at;
+  // After an injected expiry, the application cannot know before its next renewal.
+  const isMissing = run.store?.every(({ key }) => key !== put.writes?.[0]?.keys.from) === true;
+  return effect !== 'lease-loss' && isMissing && removedAt > trace.testEndAt;
+}
+
+function isWrittenAgain({ later }: FaultTrace, put: EtcdRequestRecord): boolean {
+  return later.some((request) => request.name === put.name && hasSucceeded(request));
+}
+
+function findRenewals(
+  requests: readonly EtcdRequestRecord[],
+  put: EtcdRequestRecord,
+): readonly EtcdRequestRecord[] {
+  return requests.filter(
+    ({ sort, lease }) => sort === 'renewal' && lease === put.writes?.[0]?.lease,
+  );
+}
+
+function findExpiryNotice(
+  { requests }: FaultTrace,
+  put: EtcdRequestRecord,
+): EtcdRequestRecord | undefined {
+  return findRenewals(requests, put).find(({ answer }) => answer === 'lease is gone');
+}
+
+function findRemoval(
+  requests: readonly EtcdRequestRecord[],
+  put: EtcdRequestRecord,
+): EtcdRequestRecord | undefined {
+  const [write] = put.writes ?? [];
+  return write && requests.find((request) => request.at > put.at && removesKey(request, write));
+}

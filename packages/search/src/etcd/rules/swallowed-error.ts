@@ -1,0 +1,67 @@
+// A request failed and was not retried, yet the call returned normally, with a wrong result.
+import type { Diagnosis, Rule } from '../../classifier/rule.js';
+import { summarizeFailure } from '../../runs/failure-summary.js';
+import { getRequestShape } from '../../runs/request-shapes.js';
+import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
+import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
+import { hasFailedOnResult, isErrorLogged, isReportedAsMissing } from '../analysis/test-failure.js';
+
+/** A test that fails this soon after the request was waiting for the call, so no retry is pending. */
+const synchronousMs = 100;
+
+export const swallowedError: Rule = {
+  name: 'swallowed-error',
+  check(evidence) {
+    const { run } = evidence;
+    const trace = readTrace(run);
+    const request = findAbandonedRequest(trace);
+    const isMistranslated = isReportedAsMissing(trace);
+    if (request === undefined) return undefined;
+    if (!isMistranslated && !hasFailedOnResult(run)) return undefined;
+    const details = {
+      advice: 'Return the error, or retry. If the fallback is deliberate, record it with --accept.',
+      proof: [{ request, label: 'failed, and not retried' }],
+      cause: getRequestShape(request.name, run.test),
+    };
+    if (isMistranslated) {
+      return {
+        ...details,
+        category: 'finding',
+        message: 'A read failed, and the application reported that the key does not exist.',
+      };
+    }
+    if (trace.testEndAt - request.at > synchronousMs) {
+      const recovery = checkRecovery(evidence, {
+        hasRecovered: (held) =>
+          held.faulted !== undefined && findAbandonedRequest(held) === undefined,
+        possibleAt: Math.max(request.at, trace.faultEndAt),
+      });
+      if (recovery.status === 'late') return slowRecovery;
+      if (recovery.status === 'unknown') {
+        // During an outage, retries do not reach the proxy.
+        if (recovery.next === undefined && trace.effect === 'outage') return undefined;
+        const message = 'A request failed, and the test failed on its result before any retry.';
+        return { ...details, category: 'undecided', message, next: recovery.next };
+      }
+    }
+    return { ...details, ...assignBlame(trace) };
+  },
+};
+
+function assignBlame(trace: FaultTrace): Pick<Diagnosis, 'category' | 'message'> {
+  const failure = trace.run.result?.failure;
+  const isAssertion = /assert/i.test(summarizeFailure(trace.run).message.join('\n'));
+  const isTestCareful = failure === undefined ? isAssertion : failure.mayIgnoreErrors !== true;
+  return isTestCareful || (failure !== undefined && isErrorLogged(trace))
+    ? {
+        category: 'finding',
+        message:
+          'A request failed and was not retried, but the call returned normally, with a wrong result.',
+      }
+    : {
+        category: 'to-review',
+        message:
+          'A request failed and was not retried. Either the application or the test ignored the error.',
+      };
+}
