@@ -49,6 +49,21 @@ export function getRequestShape(name: string, testId: string | undefined): strin
   );
 }
 
+/**
+ * Returns the call, its condition and the first directory of each key: `Put jobs/`. Requests with
+ * the same text most likely come from the same code.
+ */
+export function getCallSite(
+  request: Pick<RecordedRequest, 'parts'> | undefined,
+  testId: string | undefined,
+): string {
+  const getDirectory = (key: string): string =>
+    generalizeName(/^\/?[^/]+\//.exec(key)?.[0] ?? '', testId);
+  return (request?.parts ?? [])
+    .map((part, i) => (i % 2 === 0 ? part : getDirectory(part)))
+    .join('');
+}
+
 /** Returns the call and its condition without any keys: `Txn: if * exists: delete *`. */
 export function getOperation({ parts }: Pick<RecordedRequest, 'parts'>): string {
   return parts.map((part, i) => (i % 2 === 0 ? part : '*')).join('');

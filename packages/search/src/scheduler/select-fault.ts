@@ -1,10 +1,10 @@
 // Picks the fault that is most likely to show new behavior.
-import { countBy, isPropagated } from '../state/backlog.js';
+import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
 import type { TestState } from '../state/test-state.js';
 
 /** How many tiers a fault drops each time that one of these counts doubles. */
-const penalties = { triesOfShape: 1.5, triesInTest: 1, propagationsOfOperation: 1.5 };
+const penalties = { triesOfShape: 1.5, triesInTest: 1, triesOfOperation: 1 };
 
 export function selectFault(
   tests: readonly TestState[],
@@ -12,18 +12,15 @@ export function selectFault(
 ): Candidate | undefined {
   const trials = tests.flatMap((state) => state.trials);
   const triesOfShape = countBy(trials, ({ planned }) => planned.shape);
-  const propagations = countBy(
-    trials.filter((trial) => isPropagated(trial) && trial.planned.errorClass !== undefined),
-    ({ planned }) => planned.errorClass?.byOperation,
-  );
+  const triesOfOperation = countBy(trials, ({ planned }) => planned.errorClass?.byOperation);
   const best = minBy(
     candidates,
     ({ state, planned }) =>
       planned.tier +
       penalties.triesOfShape * Math.log2(1 + triesOfShape(planned.shape)) +
       penalties.triesInTest * Math.log2(1 + state.trials.length) +
-      penalties.propagationsOfOperation *
-        Math.log2(1 + propagations(planned.errorClass?.byOperation)),
+      penalties.triesOfOperation *
+        Math.log2(1 + (planned.errorClass ? triesOfOperation(planned.errorClass.byOperation) : 0)),
   );
   if (best === undefined || trials.some(({ planned }) => planned.key === best.planned.key)) {
     return best;

@@ -62,7 +62,7 @@ export function collectBacklog(tests: readonly TestState[], { isStrict }: Search
 }
 
 /** Whether the test merely received the fault's error, or observed its effect. */
-export function isPropagated({ outcome, next }: Trial): boolean {
+function isPropagated({ outcome, next }: Trial): boolean {
   const { rank: category } = outcome.classification;
   return next === undefined && (category === 'passed-up' || category === 'expected');
 }

@@ -1,7 +1,7 @@
 // The application retried a write whose response was lost, and the write was not idempotent.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import type { StoredKey } from '../../runs/test-run.js';
 import { findSuccessfulRetry, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
@@ -26,7 +26,7 @@ export const appliedTwice: Rule = {
       advice:
         'Make the write idempotent: store a request ID with it, and check for that ID before you retry.',
       proof: [{ request: retry, label: 'applied again' }],
-      cause: getRequestShape(faulted.name, run.test),
+      cause: getCallSite(faulted, run.test),
     };
   },
 };

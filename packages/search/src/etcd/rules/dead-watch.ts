@@ -1,6 +1,6 @@
 // A watch was closed and never reopened, so the application missed a later change.
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import { findInBaseline, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -41,7 +41,7 @@ export const deadWatch: Rule = {
         { request: watch, label: 'closed, and never reopened' },
         ...(missed === undefined ? [] : [{ request: missed, label: 'never delivered' }]),
       ],
-      cause: getRequestShape(watch.name, run.test),
+      cause: getCallSite(watch, run.test),
     };
     if (recovery.status === 'unknown') {
       if (recovery.next === undefined && isOneShot(trace, stoppedInBaselineAt)) return undefined;

@@ -1,6 +1,7 @@
 // The rules for etcd clients. The first one that applies decides.
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
+import { findFaultedRequest } from '../../runs/test-run.js';
 import { appliedTwice, repeatedWrite } from './applied-twice.js';
 import { deadWatch } from './dead-watch.js';
 import { expiredKeys, injectedError, shortWait } from './expected-failures.js';
@@ -22,7 +23,7 @@ const unexplained: Rule = {
       : {
           category: 'to-review',
           message: 'The test failed with an error other than the injected one.',
-          cause: getRequestShape(run.failure?.name ?? '', run.test),
+          cause: getCallSite(findFaultedRequest(run), run.test),
         },
 };
 

@@ -2,7 +2,7 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import { findAbandonedRequest, findInBaseline, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { findRelease, isOwnedByLease, looksLikeLock } from '../analysis/locks.js';
@@ -28,7 +28,7 @@ export const leakedLock: Rule = {
     const details = {
       advice: 'Release the lock on every error path after the acquisition.',
       proof: [{ request: acquisition, label: 'acquired, and never released' }],
-      cause: getRequestShape(acquisition.name, run.test),
+      cause: getCallSite(acquisition, run.test),
     };
     if (probe === undefined) {
       const message = 'A request failed while a lock was held, and the lock was not released.';

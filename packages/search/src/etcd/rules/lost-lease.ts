@@ -1,6 +1,6 @@
 // The application ignored that it had lost a lease.
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import {
   findInBaseline,
   findSuccessfulRetry,
@@ -30,7 +30,7 @@ export const writeWithoutLease: Rule = {
         { request: lock, label: 'lock acquired' },
         { request: write, label: 'written without the lock' },
       ],
-      cause: getRequestShape(lock.name, run.test),
+      cause: getCallSite(lock, run.test),
     };
   },
 };
@@ -56,7 +56,7 @@ export const ignoredLeaseError: Rule = {
       message: `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${rejected.text}`,
       advice: 'Return the error, or repeat the write with a new lease.',
       proof: [{ request: rejected, label: 'rejected' }],
-      cause: getRequestShape(rejected.name, run.test),
+      cause: getCallSite(rejected, run.test),
     };
   },
 };

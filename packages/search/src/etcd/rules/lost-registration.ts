@@ -1,7 +1,7 @@
 // The application kept a key alive with a lease, lost the lease, and never wrote the key again.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import { findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { removesKey } from '../analysis/locks.js';
@@ -27,7 +27,7 @@ export const lostRegistration: Rule = {
         { request: put, label: 'registered' },
         ...(notice === undefined ? [] : [{ request: notice, label: 'never registered again' }]),
       ],
-      cause: getRequestShape(put.name, run.test),
+      cause: getCallSite(put, run.test),
     };
     const undecided = {
       ...details,

@@ -1,7 +1,7 @@
 // A retry ran into the write of its own first attempt, and the application took that for a conflict.
 import { conditionUnmet } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import { findRetry } from '../../runs/test-run.js';
 import { readTrace } from '../analysis/fault-trace.js';
 import { isOwnedByLease } from '../analysis/locks.js';
@@ -21,7 +21,7 @@ export const ownWrite: Rule = {
         ? 'The application retried a delete, and did not expect that its first attempt had removed the key.'
         : 'The application mistook its own write for that of another client.',
       proof: [{ request: retry, label: 'retry' }],
-      cause: getRequestShape(faulted.name, run.test),
+      cause: getCallSite(faulted, run.test),
     };
   },
 };

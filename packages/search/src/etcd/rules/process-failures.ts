@@ -2,8 +2,8 @@
 import type { Rule } from '../../classifier/rule.js';
 import { hasCrashedOutsideTest } from '../../runners/output.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
-import { getRequestShape, maskIds } from '../../runs/request-shapes.js';
-import { getOutputLines } from '../../runs/test-run.js';
+import { getCallSite, maskIds } from '../../runs/request-shapes.js';
+import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
 import { isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
@@ -34,7 +34,7 @@ export const hung: Rule = {
   check({ run }) {
     if (!run.isHung || run.result?.failure !== undefined) return undefined;
     const trace = readTrace(run);
-    const cause = getRequestShape(run.failure?.name ?? '', run.test);
+    const cause = getCallSite(findFaultedRequest(run), run.test);
     // The test may be waiting for one of its own threads, which has ended with the error.
     return findAbandonedRequest(trace) !== undefined && isErrorLogged(trace)
       ? {

@@ -1,7 +1,7 @@
 // A request failed and was not retried, yet the call returned normally, with a wrong result.
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
 import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -22,7 +22,7 @@ export const swallowedError: Rule = {
     const details = {
       advice: 'Return the error, or retry. If the fallback is deliberate, record it with --accept.',
       proof: [{ request, label: 'failed, and not retried' }],
-      cause: getRequestShape(request.name, run.test),
+      cause: getCallSite(request, run.test),
     };
     if (isMistranslated) {
       return {

@@ -1,6 +1,7 @@
 // The application recovered from the fault, and still produced a wrong result.
 import type { Rule } from '../../classifier/rule.js';
-import { getRequestShape } from '../../runs/request-shapes.js';
+import { getCallSite } from '../../runs/request-shapes.js';
+import { findFaultedRequest } from '../../runs/test-run.js';
 import {
   findAbandonedRequest,
   findSuccessfulRetry,
@@ -29,7 +30,7 @@ export const wrongResult: Rule = {
       category: 'finding',
       message: 'The fault was over and the test had time to spare, but the result was still wrong.',
       proof: retry === undefined ? [] : [{ request: retry, label: 'retry' }],
-      cause: `${trace.effect} ${getRequestShape(run.failure?.name ?? '', run.test)}`,
+      cause: `${trace.effect} ${getCallSite(findFaultedRequest(run), run.test)}`,
     };
   },
 };
