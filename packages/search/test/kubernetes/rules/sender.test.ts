@@ -116,7 +116,7 @@ describe('unknown-sender', () => {
   it('downgrades a finding to a run to review, and keeps its details', () => {
     expect(createRule().check(createEvidence(hidesError))).toMatchObject({
       category: 'to-review',
-      message: expect.stringContaining('may come from the test code'),
+      message: expect.stringContaining('may come from the test code') as string,
       occurrences: 2,
     });
   });

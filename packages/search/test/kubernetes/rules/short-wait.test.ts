@@ -53,7 +53,7 @@ describe('changedAfterFailure', () => {
 
     expect(changedAfterFailure.check(evidence)).toMatchObject({
       category: 'to-review',
-      message: expect.stringContaining('still changing 10 ms later'),
+      message: expect.stringContaining('still changing 10 ms later') as string,
       next: { purpose: 'repetition', pause: { quietMs: 6_000 } },
     });
   });
@@ -100,7 +100,7 @@ describe('failsWithPauseAlone', () => {
   it('names the assertion that fails in the paused baseline run', () => {
     expect(checkWithControl((run) => run.fail('it is not pending', 3))).toMatchObject({
       category: 'to-review',
-      message: expect.stringContaining('fail at order_test.go:3.'),
+      message: expect.stringContaining('fail at order_test.go:3.') as string,
     });
   });
 
