@@ -63,7 +63,7 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
   if (run.code === 0 && run.result?.status === 'not-run') return unmatched('missed');
   const match = applyRules(rules, evidence);
   if (run.code === 0) return match ?? unmatched('survived');
-  if (match?.category === 'finding' || match?.category === 'test-request') return match;
+  if (match?.category === 'finding' || match?.isSenderInDoubt === true) return match;
   if (isStrict || match === undefined) {
     // A rule that is still undecided may yet name the bug.
     const next = match?.next?.isUrgent === true ? match.next : undefined;

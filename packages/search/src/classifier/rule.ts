@@ -42,6 +42,8 @@ export type Diagnosis = {
   readonly differences?: readonly Difference[];
   /** If the first run passed: how many runs with the fault show the harm. Default: 1. */
   readonly occurrences?: number;
+  /** Keeps the category of a failed run under `--strict`, because the application may not have got the fault. */
+  readonly isSenderInDoubt?: boolean;
   /** The run that the rule needs next. Until then, the diagnosis is provisional. */
   readonly next?: FollowUp | undefined;
 };

@@ -203,7 +203,9 @@ function isConfirmed({ verdict }: Outcome): boolean {
 /** The statistics count failures, so they do not apply to a suspicious trace in a passing run. */
 function isCredible(outcome: Outcome): boolean {
   const isTraceOnly = outcome.shown.code === 0 && !isSilent(outcome);
-  return isConfirmed(outcome) || isTraceOnly || isSuspect(outcome);
+  // Most differences that only one passing run shows are due to its timing.
+  const isSeenOnce = isSilent(outcome) && outcome.failed === 1;
+  return isConfirmed(outcome) || isTraceOnly || (!isSeenOnce && isSuspect(outcome));
 }
 
 function rateEvidence(outcome: ClassifiedOutcome): number {

@@ -74,6 +74,8 @@ export function kubernetesProtocol({
     unreachable: bypassHelp,
     // The tests may have to boot an API server first.
     silenceMs: 30_000,
+    // Comparing objects takes more baseline runs later, so each new test costs more than its first run.
+    baselineTimeFraction: 1 / 3,
     adviceOnPort: (port) =>
       port === 8080
         ? 'in controller-runtime, Metrics: metricsserver.Options{BindAddress: "0"} turns that listener off'

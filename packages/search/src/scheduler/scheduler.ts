@@ -126,13 +126,13 @@ function selectNewTest(
   return minBy([...waiting], ({ test }) => visits(test?.group));
 }
 
-/** After their head start, baseline runs get half of the time, so that a large suite gets faults too. */
+/** After their head start, baseline runs get a fraction of the time, so that a large suite gets faults too. */
 function areBaselinesAhead(search: SearchState): boolean {
-  const { ms, fraction } = baselineHeadStart;
-  const headStartMs = Math.min(ms, search.settings.timeMs * fraction);
-  const otherMs = sumDurations(search, ({ purpose }) => purpose !== 'baseline');
+  const { timeMs, protocol } = search.settings;
+  const headStartMs = Math.min(baselineHeadStart.ms, timeMs * baselineHeadStart.fraction);
+  const shareMs = sumDurations(search, () => true) * (protocol.baselineTimeFraction ?? 1 / 2);
   return (
-    sumDurations(search, ({ purpose }) => purpose === 'baseline') > Math.max(headStartMs, otherMs)
+    sumDurations(search, ({ purpose }) => purpose === 'baseline') > Math.max(headStartMs, shareMs)
   );
 }
 

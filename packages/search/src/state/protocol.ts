@@ -17,6 +17,8 @@ export interface Protocol {
   readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
   /** How long tests may run without a request before the search assumes that they connect elsewhere. */
   readonly silenceMs?: number;
+  /** The fraction of the time that the first runs of further tests may take. Default: 1/2. */
+  readonly baselineTimeFraction?: number;
   /** Explains how to stop tests from listening on a well-known fixed port. */
   adviceOnPort?(port: number): string | undefined;
   /** Returns a text that is equal for similar requests of all tests. Default: `getRequestShape`. */

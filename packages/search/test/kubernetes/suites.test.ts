@@ -59,10 +59,7 @@ it('runs one job at a time if the manager listens on a fixed port, and says why'
   expect(free).toContain('jobs in parallel');
 });
 
-it.each([
-  ['tries new kinds of faults before more tests if time is short', 60_000, true],
-  ['gives each test one fault first if there is enough time', Infinity, false],
-])('%s', async (_, timeMs, isDepthFirst) => {
+it('spends most runs on faults, even while tests wait for their baselines', async () => {
   const script = (run: ScriptedRun): void => {
     run.now = 10_000;
     run.watch();
@@ -73,10 +70,10 @@ it.each([
   };
   const tests = Array.from({ length: 20 }, (_value, i) => `test ${i}`);
 
-  const { runs } = await searchOperator(script, { tests, timeMs });
+  const { runs } = await searchOperator(script, { tests, timeMs: 60_000 });
 
   const faults = runs.slice(0, 18).filter((description) => description !== 'baseline');
-  expect(faults.length > 9).toBe(isDepthFirst);
+  expect(faults.length).toBeGreaterThan(9);
 });
 
 it('reports a difference as inconclusive if the search ends before it recurs', async () => {

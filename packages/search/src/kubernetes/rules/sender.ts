@@ -12,7 +12,11 @@ export function createTestRequestRule(roles: Roles): Rule {
     name: 'test-request',
     check(evidence) {
       if (identifySender(evidence, roles).sender !== 'test') return undefined;
-      return { category: 'test-request', message: 'This request comes from the test code.' };
+      return {
+        category: 'test-request',
+        message: 'This request comes from the test code.',
+        isSenderInDoubt: true,
+      };
     },
   };
 }
@@ -30,6 +34,7 @@ export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]
         ...harm,
         category: 'to-review',
         message: unknownSenderMessage,
+        isSenderInDoubt: true,
         // Urgent runs often show that there is no harm. The others could only confirm a finding.
         next: probe ?? (next?.isUrgent === true ? next : undefined),
       };
