@@ -318,6 +318,23 @@ describe.each(stores)('the fault proxy in front of %s', (_, start) => {
     expect((await client.call('range', { key: 'w/a' })).kvs[0]?.value).toBe('2');
   });
 
+  it('records no event of a response as delivered if a fault hits a later one', async () => {
+    using client = startRun('watch-ended', 'Watch all below w/: put w/b');
+    const watch = client.open('watch');
+    watch.send({ createRequest: { key: 'w/', rangeEnd: 'w0' } });
+    await waitUntil(() => watch.responses.length === 1);
+
+    // The events of one transaction arrive in one response.
+    await client.call('txn', {
+      success: [{ requestPut: { key: 'w/a' } }, { requestPut: { key: 'w/b' } }],
+    });
+    await watch.ended;
+
+    const events = proxy.seen.filter(({ sort }) => sort === 'event');
+    expect(watch.responses.length).toBe(1);
+    expect(events.map(({ answer }) => answer)).toEqual([undefined, undefined]);
+  });
+
   it('closes the watch and compacts past the undelivered event on a `watch-compacted` fault', async () => {
     using client = startRun('watch-compacted', 'Watch c: put c');
     const watch = client.open('watch');

@@ -77,7 +77,7 @@ export class WatchObserver {
     }
     if (watch === undefined) return undefined;
     let action: FaultAction | undefined;
-    for (const { type, kv } of events) {
+    const entries = events.map(({ type, kv }) => {
       const prefix = createWatchLabel(watch.range).append(type === 1 ? ': delete ' : ': put ');
       const label = prefix.appendKey(kv?.key ?? '');
       const [entry, eventAction] = this.#run.intercept({
@@ -89,8 +89,10 @@ export class WatchObserver {
       if (eventAction?.kind === 'watch-compacted') {
         action = this.#run.compact(entry, kv?.modRevision ?? 0, this.#source.token);
       } else action ??= eventAction;
-      if (action === undefined) entry.answer = 'delivered';
-    }
+      return entry;
+    });
+    // A fault in one event drops the whole response.
+    if (action === undefined) for (const entry of entries) entry.answer = 'delivered';
     return action;
   }
 
