@@ -42,7 +42,7 @@ export function classify(
     said: message,
     advice,
     proof,
-    cause: cause === undefined ? undefined : `${rule} ${cause}`,
+    cause,
   };
   const shown = match.run ?? evidence.run;
   return {

@@ -35,7 +35,7 @@ export type Diagnosis = {
   readonly message: string;
   readonly advice?: string;
   readonly proof?: readonly Proof[];
-  /** Identifies the bug across tests and faults. The rule's name is added to it. */
+  /** Identifies the bug across tests, faults and rules. */
   readonly cause?: string;
   /** The run that shows the harm best. Default: the first one. */
   readonly run?: TestRun;

@@ -1,6 +1,6 @@
 // Decides which outcomes have the same cause, and are therefore reported as one entry.
 import { isSilent } from '../classifier/outcome.js';
-import type { ClassifiedOutcome } from '../classifier/outcome.js';
+import type { Category, ClassifiedOutcome } from '../classifier/outcome.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { maskIds } from '../runs/request-shapes.js';
@@ -11,6 +11,8 @@ const comparedValueLengthMax = 24;
 type Symptoms = {
   /** Undefined if the rule names no cause. */
   readonly cause: string | undefined;
+  readonly category: Category;
+  readonly isConfirmedFinding: boolean;
   readonly test: string | undefined;
   /** Undefined if the harm only shows in the objects. */
   readonly assertion: string | undefined;
@@ -20,6 +22,7 @@ type Symptoms = {
 
 type Group = [ClassifiedOutcome, ...ClassifiedOutcome[]];
 
+/** If `a` is a confirmed finding, it also explains a run to review. */
 export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
   return areAlike(extractSymptoms(a), extractSymptoms(b));
 }
@@ -42,7 +45,8 @@ export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly R
 
 /** One bug leaves the same wrong objects in many tests, but two assertions of one test are two bugs. */
 function areAlike(a: Symptoms, b: Symptoms): boolean {
-  if (a.cause !== undefined && a.cause === b.cause) return true;
+  const canExplain = a.isConfirmedFinding || a.category === b.category;
+  if (a.cause !== undefined && a.cause === b.cause && canExplain) return true;
   const haveAssertions = a.assertion !== undefined && b.assertion !== undefined;
   if (haveAssertions && a.test === b.test) return a.assertion === b.assertion;
   return a.objects !== undefined && a.objects === b.objects;
@@ -54,7 +58,9 @@ function extractSymptoms(outcome: ClassifiedOutcome): Symptoms {
   const qualify = (prefix: string, text: string | undefined): string | undefined =>
     text === undefined ? undefined : `${prefix}\n${text}`;
   return {
-    cause: qualify(category, cause),
+    cause,
+    category,
+    isConfirmedFinding: category === 'finding' && outcome.verdict === 'broken',
     test: outcome.shown.test,
     assertion: qualify(kind, identifyAssertion(outcome)),
     objects: qualify(kind, identifyDifferences(outcome)),

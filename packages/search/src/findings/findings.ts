@@ -209,9 +209,10 @@ function isCredible(outcome: Outcome): boolean {
 }
 
 function rateEvidence(outcome: ClassifiedOutcome): number {
-  const { evidence: rule, proof = [] } = outcome.classification;
+  const { rank: category, evidence: rule, proof = [] } = outcome.classification;
   const specificity = proof.length > 0 ? 2 : Number(rule !== 'test-failed');
-  return (isConfirmed(outcome) ? 3 : 0) + specificity;
+  const certainty = isConfirmed(outcome) ? 1 + Number(category === 'finding') : 0;
+  return 3 * certainty + specificity;
 }
 
 function rankGroup(outcome: ClassifiedOutcome): Classification {

@@ -50,18 +50,17 @@ export function getRequestShape(name: string, testId: string | undefined): strin
 }
 
 /**
- * Returns the call, its condition and the first directory of each key: `Put jobs/`. Requests with
- * the same text most likely come from the same code.
+ * Returns a text that is equal for requests that most likely come from the same code. A condition is
+ * distinctive enough. Without one, the first directory of the key is added.
  */
 export function getCallSite(
   request: Pick<RecordedRequest, 'parts'> | undefined,
   testId: string | undefined,
 ): string {
-  const getDirectory = (key: string): string =>
-    generalizeName(/^\/?[^/]+\//.exec(key)?.[0] ?? '', testId);
-  return (request?.parts ?? [])
-    .map((part, i) => (i % 2 === 0 ? part : getDirectory(part)))
-    .join('');
+  const operation = request === undefined ? '' : getOperation(request);
+  if (operation.includes(' if ')) return operation;
+  const [directory = ''] = /^\/?[^/]+\//.exec(request?.parts[1] ?? '') ?? [];
+  return `${operation} in ${generalizeName(directory, testId)}`;
 }
 
 /** Returns the call and its condition without any keys: `Txn: if * exists: delete *`. */

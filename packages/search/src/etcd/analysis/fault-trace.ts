@@ -1,6 +1,7 @@
 // A run's trace, seen from its fault. All times are in milliseconds since the start of the run.
 import { haveCommonKeys, outageMs } from '@corral/witness';
 import type { EtcdRequestRecord, KeyRange, RequestFaultKind } from '@corral/witness';
+import { getCallSite } from '../../runs/request-shapes.js';
 import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 
@@ -68,6 +69,11 @@ export function readTrace(run: TestRun): FaultTrace {
     testEndAt:
       failedAt === undefined ? (findCleanupTime(run) ?? run.lengthMs) : failedAt - run.from,
   };
+}
+
+/** Identifies the code that has to handle the fault. A bug there may break several rules. */
+export function identifyHandler({ run, effect, faulted }: FaultTrace, request = faulted): string {
+  return `${effect === 'outage' ? 'error' : effect} at ${getCallSite(request, run.test)}`;
 }
 
 /** Undefined if the runner does not report when a test's cleanup starts. */

@@ -51,11 +51,12 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
       status: hasHadTime(held, findCleanupTime(heldRun) ?? heldRun.lengthMs) ? 'never' : 'unknown',
     };
   }
-  // The first run shows no recovery, so its next request is not part of one, and is safe to delay.
+  // A request that the baseline sends too is a step of the test, not of a recovery, so it can wait.
   const next = trace.later.find(
     (request) => isReadOrWrite(request) && request.at > possibleAt && request.at < trace.testEndAt,
   );
-  const request = next === undefined || isAfterStop(trace, next) ? undefined : next;
+  const isUsualStep = next && findInBaseline(trace, next) && !isAfterStop(trace, next);
+  const request = isUsualStep ? next : undefined;
   if (request === undefined && !canHoldAtEnd(trace, stoppedAt)) return { status: 'unknown' };
   const hold = {
     request: request && { name: request.name, count: request.count },

@@ -1,9 +1,8 @@
 // The application retried a write whose response was lost, and the write was not idempotent.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
-import { getCallSite } from '../../runs/request-shapes.js';
 import type { StoredKey } from '../../runs/test-run.js';
-import { findSuccessfulRetry, readTrace } from '../analysis/fault-trace.js';
+import { findSuccessfulRetry, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 
 export const appliedTwice: Rule = {
@@ -26,7 +25,7 @@ export const appliedTwice: Rule = {
       advice:
         'Make the write idempotent: store a request ID with it, and check for that ID before you retry.',
       proof: [{ request: retry, label: 'applied again' }],
-      cause: getCallSite(faulted, run.test),
+      cause: identifyHandler(trace),
     };
   },
 };

@@ -41,7 +41,7 @@ export const deadWatch: Rule = {
         { request: watch, label: 'closed, and never reopened' },
         ...(missed === undefined ? [] : [{ request: missed, label: 'never delivered' }]),
       ],
-      cause: getCallSite(watch, run.test),
+      cause: `resumption of ${getCallSite(watch, run.test)}`,
     };
     if (recovery.status === 'unknown') {
       if (recovery.next === undefined && isOneShot(trace, stoppedInBaselineAt)) return undefined;

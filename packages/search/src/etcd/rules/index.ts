@@ -1,7 +1,6 @@
 // The rules for etcd clients. The first one that applies decides.
 import type { Rule } from '../../classifier/rule.js';
-import { getCallSite } from '../../runs/request-shapes.js';
-import { findFaultedRequest } from '../../runs/test-run.js';
+import { identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { appliedTwice, repeatedWrite } from './applied-twice.js';
 import { deadWatch } from './dead-watch.js';
 import { expiredKeys, injectedError, shortWait } from './expected-failures.js';
@@ -23,7 +22,7 @@ const unexplained: Rule = {
       : {
           category: 'to-review',
           message: 'The test failed with an error other than the injected one.',
-          cause: getCallSite(findFaultedRequest(run), run.test),
+          cause: identifyHandler(readTrace(run)),
         },
 };
 

@@ -28,7 +28,7 @@ export const leakedLock: Rule = {
     const details = {
       advice: 'Release the lock on every error path after the acquisition.',
       proof: [{ request: acquisition, label: 'acquired, and never released' }],
-      cause: getCallSite(acquisition, run.test),
+      cause: `release of ${getCallSite(acquisition, run.test)}`,
     };
     if (probe === undefined) {
       const message = 'A request failed while a lock was held, and the lock was not released.';

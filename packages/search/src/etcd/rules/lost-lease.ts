@@ -5,6 +5,7 @@ import {
   findInBaseline,
   findSuccessfulRetry,
   getServerError,
+  identifyHandler,
   readTrace,
 } from '../analysis/fault-trace.js';
 import { getAcquiredKey } from '../analysis/locks.js';
@@ -30,7 +31,7 @@ export const writeWithoutLease: Rule = {
         { request: lock, label: 'lock acquired' },
         { request: write, label: 'written without the lock' },
       ],
-      cause: getCallSite(lock, run.test),
+      cause: `expiry of ${getCallSite(lock, run.test)}`,
     };
   },
 };
@@ -56,7 +57,7 @@ export const ignoredLeaseError: Rule = {
       message: `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${rejected.text}`,
       advice: 'Return the error, or repeat the write with a new lease.',
       proof: [{ request: rejected, label: 'rejected' }],
-      cause: getCallSite(rejected, run.test),
+      cause: identifyHandler(trace, rejected),
     };
   },
 };

@@ -27,7 +27,7 @@ export const lostRegistration: Rule = {
         { request: put, label: 'registered' },
         ...(notice === undefined ? [] : [{ request: notice, label: 'never registered again' }]),
       ],
-      cause: getCallSite(put, run.test),
+      cause: `expiry of ${getCallSite(put, run.test)}`,
     };
     const undecided = {
       ...details,

@@ -30,7 +30,7 @@ export const missedEvents: Rule = {
             : [{ request: change.request, label: 'never delivered' }]),
           { request: replacement, label: 'reopened after that change' },
         ],
-        cause: getCallSite(watch, run.test),
+        cause: `resumption of ${getCallSite(watch, run.test)}`,
       };
     }
     return undefined;

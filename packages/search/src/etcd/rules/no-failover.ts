@@ -23,7 +23,7 @@ export const noFailover: Rule = {
       message:
         'The application waits for its member to return, and never tries the other endpoints.',
       advice: 'Configure the client with the endpoints of all members.',
-      cause: '',
+      cause: 'endpoints',
     };
   },
 };

@@ -1,15 +1,15 @@
 // A retry ran into the write of its own first attempt, and the application took that for a conflict.
 import { conditionUnmet } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
-import { getCallSite } from '../../runs/request-shapes.js';
 import { findRetry } from '../../runs/test-run.js';
-import { readTrace } from '../analysis/fault-trace.js';
+import { identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { isOwnedByLease } from '../analysis/locks.js';
 
 export const ownWrite: Rule = {
   name: 'own-write',
   check({ run }) {
-    const { faulted, later } = readTrace(run);
+    const trace = readTrace(run);
+    const { faulted, later } = trace;
     const wasApplied = faulted?.failure === 'answer-lost' && (faulted.wrote ?? []).length > 0;
     if (run.code === 0 || !wasApplied || isOwnedByLease(faulted)) return undefined;
     const retry = later.findLast(({ failure }) => failure !== undefined) ?? findRetry(faulted, run);
@@ -21,7 +21,7 @@ export const ownWrite: Rule = {
         ? 'The application retried a delete, and did not expect that its first attempt had removed the key.'
         : 'The application mistook its own write for that of another client.',
       proof: [{ request: retry, label: 'retry' }],
-      cause: getCallSite(faulted, run.test),
+      cause: identifyHandler(trace),
     };
   },
 };

@@ -2,10 +2,10 @@
 import type { Rule } from '../../classifier/rule.js';
 import { hasCrashedOutsideTest } from '../../runners/output.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
-import { getCallSite, maskIds } from '../../runs/request-shapes.js';
-import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';
+import { maskIds } from '../../runs/request-shapes.js';
+import { getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
+import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** No library raises these on purpose, so they are a bug even if the fault's error is their cause. */
@@ -34,7 +34,7 @@ export const hung: Rule = {
   check({ run }) {
     if (!run.isHung || run.result?.failure !== undefined) return undefined;
     const trace = readTrace(run);
-    const cause = getCallSite(findFaultedRequest(run), run.test);
+    const cause = identifyHandler(trace);
     // The test may be waiting for one of its own threads, which has ended with the error.
     return findAbandonedRequest(trace) !== undefined && isErrorLogged(trace)
       ? {
@@ -57,7 +57,7 @@ export const timedOut: Rule = {
     return {
       category: 'to-review',
       message: 'The test timed out. Its timeout may simply be too short.',
-      cause: readTrace(run).effect,
+      cause: `timeout after ${readTrace(run).effect}`,
     };
   },
 };

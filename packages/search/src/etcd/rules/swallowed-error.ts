@@ -1,8 +1,7 @@
 // A request failed and was not retried, yet the call returned normally, with a wrong result.
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
-import { getCallSite } from '../../runs/request-shapes.js';
-import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
+import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import { hasFailedOnResult, isErrorLogged, isReportedAsMissing } from '../analysis/test-failure.js';
@@ -22,7 +21,7 @@ export const swallowedError: Rule = {
     const details = {
       advice: 'Return the error, or retry. If the fallback is deliberate, record it with --accept.',
       proof: [{ request, label: 'failed, and not retried' }],
-      cause: getCallSite(request, run.test),
+      cause: identifyHandler(trace, request),
     };
     if (isMistranslated) {
       return {

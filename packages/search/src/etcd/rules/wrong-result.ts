@@ -1,11 +1,10 @@
 // The application recovered from the fault, and still produced a wrong result.
 import type { Rule } from '../../classifier/rule.js';
-import { getCallSite } from '../../runs/request-shapes.js';
-import { findFaultedRequest } from '../../runs/test-run.js';
 import {
   findAbandonedRequest,
   findSuccessfulRetry,
   hasSucceeded,
+  identifyHandler,
   readTrace,
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
@@ -30,7 +29,7 @@ export const wrongResult: Rule = {
       category: 'finding',
       message: 'The fault was over and the test had time to spare, but the result was still wrong.',
       proof: retry === undefined ? [] : [{ request: retry, label: 'retry' }],
-      cause: `${trace.effect} ${getCallSite(findFaultedRequest(run), run.test)}`,
+      cause: identifyHandler(trace),
     };
   },
 };
