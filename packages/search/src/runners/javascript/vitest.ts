@@ -1,4 +1,4 @@
-// The runner for vitest 2 and later. A file that fails to load is one unit.
+// The runner for vitest 2.1 and later. A file that fails to load is one unit.
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
