@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest';
+import { judge, wrongValue } from './scenario.js';
+
+describe('wrong-result', () => {
+  it('flags a wrong result after a successful retry', () => {
+    const scenario = {
+      baseline: 'Get all below jobs/',
+      trace: 'Get all below jobs/ !answer-lost\nGet all below jobs/\n@3000 fail',
+      failure: wrongValue,
+    };
+
+    expect(judge(scenario)).toEqual({
+      verdict: 'finding wrong-result',
+      proof: ['Get all below jobs/ (retry)'],
+      next: undefined,
+    });
+  });
+
+  it('accepts a test that failed before the retry', () => {
+    const scenario = {
+      baseline: 'Put jobs/a',
+      trace: 'Put jobs/a !refused\n@200 fail\n@500 Put jobs/a',
+      failure: wrongValue,
+    };
+
+    expect(judge(scenario).verdict).toBe('expected slow-recovery');
+  });
+
+  it('flags a lost update, in which no request fails', () => {
+    const scenario = {
+      baseline: 'Get stock/tea\nPut stock/tea = 1\nB: Get stock/tea\nB: Put stock/tea = 2',
+      trace: 'Get stock/tea\nPut stock/tea = 1 !overtaken\nB: Get stock/tea\nB: Put stock/tea = 1',
+      failure: wrongValue,
+    };
+
+    expect(judge(scenario).verdict).toBe('finding wrong-result');
+  });
+
+  describe.each([
+    {
+      fault: 'a closed watch',
+      baseline: 'Watch jobs/a\nPut jobs/a\nWatch jobs/a: put jobs/a',
+      recovery: '!watch-ended\nWatch jobs/a (from 2)\nWatch jobs/a: put jobs/a',
+      briefMs: 500,
+    },
+    {
+      fault: 'an outage',
+      baseline: 'Put jobs/a',
+      recovery: '!unavailable\n@2100 Put jobs/a',
+      briefMs: 2_500,
+    },
+  ])('after recovering from $fault', ({ baseline, recovery, briefMs }) => {
+    const failAt = (ms: number): string =>
+      judge({ baseline, trace: `${baseline} ${recovery}\n@${ms} fail`, failure: wrongValue })
+        .verdict;
+
+    it('flags a test that had time to spare', () => {
+      expect(failAt(5_000)).toBe('finding wrong-result');
+    });
+
+    it('accepts a test that waited too briefly', () => {
+      expect(failAt(briefMs)).toBe('expected slow-recovery');
+    });
+  });
+});
