@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseOutput } from '../../src/runners/go/output.js';
 import { toGoResult } from '../../src/runners/go/result.js';
 import type { TestFailure } from '../../src/runners/runner.js';
-import { workbenchIn } from './workbench.js';
+import { createRunnerContext } from './runner-context.js';
 
 const failLine = '--- FAIL: TestA (0.00s)';
 const zapWarning = '{"level":"warn","msg":"retrying of unary invoker failed"}';
@@ -31,12 +31,14 @@ function readFailure(
   code = 1,
 ): TestFailure | undefined {
   const source = `func TestA(t *testing.T) {\n${body?.replace(/^/gm, '\t')}\n}\n`;
-  const { cwd } = workbenchIn(
+  const { cwd } = createRunnerContext(
     body === undefined
       ? {}
       : {
           'a_test.go': source,
           'b_test.go': helpers,
+          'go.mod': 'module p',
+          'conformance/suite.go': 't.Errorf("update: %v", err)\nt.Errorf("wrong token")',
           'app.go': 'logf("put: %v", err)\nmock.Send()',
         },
   );
@@ -68,6 +70,20 @@ describe('the reported failure', () => {
         mayIgnoreErrors: false,
       },
     );
+  });
+
+  it('is the first failed check of a suite in another package of the module', () => {
+    const output = [
+      entry(1, 'update: EOF', 'suite.go'),
+      entry(2, 'wrong token', 'suite.go'),
+      failLine,
+    ];
+
+    expect(readFailure('conformance.Run(t)', output)).toMatchObject({
+      kind: 'error',
+      message: 'update: EOF',
+      file: 'conformance/suite.go',
+    });
   });
 
   it("is a helper's failure rather than its log entry", () => {

@@ -1,6 +1,6 @@
 // Reads the Go source that a failure refers to. It works on lines, and assumes gofmt's layout.
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, isAbsolute, join } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { readProjectFile } from '../files.js';
 import { toSourceLocation } from '../toolchain.js';
 import type { SourceLocation } from '../toolchain.js';
@@ -25,6 +25,8 @@ export type SourceLine = {
 };
 
 const commentOrLiteral = /\/\/.*|\/\*[^]*?\*\/|`[^`]*`|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+'/g;
+/** The source files of each module, by its root directory. */
+const moduleFiles = new Map<string, readonly string[]>();
 
 export function resolveLocation(
   location: PrintedLocation | undefined,
@@ -80,7 +82,39 @@ export function findStatementEnd(code: readonly string[], start: number): number
 /** Log entries have only the file name, and with -trimpath, frames have the import path. */
 function resolveFile(file: string, { directory }: SourceRoots): string | undefined {
   const path = isAbsolute(file) ? file : join(directory, basename(file));
-  return existsSync(path) ? path : undefined;
+  if (existsSync(path)) return path;
+  // A conformance suite that several packages share is in another package of the module.
+  const root = isAbsolute(file) ? undefined : findModuleRoot(directory);
+  const matches =
+    root === undefined
+      ? []
+      : listModuleFiles(root).filter((other) => basename(other) === basename(file));
+  return matches.length === 1 ? matches[0] : undefined;
+}
+
+function findModuleRoot(directory: string): string | undefined {
+  if (existsSync(join(directory, 'go.mod'))) return directory;
+  return dirname(directory) === directory ? undefined : findModuleRoot(dirname(directory));
+}
+
+function listModuleFiles(root: string): readonly string[] {
+  const files = moduleFiles.get(root) ?? listImportableFiles(root);
+  moduleFiles.set(root, files);
+  return files;
+}
+
+function listImportableFiles(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+      const path = join(directory, entry.name);
+      if (!entry.isDirectory()) return /(?<!_test)\.go$/.test(path) ? path : [];
+      return /^([._]|(vendor|node_modules|testdata)$)/.test(entry.name)
+        ? []
+        : listImportableFiles(path);
+    });
+  } catch {
+    return [];
+  }
 }
 
 function tryRead(path: string): string | undefined {
