@@ -299,7 +299,7 @@ describe("the project's terminology", () => {
     anew: 'again',
   };
   const files = trackedFiles.filter(
-    (path) => !/^(packages\/search|e2e\/corpus\/released)\/|^tools\/tidy\.test\.ts$/.test(path),
+    (path) => !/^e2e\/corpus\/released\/|^tools\/tidy\.test\.ts$/.test(path),
   );
   const codeFiles = files.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
 

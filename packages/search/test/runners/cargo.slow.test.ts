@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { cargoRunner } from '../../src/runners/cargo/runner.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const version = spawnSync('cargo', ['--version', '--verbose'], { encoding: 'utf8' });
 const hasCargo = version.status === 0;
@@ -34,7 +34,7 @@ it.each([
 
 describe.skipIf(!hasCargo)('cargo test', () => {
   it("lists what the command would run in a workspace, and runs a test with Cargo's variables", async () => {
-    const context = workbenchIn(
+    const context = createRunnerContext(
       {
         'Cargo.toml': '[workspace]\nmembers = ["a", "b"]',
         '.cargo/config.toml': '[env]\nFROM_CONFIG = "it\'s set"',
@@ -102,7 +102,7 @@ mod tests {
 #[test] fn exits() { std::process::exit(3) }
 #[test] #[should_panic] fn panics() { panic!("as expected") }
 #[test] #[should_panic] fn stays_calm() {}`;
-    const context = workbenchIn({ 'Cargo.toml': manifest('a'), 'src/lib.rs': text });
+    const context = createRunnerContext({ 'Cargo.toml': manifest('a'), 'src/lib.rs': text });
     const atLine = (line: number): object => ({ file: 'src/lib.rs', line });
     const failed = (kind: string, message: unknown, location = {}): object => ({
       status: 'failed',
@@ -139,7 +139,7 @@ mod tests {
   });
 
   it('rejects the listing with the compile error', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'Cargo.toml': manifest('a'),
       'src/lib.rs': 'fn f() { missing() }',
     });
@@ -152,7 +152,7 @@ mod tests {
 
   it('rejects a custom harness or target runner without running a test', async () => {
     const write = 'std::fs::write("ran", "").unwrap()';
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'Cargo.toml': manifest('a', '[[test]]\nname = "own"\nharness = false'),
       'src/lib.rs': `#[test] fn t() { ${write} }`,
       'tests/own.rs': `fn main() { ${write} }`,

@@ -19,7 +19,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import type { Activity, Exit, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { detectRunner } from '../../src/runners/detect-runner.js';
 import { entrySource, specsSource, suiteFiles } from './ginkgo-suite.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const ginkgo = findGinkgo();
 
@@ -57,7 +57,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
 
   /** Runs in the source directory, so that reported paths are relative. */
   function createContext(env: RunnerContext['env'] = {}): RunnerContext {
-    const context = workbenchIn({}, env);
+    const context = createRunnerContext({}, env);
     return {
       ...context,
       cwd: buildDirectory,
@@ -155,7 +155,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   });
 
   it("finds the suite without its source, and leaves the user's report files alone", async () => {
-    const context = workbenchIn({});
+    const context = createRunnerContext({});
     cpSync(binary, join(context.cwd, 'moved.test'));
     const flags = ['-ginkgo.json-report', 'r.json', '-ginkgo.junit-report=r.xml', '-ginkgo.vv'];
 
@@ -166,7 +166,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   });
 
   it('does not inspect a binary with the race detector', async () => {
-    const context = workbenchIn({});
+    const context = createRunnerContext({});
     cpSync(binary, join(context.cwd, 'race.test'));
     // A real build with -race takes a minute. This is the name of the detector's runtime.
     appendFileSync(join(context.cwd, 'race.test'), 'ThreadSanitizer');
@@ -382,7 +382,7 @@ func TestIt(t *testing.T) { RunSpecs(t, "Suite") }
 func say() { fmt.Println("\\nran", *shop) }
 ${specs}`;
   const project = (): RunnerContext =>
-    workbenchIn(
+    createRunnerContext(
       {
         'a/a_test.go': createSuiteSource(
           'var _ = It("one", say)\nvar _ = It("two", Label("slow"), say)',
@@ -410,7 +410,7 @@ ${specs}`;
         'RunSpecs(',
         't.Fatal("no cluster"); RunSpecs(',
       );
-      const context = workbenchIn(
+      const context = createRunnerContext(
         { 'a/a_test.go': createSuiteSource('var _ = It("one", say)'), 'e2e/e2e_test.go': failing },
         ginkgo?.env,
       );

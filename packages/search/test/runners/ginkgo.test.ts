@@ -12,7 +12,7 @@ import { toSpecKey, joinTexts } from '../../src/runners/ginkgo/specs.js';
 import type { Spec } from '../../src/runners/ginkgo/specs.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import { detectRunner } from '../../src/runners/detect-runner.js';
-import { workbenchIn } from './workbench.js';
+import { createRunnerContext } from './runner-context.js';
 
 describe('the ginkgo command', () => {
   it.each([
@@ -52,7 +52,7 @@ describe('the ginkgo command', () => {
     ['ginkgo ./missing/...', './missing/... is neither a directory nor a test binary'],
     ['ginkgo -r', './old uses Ginkgo 1'],
   ])('%s cannot be listed', async (command, reason) => {
-    const context = workbenchIn({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
+    const context = createRunnerContext({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
 
     await expect(ginkgoRunner.list(command.split(' '), context)).rejects.toEqual(
       new TestListingError(reason),
@@ -261,7 +261,7 @@ describe('a run without a report', () => {
   });
 
   it('classifies a failure without a message by its source line', () => {
-    const { cwd } = workbenchIn({ 'a_test.go': 'Expect(save()).To(Succeed())' });
+    const { cwd } = createRunnerContext({ 'a_test.go': 'Expect(save()).To(Succeed())' });
     const lines = [`  [FAILED] in [It] - ${cwd}/a_test.go:1 @ 01/02/26 10:00:00.1`];
 
     expect(findPrintedFailure(lines, { directory: cwd, cwd })?.kind).toBe('error');

@@ -8,7 +8,7 @@ import { goRunner } from '../../src/runners/go-commands/go-test.js';
 import { hasCrashedOutsideTest } from '../../src/runners/output.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const version = spawnSync('go', ['version'], { encoding: 'utf8' });
 const hasGo = version.status === 0;
@@ -62,7 +62,7 @@ func TestAB(t *testing.T) {}`,
 
 describe.skipIf(!hasGo)('go test', () => {
   it('lists the tests of many packages without running any of their code', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       ...goMod,
       'a/store/a_test.go': goFile(
         'fmt os testing',
@@ -105,7 +105,7 @@ func Example() {
     const body = `var word = flag.String("word", "", "")
 func TestFlags(t *testing.T) { fmt.Println("got", *word, testing.Short(), flag.Args()) }
 func TestOther(t *testing.T) {}`;
-    const context = workbenchIn(
+    const context = createRunnerContext(
       { ...goMod, 'a_test.go': `//go:build e2e\n\n${goFile('flag fmt testing', body)}` },
       { GOFLAGS: '-short' },
     );
@@ -126,7 +126,7 @@ func TestOther(t *testing.T) {}`;
   });
 
   it('reveals the innermost subtests, and runs each alone', async () => {
-    const context = workbenchIn({ ...goMod, 'a_test.go': nested });
+    const context = createRunnerContext({ ...goMod, 'a_test.go': nested });
     const [parent] = await list('go test', context);
 
     const { exit, result } = await runAlone(parent!, context);
@@ -155,7 +155,7 @@ func TestOther(t *testing.T) {}`;
   });
 
   it('runs a prebuilt binary, with the parts of its filter that select subtests', async () => {
-    const context = workbenchIn({ ...goMod, 'a_test.go': nested });
+    const context = createRunnerContext({ ...goMod, 'a_test.go': nested });
     await context.compile({ words: ['go', 'test', '-c', '-o', 'x.test'] });
     const command = './x.test -test.run A$/bb|TestA$/deep/one|Nothing';
 
@@ -170,7 +170,7 @@ func TestOther(t *testing.T) {}`;
   });
 
   it.skipIf(!hasSkip)('keeps -skip and -C', async () => {
-    const context = workbenchIn({ 'm/go.mod': goMod['go.mod'], 'm/a_test.go': nested });
+    const context = createRunnerContext({ 'm/go.mod': goMod['go.mod'], 'm/a_test.go': nested });
 
     const tests = await list('go test -C m -skip AB|A/^[^d]', context);
     const { result } = await runAlone(tests[0]!, context);
@@ -216,7 +216,7 @@ func Example() {
   // Output: 2
 }`,
     );
-    const context = workbenchIn({ ...goMod, 'a_test.go': text });
+    const context = createRunnerContext({ ...goMod, 'a_test.go': text });
     const locate = (part: string): object => ({ file: 'a_test.go', line: findLine(text, part) });
     const others = (await list('go test', context)).filter(({ id }) => !id.endsWith('Hang'));
 
@@ -268,7 +268,7 @@ func TestNilArgument(t *testing.T) { io.ReadAll(nil) }
 func TestApplication(t *testing.T) { Read(nil) }
 func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) }`,
     );
-    const context = workbenchIn({
+    const context = createRunnerContext({
       ...(GO111MODULE === 'on' && goMod),
       'src/notes/notes.go': goFile('io', 'func Read(r io.Reader) { io.ReadAll(r) }'),
       'src/notes/a_test.go': text,
@@ -294,7 +294,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
   });
 
   it('does not report an error that the application logs through t.Logf', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       ...goMod,
       'notes.go': goFile('io', 'func Save(logf func(string, ...any)) { logf("put: %v", io.EOF) }'),
       'a_test.go': goFile(
@@ -321,7 +321,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
   t.Run("b"+os.Getenv("MODE"), func(t *testing.T) {})
 }`,
     );
-    const context = workbenchIn({ ...goMod, 'p/a_test.go': text });
+    const context = createRunnerContext({ ...goMod, 'p/a_test.go': text });
     const [parent] = await list('go test ./p', context);
     const [subtest] = (await runAlone(parent!, context)).result.subtests!;
     const runInMode = async (MODE: string): Promise<TestResult> => {
@@ -353,7 +353,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
   t.Log("later")
 }`,
     );
-    const context = workbenchIn({ 'src/old/a_test.go': text });
+    const context = createRunnerContext({ 'src/old/a_test.go': text });
     const env = { GO111MODULE: 'off', GOPATH: `${context.cwd}:${debianPath}` };
 
     const tests = await list('go test old', {
@@ -372,7 +372,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
   });
 
   it('rejects the listing with the compile error', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       ...goMod,
       'a_test.go': goFile('testing', 'func TestA(t *testing.T) { missing() }'),
     });

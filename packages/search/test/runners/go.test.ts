@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseFilter } from '../../src/runners/go/filter.js';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
 import { TestListingError } from '../../src/runners/runner.js';
-import { workbenchIn } from './workbench.js';
+import { createRunnerContext } from './runner-context.js';
 
 it.each([
   ['go test', true],
@@ -17,7 +17,7 @@ it.each([
   ['./py.test', false],
   ['./missing.test', false],
 ])('%s is recognized: %s', (command, expected) => {
-  const context = workbenchIn({ 'py.test': '#!/usr/bin/python3\n' });
+  const context = createRunnerContext({ 'py.test': '#!/usr/bin/python3\n' });
 
   expect(goRunner.recognizes(command.split(' '), context)).toBe(expected);
 });

@@ -7,7 +7,7 @@ import { vitest } from '../../src/runners/javascript/vitest.js';
 import { holdFileVariable } from '../../src/runners/runner.js';
 import type { RunnerContext } from '../../src/runners/runner.js';
 import { createProject, logCall, readLog, runEachTest } from './javascript-project.js';
-import { runAlone } from './workbench.js';
+import { runAlone } from './runner-context.js';
 
 const timeoutMs = 1000;
 const runnerCases = [

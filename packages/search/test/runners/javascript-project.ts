@@ -3,7 +3,7 @@ import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect } from 'vitest';
 import type { Runner, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const modulesDir = join(import.meta.dirname, '../../../../node_modules');
 
@@ -19,7 +19,7 @@ export function createProject(
   // Remove the directories that npm adds to PATH, because a user's shell does not have them.
   const directories = (process.env['PATH'] ?? '').split(delimiter);
   const PATH = directories.filter((dir) => !dir.endsWith('node_modules/.bin')).join(delimiter);
-  const project = workbenchIn({ 'package.json': '{}', ...files }, { PATH, ...env });
+  const project = createRunnerContext({ 'package.json': '{}', ...files }, { PATH, ...env });
   symlinkSync(modulesDir, join(project.cwd, 'node_modules'));
   return project;
 }

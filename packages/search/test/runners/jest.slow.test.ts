@@ -8,7 +8,7 @@ import {
   createProject,
   runEachTest,
 } from './javascript-project.js';
-import { runAlone } from './workbench.js';
+import { runAlone } from './runner-context.js';
 
 const command = ['node_modules/.bin/jest'];
 const formatConfig = (overrides: object = {}): string =>

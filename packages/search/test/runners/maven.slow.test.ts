@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { mavenRunner } from '../../src/runners/maven/runner.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const repository = '/usr/share/maven-repo';
 const plugins = ['resources', 'compiler', 'surefire'];
@@ -78,7 +78,7 @@ async function runById(
 describe.skipIf(!hasMaven)('mvn test', () => {
   it('lists the methods of JUnit 5 without running them, and reports why and where each failed', async () => {
     const file = 'src/test/java/p/LockTest.java';
-    const context = workbenchIn(
+    const context = createRunnerContext(
       {
         'pom.xml': pom('a', junit5(), '<excludes><exclude>**/Slow*</exclude></excludes>'),
         [file]: `package p; import org.junit.jupiter.api.*; import org.junit.jupiter.params.*;
@@ -138,7 +138,7 @@ class LockTest extends BaseTest {
   });
 
   it('runs JUnit 4 in a module, reports retries, and reveals the methods of a @RunWith class', async () => {
-    const context = workbenchIn(
+    const context = createRunnerContext(
       {
         'pom.xml': pom(
           'all',
@@ -181,7 +181,7 @@ public class ATest {
   });
 
   it('reports a forked JVM that exits as a crash', async () => {
-    const context = workbenchIn(
+    const context = createRunnerContext(
       {
         'pom.xml': pom('a', junit4(), '<forkCount>1</forkCount>'),
         'src/test/java/ATest.java':
@@ -200,7 +200,7 @@ public class ATest {
   });
 
   it('rejects the listing with the compile error', async () => {
-    const context = workbenchIn(
+    const context = createRunnerContext(
       { 'pom.xml': pom('a', ''), 'src/test/java/ATest.java': 'class ATest { Missing m; }' },
       env,
     );

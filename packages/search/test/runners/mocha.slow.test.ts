@@ -9,7 +9,7 @@ import {
   createProject,
   runEachTest,
 } from './javascript-project.js';
-import { runAlone } from './workbench.js';
+import { runAlone } from './runner-context.js';
 
 const command = ['node_modules/.bin/mocha'];
 const suite = {

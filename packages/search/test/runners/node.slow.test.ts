@@ -11,7 +11,7 @@ import {
   createProject,
   runEachTest,
 } from './javascript-project.js';
-import { runAlone } from './workbench.js';
+import { runAlone } from './runner-context.js';
 
 const command = ['node', '--test'];
 const suite = {

@@ -5,7 +5,7 @@ import { javascriptRunners } from '../../src/runners/javascript/runners.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { RunnerContext } from '../../src/runners/runner.js';
 import { listIds, readLog, createProject } from './javascript-project.js';
-import { runAlone } from './workbench.js';
+import { runAlone } from './runner-context.js';
 
 const runner = createPackageScriptRunner(javascriptRunners);
 const spec = `it('reports variables', () => {

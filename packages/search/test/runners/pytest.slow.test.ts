@@ -12,7 +12,7 @@ import {
   pytestEnv,
   runEachTest,
 } from './python.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const pytest = [python, '-m', 'pytest'];
 const project = {
@@ -37,12 +37,15 @@ describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
       ['b.py::test_three', 'a.py::TestB::test_two'],
     ],
   ])('lists what %j selects', async (args, ids) => {
-    const listedIds = await listTestIds([...pytest, ...args], workbenchIn(project, pytestEnv));
+    const listedIds = await listTestIds(
+      [...pytest, ...args],
+      createRunnerContext(project, pytestEnv),
+    );
     expect(listedIds).toEqual(ids.map((id) => `tests/test_${id}`));
   });
 
   it('collects one file for one test, keeps the usual output, and does not affect --lf', async () => {
-    const context = workbenchIn(project, pytestEnv);
+    const context = createRunnerContext(project, pytestEnv);
     const tests = await listTests([...pytest, '-s', 'tests'], context);
     expect(tests.map(({ group }) => group)).toEqual([
       'tests/test_a.py',
@@ -61,7 +64,7 @@ import os, pytest
 @pytest.mark.parametrize("text", ["a b", "a b]::[c", "größe", os.getcwd() + "/data"])
 def test(text): raise ValueError(os.path.basename(text))
 `;
-    const context = workbenchIn({ 'in [1]/test_x.py': source }, pytestEnv);
+    const context = createRunnerContext({ 'in [1]/test_x.py': source }, pytestEnv);
     const results = await runEachTest(pytest, context, 'in [1]/test_x.py::');
     expect(Object.entries(results).map(([id, { failure }]) => [id, failure?.message])).toEqual([
       ['test[a b]', 'ValueError: a b'],
@@ -108,21 +111,23 @@ def call():
     const message = 'ValueError: no lock\ncaused by OSError: refused';
     const error = { kind: 'error', origin: 'application', message };
     const failed = (failure: object): object => ({ status: 'failed', failure });
-    expect(await runEachTest(pytest, workbenchIn(files, pytestEnv), 'test_x.py::')).toEqual({
-      test_passes: { status: 'passed' },
-      test_asserts: failed({
-        kind: 'assertion',
-        message: 'AssertionError: assert 1 == 2',
-        ...location('asserts'),
-      }),
-      test_raises: failed({ ...error, ...location('raises') }),
-      test_before: failed({ ...error, file: 'conftest.py', line: 3, phase: 'set-up' }),
-      test_after: failed({ ...error, ...location('after'), phase: 'clean-up' }),
-      test_dies: failed({ kind: 'crash', message: 'Fatal Python error: Aborted' }),
-      test_skips: { status: 'skipped' },
-      test_expected: { status: 'skipped' },
-      'TestOld::test': failed({ ...error, ...location('setUp'), phase: 'set-up' }),
-    });
+    expect(await runEachTest(pytest, createRunnerContext(files, pytestEnv), 'test_x.py::')).toEqual(
+      {
+        test_passes: { status: 'passed' },
+        test_asserts: failed({
+          kind: 'assertion',
+          message: 'AssertionError: assert 1 == 2',
+          ...location('asserts'),
+        }),
+        test_raises: failed({ ...error, ...location('raises') }),
+        test_before: failed({ ...error, file: 'conftest.py', line: 3, phase: 'set-up' }),
+        test_after: failed({ ...error, ...location('after'), phase: 'clean-up' }),
+        test_dies: failed({ kind: 'crash', message: 'Fatal Python error: Aborted' }),
+        test_skips: { status: 'skipped' },
+        test_expected: { status: 'skipped' },
+        'TestOld::test': failed({ ...error, ...location('setUp'), phase: 'set-up' }),
+      },
+    );
   });
 
   it('starts the IDs of an installed package with its name', async () => {
@@ -130,7 +135,7 @@ def call():
       'lib/site-packages/pkg/__init__.py': '',
       'lib/site-packages/pkg/test_x.py': 'def test(): pass',
     };
-    const context = workbenchIn(files, { ...pytestEnv, PYTHONPATH: 'lib/site-packages' });
+    const context = createRunnerContext(files, { ...pytestEnv, PYTHONPATH: 'lib/site-packages' });
     expect(await runEachTest([...pytest, '--pyargs', 'pkg'], context)).toEqual({
       'pkg/test_x.py::test': { status: 'passed' },
     });
@@ -142,7 +147,10 @@ def call():
     [[...pytest, 'tests', '--collect-only'], /runs no tests/],
     [[python, '-I', '-m', 'pytest'], /ignores PYTHONPATH/],
   ])('explains why it cannot list %j', async (command, reason) => {
-    const context = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, pytestEnv);
+    const context = createRunnerContext(
+      { ...project, 'test_broken.py': 'import absent' },
+      pytestEnv,
+    );
     const listing = listTests(command, context);
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
@@ -165,7 +173,7 @@ def test():
     ['pytest_rerunfailures', 'pytest.mark.flaky(reruns=1)'],
     ['flaky.flaky_pytest_plugin', 'flaky.flaky'],
   ])('reports a retry by %s', async (plugin, decorator) => {
-    const context = workbenchIn(
+    const context = createRunnerContext(
       { 'test_x.py': flakySource.replace('DECORATOR', decorator) },
       pytestEnv,
     );
@@ -175,7 +183,7 @@ def test():
   });
 
   it('runs one test without workers and without coverage', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'pytest.ini': '[pytest]\naddopts = -n 2 --cov=. --cov-fail-under=100 -p no:flaky',
       'test_x.py': `
 import os
@@ -194,7 +202,7 @@ def unused():
     const source = 'import threading\ndef test(): threading.Event().wait()';
     const command = [...pytest, '-p', 'pytest_timeout', '-o', 'timeout_func_only=true'];
     const timeoutArgs = ['--timeout=0.1', `--timeout-method=${method}`];
-    const context = workbenchIn({ 'test_x.py': source }, pytestEnv);
+    const context = createRunnerContext({ 'test_x.py': source }, pytestEnv);
     expect(await runEachTest([...command, ...timeoutArgs], context)).toMatchObject({
       'test_x.py::test': { status: 'failed', failure: { kind: 'timeout' } },
     });

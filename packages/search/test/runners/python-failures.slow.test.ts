@@ -1,7 +1,7 @@
 // Checks how both Python runners describe a failure.
 import { describe, expect, it } from 'vitest';
 import { hasModules, findLine, pytestEnv, python, runEachTest } from './python.js';
-import { workbenchIn } from './workbench.js';
+import { createRunnerContext } from './runner-context.js';
 
 const application = `
 def load(key): return None
@@ -21,7 +21,7 @@ describe.each(['unittest', 'pytest'])('a failure under %s', (runner) => {
       'app.py': application,
       'tests/helpers.py': 'def wait_for_key(): assert False, "no key"',
     };
-    return runEachTest([python, '-m', runner], workbenchIn(files, pytestEnv), prefix);
+    return runEachTest([python, '-m', runner], createRunnerContext(files, pytestEnv), prefix);
   };
 
   it.runIf(hasRunner)('has the kind, the origin and the line in the test file', async () => {
@@ -149,7 +149,7 @@ def test_skips():
     try: raise OSError()
     except OSError: pytest.skip("no server")
 `;
-    const context = workbenchIn({ 'test_x.py': source }, pytestEnv);
+    const context = createRunnerContext({ 'test_x.py': source }, pytestEnv);
     expect(await runEachTest([python, '-m', 'pytest'], context, 'test_x.py::')).toMatchObject({
       test_fails: { failure: { kind: 'assertion', message: 'Failed: no key' } },
       test_skips: { status: 'skipped' },

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { holdFileVariable } from '../../src/runners/runner.js';
 import { hasModules, listTests, pytestEnv, python } from './python.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 /** Removes the hold file from a thread or a task once the plug-in waits, and logs the events. */
 const holdObserver = `
@@ -149,12 +149,12 @@ class T(unittest.TestCase):
   });
 });
 
-function createProject(source: string): ReturnType<typeof workbenchIn> {
+function createProject(source: string): ReturnType<typeof createRunnerContext> {
   const files = {
     'test_x.py': source,
     'observer.py': holdObserver,
     'conftest.py': asyncConftest,
     hold: '',
   };
-  return workbenchIn(files, { ...pytestEnv, [holdFileVariable]: 'hold' });
+  return createRunnerContext(files, { ...pytestEnv, [holdFileVariable]: 'hold' });
 }

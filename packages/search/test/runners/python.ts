@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { reportNotTested } from '@corral/kit/testing';
 import { pythonRunners } from '../../src/runners/python/runners.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
-import { runAlone } from './workbench.js';
+import { runAlone } from './runner-context.js';
 
 /** CORRAL_TEST_PYTHON selects an interpreter with other versions of Python and its test runners. */
 export const python = process.env['CORRAL_TEST_PYTHON'] ?? '/usr/bin/python3';

@@ -7,10 +7,10 @@ import { takeReport } from '../../src/runners/ginkgo/report.js';
 import { findNycPreloads } from '../../src/runners/javascript/coverage-tools.js';
 import { openChannel } from '../../src/runners/javascript/events.js';
 import { findPackage } from '../../src/runners/javascript/package-managers.js';
-import { classesIn } from '../../src/runners/maven/class-file.js';
+import { readClassFiles } from '../../src/runners/maven/class-file.js';
 import { takeReports } from '../../src/runners/maven/report.js';
 import { templateRunner } from '../../src/runners/template.js';
-import { workbenchIn } from './workbench.js';
+import { createRunnerContext } from './runner-context.js';
 
 function createOversizeFile(path: string, limitMiB: number): string {
   writeFileSync(path, '');
@@ -22,18 +22,18 @@ it.each<[string, number, (directory: string, path: string) => unknown]>([
   ['corral-try.json', 16, (_, path) => readAccepted(path)],
   ['package.json', 64, (directory) => findPackage(directory)],
   ['.nycrc', 64, (directory) => findNycPreloads(['nyc'], directory)],
-  ['A.class', 64, (directory) => classesIn(directory)],
+  ['A.class', 64, (directory) => readClassFiles(directory)],
   ['TEST-A-run.xml', 256, (directory) => takeReports(directory, 'run')],
   ['ginkgo.json', 256, (_, path) => takeReport(path)],
 ])('rejects a %s above %i MiB', (name, limitMiB, read) => {
-  const { cwd } = workbenchIn({});
+  const { cwd } = createRunnerContext({});
   const path = createOversizeFile(join(cwd, name), limitMiB);
 
   expect(() => read(cwd, path)).toThrow(`${path}: larger than the limit of ${limitMiB} MiB`);
 });
 
 it("removes an oversized report from the user's project", () => {
-  const { cwd } = workbenchIn({});
+  const { cwd } = createRunnerContext({});
   const path = createOversizeFile(join(cwd, 'TEST-A-run.xml'), 256);
 
   expect(() => takeReports(cwd, 'run')).toThrow('limit');
@@ -41,7 +41,7 @@ it("removes an oversized report from the user's project", () => {
 });
 
 it("rejects a plugin's events above 256 MiB", () => {
-  const channel = openChannel(workbenchIn({}));
+  const channel = openChannel(createRunnerContext({}));
   createOversizeFile(
     (JSON.parse(channel.env['CORRAL_TEST_REQUEST']!) as { path: string }).path,
     256,
@@ -54,7 +54,7 @@ it.each([
   ['yes a | head -c 16777217', /--list command .* larger than the limit of 16 MiB/],
   ['seq 100001', /--list command .* more than the limit of 100,000 tests/],
 ])('rejects the list of `%s`', async (command, error) => {
-  const listing = templateRunner(command).list(['true'], workbenchIn({}));
+  const listing = templateRunner(command).list(['true'], createRunnerContext({}));
 
   await expect(listing.then(({ length }) => length)).rejects.toThrow(error);
 });

@@ -2,11 +2,13 @@ import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { TestListingError } from '../../src/runners/runner.js';
 import { templateRunner } from '../../src/runners/template.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 describe('templateRunner', () => {
   it('reads one name per line of stdout, however long the list is', async () => {
-    const context = workbenchIn({ names: '\uFEFFa::one\r\n\r\na::two\r\na::one\n  \nb c\n' });
+    const context = createRunnerContext({
+      names: '\uFEFFa::one\r\n\r\na::two\r\na::one\n  \nb c\n',
+    });
     const runner = templateRunner('echo warning >&2; cat names; seq 3000');
     const tests = await runner.list(['true'], context);
     expect(tests).toHaveLength(3003);
@@ -18,7 +20,7 @@ describe('templateRunner', () => {
   });
 
   it('derives the result from the exit code', async () => {
-    const context = workbenchIn({});
+    const context = createRunnerContext({});
     const tests = await templateRunner('echo a; echo b').list(
       ['test', '{test}', '=', 'a'],
       context,
@@ -38,7 +40,7 @@ describe('templateRunner', () => {
     [['sh', '-c', 'printf "%s\\n" "<$1>"', 'sh', '{test}']],
     [['sh', '-c', 'printf "%s\\n" "<$CORRAL_TEST>"']],
   ])('passes a name literally through %j', async (command) => {
-    const context = workbenchIn({ names: name });
+    const context = createRunnerContext({ names: name });
     const [test] = await templateRunner('cat names').list(command, context);
     expect((await runAlone(test!, context)).exit.lines).toEqual([`<${name}>`]);
     expect(readdirSync(context.cwd)).toEqual(['names']);
@@ -52,7 +54,7 @@ describe('templateRunner', () => {
     ['echo a', 'bash -c "run {test}"', /write "\$CORRAL_TEST"/],
     ['echo a', 'echo "$(run {test})"', /write "\$CORRAL_TEST"/],
   ])('rejects the list command `%s` with the script `%s`', async (list, script, reason) => {
-    const listing = templateRunner(list).list(['sh', '-c', script], workbenchIn({}));
+    const listing = templateRunner(list).list(['sh', '-c', script], createRunnerContext({}));
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { TestListingError } from '../../src/runners/runner.js';
 import { python, hasModules, listTestIds, findLine, listTests, runEachTest } from './python.js';
-import { runAlone, workbenchIn } from './workbench.js';
+import { runAlone, createRunnerContext } from './runner-context.js';
 
 const unittest = [python, '-B', '-m', 'unittest'];
 const createFailingModule = (...names: string[]): string =>
@@ -30,14 +30,18 @@ describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () 
       ['test_b.T.test_größe', 'test_a.T.test_one'],
     ],
   ])('lists what %j selects, and runs each of them', async (args, ids) => {
-    const results = await runEachTest([...unittest, ...args], workbenchIn(project), 'tests.');
+    const results = await runEachTest(
+      [...unittest, ...args],
+      createRunnerContext(project),
+      'tests.',
+    );
     expect(Object.entries(results).map(([id, { failure }]) => [id, failure?.message])).toEqual(
       ids.map((id) => [id, `AssertionError: ran ${id.split('.').at(-1)}`]),
     );
   });
 
   it('imports one module for one test, keeps the usual output, and writes nothing', async () => {
-    const context = workbenchIn(project);
+    const context = createRunnerContext(project);
     const [test] = await listTests(unittest, context);
     const { exit } = await runAlone(test!, context);
     expect(test?.group).toBe('tests.test_a.T');
@@ -89,7 +93,7 @@ def call():
     try: raise OSError("refused")
     except OSError as error: raise ValueError("no lock") from error
 `;
-    const context = workbenchIn({ 'test_x.py': source, 'library.py': library });
+    const context = createRunnerContext({ 'test_x.py': source, 'library.py': library });
     const location = (mark: string): object => ({
       file: 'test_x.py',
       line: findLine(source, mark),
@@ -122,7 +126,7 @@ def call():
   });
 
   it("gives a test the same environment as the user's command", async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'test_x.py': `
 import multiprocessing, os, sys, unittest, __main__
 def double(n): return 2 * n
@@ -146,7 +150,7 @@ class T(unittest.TestCase):
   });
 
   it('keeps the result of a process that is killed while it exits', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'test_x.py': `
 import atexit, os, unittest
 class T(unittest.TestCase):
@@ -157,7 +161,7 @@ class T(unittest.TestCase):
   });
 
   it('supports load_tests with duplicate IDs, imported tests and custom suites', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'cases.py': `
 import unittest
 class T(unittest.TestCase):
@@ -186,7 +190,7 @@ def load_tests(loader, tests, pattern):
   });
 
   it('lists a module that cannot be imported as a failing test among the others', async () => {
-    const context = workbenchIn({
+    const context = createRunnerContext({
       'test_a.py': createFailingModule('test'),
       'test_b.py': 'import absent',
     });
@@ -197,7 +201,7 @@ def load_tests(loader, tests, pattern):
   });
 
   it('reports a test that no longer exists as not run', async () => {
-    const context = workbenchIn({ 'test_a.py': createFailingModule('test_old') });
+    const context = createRunnerContext({ 'test_a.py': createFailingModule('test_old') });
     const [test] = await listTests(unittest, context);
     writeFileSync(join(context.cwd, 'test_a.py'), createFailingModule('test_new'));
     expect((await runAlone(test!, context)).result).toEqual({ status: 'not-run' });
@@ -208,7 +212,7 @@ def load_tests(loader, tests, pattern):
     [['--nonsense'], /exited with 2[^]*--nonsense/],
     [['-k', 'nothing'], /found no tests/],
   ])('explains why it cannot list %j', async (args, reason) => {
-    const listing = listTests([...unittest, ...args], workbenchIn(project));
+    const listing = listTests([...unittest, ...args], createRunnerContext(project));
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
   });
@@ -246,7 +250,9 @@ class U(testtools.TestCase):
         origin: kind === 'error' ? 'test' : undefined,
       },
     });
-    expect(await runEachTest(unittest, workbenchIn({ 'test_x.py': source }), 'test_x.')).toEqual({
+    expect(
+      await runEachTest(unittest, createRunnerContext({ 'test_x.py': source }), 'test_x.'),
+    ).toEqual({
       'S.test(v1.0)': { status: 'passed' },
       'S.test(a b)': failed('assertion', 'MismatchError: 0 != 1', 'scenario'),
       'T.test_expects': {

@@ -39,7 +39,7 @@ const constantSizes: Readonly<Record<number, number>> = {
   20: 2,
 };
 
-export function classesIn(directory: string): Classes {
+export function readClassFiles(directory: string): Classes {
   return new Map(
     readdirSync(directory, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.class'))

@@ -3,7 +3,7 @@ import { TestListingError } from '../runner.js';
 import type { Runner, Test, RunnerContext } from '../runner.js';
 import { build } from './build.js';
 import type { Build, Execution } from './build.js';
-import { classesIn } from './class-file.js';
+import { readClassFiles } from './class-file.js';
 import { parseCommand, toSingleTestCommandLine } from './command.js';
 import type { Command } from './command.js';
 import { takeReports } from './report.js';
@@ -36,7 +36,7 @@ function listTests(
   command: Command,
   context: RunnerContext,
 ): Test[] {
-  const classes = classesIn(execution.testClassesDirectory);
+  const classes = readClassFiles(execution.testClassesDirectory);
   // Maven's own JVM lives for seconds, too short for the optimizing compiler to pay off.
   const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${context.env['MAVEN_OPTS'] ?? ''}`.trim() };
 

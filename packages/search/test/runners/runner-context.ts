@@ -27,7 +27,7 @@ import type {
  * Writes the files into a new directory, which is removed after the test. Files that start with `#!` are executable.
  * `env` is added to this process's environment.
  */
-export function workbenchIn(
+export function createRunnerContext(
   files: Record<string, string>,
   env: RunnerContext['env'] = {},
 ): RunnerContext {
