@@ -1,7 +1,7 @@
 // Tells whether a test failed with the fault's error, or on a result that it checked.
 import { basename } from 'node:path';
 import { injectedMark } from '@corral/witness';
-import { summarizeFailure } from '../../runs/failure-summary.js';
+import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
@@ -34,8 +34,8 @@ const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
   'lease-loss': matchAny(leaseErrors),
   interleaving: undefined,
 };
-/** Go's etcd client logs every failed call, whether or not the application gets to see the error. */
-const clientLogPattern = /"logger":"etcd-client"|retry_interceptor\.go/;
+/** Go's etcd client logs every failed call, and a line that starts with a Go file comes from the test. */
+const foreignLogPattern = /"logger":"etcd-client"|retry_interceptor\.go|^\s+\S+\.go:\d+: /;
 const missingKeyPattern = /not.?found|no such|does ?n.t exist/i;
 const errorTypePattern = /\b(?!Assertion|Mismatch)[A-Z]\w+(Error|Exception)\b/;
 /** Without a runner's report, an error counts as the reason for a failure only if it is this recent. */
@@ -69,7 +69,7 @@ export function isReportedAsMissing(trace: FaultTrace): boolean {
 /** Whether the application logged the fault's error, which shows that it received it. */
 export function isErrorLogged(trace: FaultTrace): boolean {
   return getOutputLines(trace.run).some(
-    (line) => !clientLogPattern.test(line) && mentionsFault(trace, line),
+    (line) => !foreignLogPattern.test(line) && mentionsFault(trace, line),
   );
 }
 
@@ -78,6 +78,17 @@ export function hasFailedOnResult(run: TestRun): boolean {
   const failure = run.result?.failure;
   if (failure === undefined) return !run.isHung && run.code !== 0;
   return failure.kind === 'assertion' || failure.origin === 'test';
+}
+
+/** Whether both runs failed on the same line or, if the line is unknown, with the same message. */
+export function haveSameFailure(a: TestRun, b: TestRun): boolean {
+  const [first, second] = [a, b].map((run) => {
+    const summary = summarizeFailure(run);
+    return summary.line === undefined
+      ? maskIds(summary.message.join('\n'))
+      : formatLocation(summary);
+  });
+  return a.code !== 0 && b.code !== 0 && first === second;
 }
 
 function mentionsFault({ run, effect, faulted, later }: FaultTrace, line: string): boolean {

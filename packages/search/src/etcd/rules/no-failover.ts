@@ -1,15 +1,21 @@
 // The client's member stayed down, and the client tried none of the other endpoints.
 import type { Rule } from '../../classifier/rule.js';
-import { hasSucceeded, readTrace } from '../analysis/fault-trace.js';
+import { getOutputLines } from '../../runs/test-run.js';
+import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
+
+/** A live member responds within etcd's request timeout of 7 s, even if it has lost its leader. */
+const memberResponseMs = 8_000;
 
 export const noFailover: Rule = {
   name: 'no-failover',
   check({ run, findProbe }) {
-    const { kind, faulted, later } = readTrace(run);
-    if (run.code === 0 || kind !== 'leader-killed' || !faulted || later.some(hasSucceeded))
+    const trace = readTrace(run);
+    const { kind, faulted } = trace;
+    if (run.code === 0 || kind !== 'leader-killed' || !faulted || !isCutOff(trace))
       return undefined;
-    // Connections to a dead member leave no trace. But an application that survives a restart of all
-    // members must have kept retrying here. One that does not has simply returned the error.
+    // Connections to a dead member leave no trace. But an application that retries through a restart
+    // of all members must have kept retrying here. One that does not has simply returned the error.
     const fault = { name: faulted.name, count: faulted.count, kind: 'unavailable' } as const;
     const probe = findProbe(fault);
     if (probe === undefined) {
@@ -17,7 +23,7 @@ export const noFailover: Rule = {
         'The leader stayed down, and the application sent no request to another member.';
       return { category: 'undecided', message, next: { purpose: 'probe', fault, isUrgent: true } };
     }
-    if (probe.code !== 0) return undefined;
+    if (probe.code !== 0 || findAbandonedRequest(readTrace(probe)) !== undefined) return undefined;
     return {
       category: 'finding',
       message:
@@ -27,3 +33,12 @@ export const noFailover: Rule = {
     };
   },
 };
+
+/** Whether the client's own member is the one that died, and nothing has reached another since. */
+function isCutOff({ run, faulted, later, faultStartAt, testEndAt }: FaultTrace): boolean {
+  const wasRefused = getOutputLines(run).some((line) =>
+    /ECONNREFUSED|connection refused/i.test(line),
+  );
+  const hasResponse = [faulted ?? [], later].flat().some(({ answer }) => answer !== undefined);
+  return !hasResponse && (wasRefused || testEndAt - faultStartAt >= memberResponseMs);
+}

@@ -8,29 +8,45 @@ import {
   readTrace,
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
-import { recoveryMs } from '../analysis/recovery.js';
-import { hasFailedOnResult } from '../analysis/test-failure.js';
+import { recoveryMs, slowRecovery } from '../analysis/recovery.js';
+import { hasFailedOnResult, haveSameFailure } from '../analysis/test-failure.js';
 import { findClosedWatches } from '../analysis/watches.js';
 
 /** How much longer than its baseline a test must wait after a recovery, to have time to spare. */
 const spareMs = 1_000;
+/** A test that a quicker retry could upset would be flaky without faults too. */
+const noticeableDelayMs = 50;
 
 export const wrongResult: Rule = {
   name: 'wrong-result',
-  check({ run }) {
+  check({ run, findProbe }) {
     const trace = readTrace(run);
     if (run.code === 0) return undefined;
     if (trace.effect === 'interleaving') {
       return { category: 'finding', message: 'The result was wrong, although no request failed.' };
     }
     if (!hasFailedOnResult(run) || !hadTimeToSpare(trace)) return undefined;
-    const retry = trace.faulted && findSuccessfulRetry(trace, trace.faulted);
-    return {
-      category: 'finding',
+    const { faulted } = trace;
+    const retry = faulted && findSuccessfulRetry(trace, faulted);
+    const details = {
       message: 'The fault was over and the test had time to spare, but the result was still wrong.',
       proof: retry === undefined ? [] : [{ request: retry, label: 'retry' }],
       cause: identifyHandler(trace),
     };
+    const isDelayed = faulted && retry && retry.at - faulted.at >= noticeableDelayMs;
+    if (!isDelayed || trace.effect !== 'error') return { ...details, category: 'finding' };
+
+    // `no-leader` only delays the request. If that fails the same check, the test depends on timing.
+    const fault = { name: faulted.name, count: faulted.count, kind: 'no-leader' } as const;
+    const probe = findProbe(fault);
+    if (probe === undefined) {
+      return {
+        ...details,
+        category: 'undecided',
+        next: { purpose: 'probe', fault, isUrgent: true },
+      };
+    }
+    return haveSameFailure(run, probe) ? slowRecovery : { ...details, category: 'finding' };
   },
 };
 
