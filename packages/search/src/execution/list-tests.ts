@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, pluralize } from '@corral/kit';
-import { detectRunner } from '../runners/detect-runner.js';
+import { detectRunner } from './detect-runner.js';
 import { TestListingError } from '../runners/runner.js';
 import type { Runner, RunnerContext, Test } from '../runners/runner.js';
 import { selectTest } from '../runs/select-test.js';

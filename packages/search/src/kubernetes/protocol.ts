@@ -13,7 +13,7 @@ import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes'
 import type { TestRun } from '../runs/test-run.js';
 import type { Protocol } from '../state/protocol.js';
 import { createRules } from './rules/index.js';
-import { getRequests } from './timeline.js';
+import { getRequests } from './analysis/timeline.js';
 
 /**
  * Orders the faults by how often they expose a bug. The last ones take seconds, and client libraries

@@ -17,7 +17,7 @@ import { createInterface } from 'node:readline';
 import { findGinkgo } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Activity, Exit, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
-import { detectRunner } from '../../src/runners/detect-runner.js';
+import { detectRunner } from '../../src/execution/detect-runner.js';
 import { entrySource, specsSource, suiteFiles } from './ginkgo-suite.js';
 import { runAlone, createRunnerContext } from './runner-context.js';
 

@@ -11,7 +11,7 @@ import { ginkgoRunner } from '../../src/runners/go-commands/ginkgo.js';
 import { toSpecKey, joinTexts } from '../../src/runners/ginkgo/specs.js';
 import type { Spec } from '../../src/runners/ginkgo/specs.js';
 import { TestListingError } from '../../src/runners/runner.js';
-import { detectRunner } from '../../src/runners/detect-runner.js';
+import { detectRunner } from '../../src/execution/detect-runner.js';
 import { createRunnerContext } from './runner-context.js';
 
 describe('the ginkgo command', () => {

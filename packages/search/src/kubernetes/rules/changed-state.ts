@@ -1,6 +1,6 @@
 // Rules for a test that passed, although its objects ended up in a different state.
-import { createPassedRunRule } from '../passed-run.js';
-import { describeNoRecovery } from '../pauses.js';
+import { createPassedRunRule } from '../analysis/passed-run.js';
+import { describeNoRecovery } from '../analysis/pauses.js';
 
 export const minorChange = createPassedRunRule('minor-change', ({ differences }) => {
   if (!differences.every(({ isMinor }) => isMinor)) return undefined;

@@ -1,7 +1,7 @@
+// The operator panicked or stopped watching. The state of its objects is only a consequence.
 import type { Rule } from '../../classifier/rule.js';
-import { describeCrash } from '../crash.js';
+import { describeCrash } from '../analysis/crash.js';
 
-/** The operator panicked or stopped watching. The state of its objects is only a consequence. */
 export const crashed: Rule = {
   name: 'crashed',
   check({ run, baselines }) {

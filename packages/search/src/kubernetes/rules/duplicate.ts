@@ -1,8 +1,8 @@
 // The operator created an object too often. Waiting cannot undo that, so no run is paused.
 import type { Diagnosis } from '../../classifier/rule.js';
-import { isDuplicate } from '../differences.js';
-import { createFailedRunRule } from '../failed-run.js';
-import { createPassedRunRule } from '../passed-run.js';
+import { isDuplicate } from '../analysis/differences.js';
+import { createFailedRunRule } from '../analysis/failed-run.js';
+import { createPassedRunRule } from '../analysis/passed-run.js';
 
 const diagnosis: Diagnosis = {
   category: 'finding',

@@ -3,7 +3,7 @@ import { isTestRequest } from '@corral/witness/kubernetes';
 import type { Roles } from '@corral/witness/kubernetes';
 import type { Evidence, Rule } from '../../classifier/rule.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { getRequests } from '../timeline.js';
+import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
 import { crashed } from './crashed.js';
 import { duplicateInFailedRun, duplicateInPassedRun } from './duplicate.js';

@@ -2,7 +2,7 @@
 import type { Roles } from '@corral/witness/kubernetes';
 import { applyRules } from '../../classifier/rule.js';
 import type { Rule } from '../../classifier/rule.js';
-import { identifySender } from '../sender.js';
+import { identifySender } from '../analysis/sender.js';
 
 const unknownSenderMessage =
   'The test and the operator share one client, so this request may come from the test code.';

@@ -1,9 +1,9 @@
 // Rules for tests that may have finished before their operator could recover.
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { createFailedRunRule } from '../failed-run.js';
-import { createPassedRunRule } from '../passed-run.js';
-import { measureLateChangesMs } from '../timeline.js';
+import { createFailedRunRule } from '../analysis/failed-run.js';
+import { createPassedRunRule } from '../analysis/passed-run.js';
+import { measureLateChangesMs } from '../analysis/timeline.js';
 
 const name = 'short-wait';
 const category = 'to-review';

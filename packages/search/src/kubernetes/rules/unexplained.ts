@@ -3,10 +3,10 @@ import type { Rule } from '../../classifier/rule.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import type { OutputLine, TestRun } from '../../runs/test-run.js';
-import { describeCrash } from '../crash.js';
-import { createFailedRunRule } from '../failed-run.js';
-import { createPassedRunRule, hasPassedAfterFault } from '../passed-run.js';
-import { findCheckTime, measureQuietMs } from '../timeline.js';
+import { describeCrash } from '../analysis/crash.js';
+import { createFailedRunRule } from '../analysis/failed-run.js';
+import { createPassedRunRule, hasPassedAfterFault } from '../analysis/passed-run.js';
+import { findCheckTime, measureQuietMs } from '../analysis/timeline.js';
 
 const name = 'unexplained';
 const category = 'to-review';

@@ -1,8 +1,8 @@
+// The test failed, and no earlier rule excuses the operator. This rule matches every failed run.
 import type { FollowUp } from '../../classifier/rule.js';
-import { createFailedRunRule } from '../failed-run.js';
-import { createPause, defaultRecoveryMs, describeNoRecovery } from '../pauses.js';
+import { createFailedRunRule } from '../analysis/failed-run.js';
+import { createPause, defaultRecoveryMs, describeNoRecovery } from '../analysis/pauses.js';
 
-/** The test failed, and no earlier rule excuses the operator. This rule matches every failed run. */
 export const wrongResult = createFailedRunRule('wrong-result', (analysis, { run }) => {
   const { pausedRun, pausedControl, longestRun, hadTime, next } = analysis;
   // The pause alone may be what fails the test, so a baseline run must be paused too.

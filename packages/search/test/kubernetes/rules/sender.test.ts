@@ -6,7 +6,7 @@ import {
   createUnattributedRule,
   createUnknownSenderRule,
 } from '../../../src/kubernetes/rules/sender.js';
-import { getRequests } from '../../../src/kubernetes/timeline.js';
+import { getRequests } from '../../../src/kubernetes/analysis/timeline.js';
 import { injectedError, reconcilerErrorLine } from '../scripted-run.js';
 import type { Script } from '../scripted-run.js';
 import {

@@ -1,7 +1,7 @@
 // Compares the objects of a faulted run with those of its baseline runs. Anything that also differs
 // between the baseline runs is ignored.
-import type { Difference } from '../classifier/outcome.js';
-import type { TestRun } from '../runs/test-run.js';
+import type { Difference } from '../../classifier/outcome.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { isMinorChange, matchLongerHistories } from './minor-changes.js';
 import { findStableWords, takeSnapshot, unset } from './objects.js';
 import type { Fields, ObjectGroup, Snapshot } from './objects.js';

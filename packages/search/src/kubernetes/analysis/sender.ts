@@ -5,10 +5,10 @@ import { injectedMark } from '@corral/witness';
 import type { RequestFault } from '@corral/witness';
 import { isSenderAmbiguous } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
-import type { Evidence, FollowUp } from '../classifier/rule.js';
-import { summarizeFailure } from '../runs/failure-summary.js';
-import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
-import type { TestRun } from '../runs/test-run.js';
+import type { Evidence, FollowUp } from '../../classifier/rule.js';
+import { summarizeFailure } from '../../runs/failure-summary.js';
+import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { getRequests } from './timeline.js';
 
 type Sender = 'operator' | 'test' | 'unknown';

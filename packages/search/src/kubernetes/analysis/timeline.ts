@@ -7,8 +7,8 @@ import {
   isBackgroundResource,
 } from '@corral/witness/kubernetes';
 import type { KubernetesRequestRecord } from '@corral/witness/kubernetes';
-import { findFaultedRequest } from '../runs/test-run.js';
-import type { TestRun } from '../runs/test-run.js';
+import { findFaultedRequest } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { listChangeTimes } from './objects.js';
 
 /**

@@ -1,8 +1,8 @@
 // Detects that an operator has crashed or stopped in a failed run.
 import { findWatchesEnd } from '@corral/witness/kubernetes';
-import { hasCrashedOutsideTest } from '../runners/output.js';
-import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
-import type { TestRun } from '../runs/test-run.js';
+import { hasCrashedOutsideTest } from '../../runners/output.js';
+import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { findCheckTime, getRequests } from './timeline.js';
 
 /** An operator counts as stopped if it had no open watch for this long before the test failed. */

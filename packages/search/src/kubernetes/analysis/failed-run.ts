@@ -1,8 +1,8 @@
 // The analysis that the rules for a failed test share. Operators converge, so a failed check does not
 // prove a bug: the test may just not have waited long enough.
-import type { Diagnosis, Evidence, FollowUp, Rule } from '../classifier/rule.js';
-import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
-import type { TestRun } from '../runs/test-run.js';
+import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
+import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { findDifferences } from './differences.js';
 import type { ObjectDifference } from './differences.js';
 import {

@@ -1,8 +1,8 @@
 // Decides how long an operator gets to recover from a fault. To give it that time, a run pauses the
 // test before its final checks.
 import type { Pause } from '@corral/witness/kubernetes';
-import { findFaultedRequest, findRetry } from '../runs/test-run.js';
-import type { TestRun } from '../runs/test-run.js';
+import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { countTestSteps, measureQuietMs } from './timeline.js';
 
 /** Informers back off for up to 5 s after two errors. */

@@ -1,6 +1,6 @@
 // Takes snapshots of a run's objects, normalized so that they can be compared between runs.
 import type { ObjectChange } from '@corral/witness/kubernetes';
-import type { TestRun } from '../runs/test-run.js';
+import type { TestRun } from '../../runs/test-run.js';
 
 type KubernetesObject = ObjectChange['object'];
 /** Replaces the random parts of object names in a text with `*`. */
