@@ -31,9 +31,7 @@ export function summarizeSearch(result: PoolResult, circumstances: Circumstances
 function measureCoverage(result: PoolResult, circumstances: Circumstances): Coverage {
   const { tests, candidates, redundant } = result.state;
   const isFaulted = ({ trials }: TestState): boolean =>
-    trials.some(
-      ({ outcome }) => outcome.tries > 0 && outcome.classification.rank !== 'test-request',
-    );
+    trials.some(({ outcome }) => !['missed', 'test-request'].includes(outcome.classification.rank));
   const withCandidates = new Set(candidates.map(({ state }) => state));
   const withRedundant = new Set(redundant.map(({ state }) => state));
   const untouched = tests.filter(
