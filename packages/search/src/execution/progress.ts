@@ -1,6 +1,7 @@
 // Prints what each run has changed in the state of a search.
 import { pluralize } from '@corral/kit';
-import type { Category, ClassifiedOutcome } from '../classifier/outcome.js';
+import type { Category, ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
+import { collectFindings } from '../findings/findings.js';
 import { categoryMarks, describeExclusion, describeFault } from '../report/wording.js';
 import type { Test } from '../runners/runner.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -33,9 +34,10 @@ export class ProgressPrinter {
     const state = search.tests.find(({ test }) => test?.id === latest?.spec.test?.id);
     if (state === undefined || state.needsBaseline) return;
     this.#printNotes(search, state);
+    const duplicates = findDuplicates(search);
     // An urgent follow-up comes next, and may change the result.
     for (const trial of state.trials)
-      if (!trial.next?.isUrgent) this.#printTrial(search, state, trial);
+      if (!trial.next?.isUrgent) this.#printTrial(search, state, trial, duplicates);
     if (state.exclusion !== undefined) {
       this.#printOnce(
         `  - excluded: ${describeExclusion(state.exclusion)}`,
@@ -46,8 +48,9 @@ export class ProgressPrinter {
 
   /** Prints the trials whose follow-ups ran out of time, so that every fault in the report has a line. */
   finish(search: SearchState): void {
+    const duplicates = findDuplicates(search);
     for (const state of search.tests) {
-      for (const trial of state.trials) this.#printTrial(search, state, trial);
+      for (const trial of state.trials) this.#printTrial(search, state, trial, duplicates);
     }
   }
 
@@ -84,12 +87,15 @@ export class ProgressPrinter {
     this.#printOnce(`${name} ${summary}; ${pluralize(faultCount, 'fault')} to try`, `plan ${name}`);
   }
 
-  #printTrial({ tests, candidates }: SearchState, state: TestState, { run, outcome }: Trial): void {
-    const { rank: category } = outcome.classification;
-    const isUnconfirmed = category === 'finding' && outcome.verdict !== 'broken';
-    const mark = categoryMarks[isUnconfirmed ? 'to-review' : category];
+  #printTrial(
+    { tests, candidates }: SearchState,
+    state: TestState,
+    { run, outcome }: Trial,
+    duplicates: ReadonlySet<Outcome>,
+  ): void {
+    const { mark, note } = describeResult(outcome, duplicates.has(outcome));
     const name = tests.length === 1 ? '' : `${getTestName(state)}: `;
-    const result = `${mark} ${name}${describeFault(outcome.failure)}${describeResult(outcome)}`;
+    const result = `${mark} ${name}${describeFault(outcome.failure)}${note}`;
     if (this.#printedResults.get(run) === result) return;
     this.#printedResults.set(run, result);
     const waitingCount = tests.filter(({ needsBaseline }) => needsBaseline).length;
@@ -111,14 +117,29 @@ export function getTestName({ test }: { readonly test: Test | undefined }): stri
   return test?.id ?? 'the command';
 }
 
-function describeResult({ classification, verdict, shown: run }: ClassifiedOutcome): string {
+/** Returns the outcomes that the report lists under a confirmed finding. */
+function findDuplicates({ tests }: SearchState): ReadonlySet<Outcome> {
+  const outcomes = tests
+    .flatMap(({ trials }) => trials.map(({ outcome }) => outcome))
+    .filter(({ classification }) => classification.rank === 'finding');
+  return new Set(collectFindings(outcomes, new Set()).findings.flatMap(({ alike }) => alike));
+}
+
+function describeResult(
+  { classification, verdict, shown: run }: ClassifiedOutcome,
+  isDuplicate: boolean,
+): { readonly mark: string; readonly note: string } {
   const { rank: category, evidence: rule } = classification;
-  if (category === 'finding')
-    return `, ${rule}${verdict === 'broken' ? '' : ', not confirmed yet'}`;
-  if (category === 'to-review') return `, ${rule}, to review`;
+  const mark = categoryMarks[category];
+  if (category === 'finding') {
+    if (verdict === 'broken') return { mark, note: `, ${rule}` };
+    if (isDuplicate) return { mark, note: `, ${rule}, same cause as an earlier finding` };
+    return { mark: categoryMarks['to-review'], note: `, ${rule}, not confirmed yet` };
+  }
+  if (category === 'to-review') return { mark, note: `, ${rule}, to review` };
   if (category === 'missed')
-    return run.code === 0 ? ', not injected' : ', the test failed before the fault';
-  return resultNotes[category] ?? '';
+    return { mark, note: run.code === 0 ? ', not injected' : ', the test failed before the fault' };
+  return { mark, note: resultNotes[category] ?? '' };
 }
 
 const resultNotes: Readonly<Partial<Record<Category, string>>> = {
