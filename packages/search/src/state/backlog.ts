@@ -1,4 +1,6 @@
 // Collects the pending faults of all tests, and removes those that would only repeat a known result.
+import type { RecordedRequest } from '@corral/witness';
+import { createCache } from './cache.js';
 import type { PlannedFault } from './run-log.js';
 import type { SearchSettings } from './settings.js';
 import { findSharedRequests } from './shared-requests.js';
@@ -23,8 +25,12 @@ export type Backlog = {
   readonly redundant: readonly Candidate[];
 };
 
-export function collectBacklog(tests: readonly TestState[], { isStrict }: SearchSettings): Backlog {
-  const sharedRequests = findSharedRequests(tests.map(({ plan }) => plan?.trace ?? []));
+const cachedSharedRequests = createCache<ReadonlySet<RecordedRequest>>();
+
+export function collectBacklog(tests: readonly TestState[], settings: SearchSettings): Backlog {
+  const { isStrict } = settings;
+  const traces = tests.flatMap(({ plan }) => (plan === undefined ? [] : [plan.trace]));
+  const sharedRequests = cachedSharedRequests(settings, traces, () => findSharedRequests(traces));
   const trials = tests.flatMap((state) => state.trials);
   const toKeys = (selected: readonly Trial[]): ReadonlySet<string> =>
     new Set(selected.map(({ planned }) => planned.key));
@@ -54,11 +60,11 @@ export function collectBacklog(tests: readonly TestState[], { isStrict }: Search
   const propagations = countBy(propagated, ({ planned }) => planned.errorClass?.byShape);
   const isRedundant = ({ planned: { errorClass } }: Candidate): boolean =>
     !isStrict && errorClass !== undefined && propagations(errorClass.byShape) >= propagationsMax;
-  const all = [...specific, ...cheapestShared.values()];
-  return {
-    candidates: all.filter((candidate) => !isRedundant(candidate)),
-    redundant: all.filter(isRedundant),
-  };
+  const candidates: Candidate[] = [];
+  const redundant: Candidate[] = [];
+  for (const candidate of specific.concat([...cheapestShared.values()]))
+    (isRedundant(candidate) ? redundant : candidates).push(candidate);
+  return { candidates, redundant };
 }
 
 /** Whether the test merely received the fault's error, or observed its effect. */

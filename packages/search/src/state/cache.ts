@@ -1,13 +1,18 @@
 // The state of a search is derived again after every run, so the expensive steps are cached.
 
-/** Returns a function that calls `compute` only if `version` has changed since its last call with `key`. */
-export function createCache<T>(): (key: object, version: unknown, compute: () => T) => T {
-  const entries = new WeakMap<object, { readonly version: unknown; readonly value: T }>();
-  return (key, version, compute) => {
+type Cache<T> = (key: object, inputs: readonly unknown[], compute: () => T) => T;
+
+/** Returns a function that calls `compute` only if one of `inputs` has changed since its last call with `key`. */
+export function createCache<T>(): Cache<T> {
+  const entries = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly value: T }>();
+  return (key, inputs, compute) => {
     const cached = entries.get(key);
-    if (cached !== undefined && cached.version === version) return cached.value;
+    const isCurrent =
+      cached?.inputs.length === inputs.length &&
+      cached.inputs.every((input, i) => input === inputs[i]);
+    if (isCurrent) return cached.value;
     const value = compute();
-    entries.set(key, { version, value });
+    entries.set(key, { inputs, value });
     return value;
   };
 }

@@ -38,7 +38,8 @@ export function deriveState(settings: SearchSettings, log: RunLog): SearchState 
   const getHistory = (test: Test | undefined): TestHistory => {
     const entries = entriesByTest.get(test?.id) ?? [];
     const last = entries.at(-1);
-    return last === undefined ? emptyHistory : cachedHistory(last, 0, () => readHistory(entries));
+    if (last === undefined) return emptyHistory;
+    return cachedHistory(last, entries, () => readHistory(entries));
   };
   const units = settings.tests.flatMap((test) =>
     expandSubtests({ test, parent: test?.parent }, getHistory, settings.selectedTest),
@@ -47,7 +48,8 @@ export function deriveState(settings: SearchSettings, log: RunLog): SearchState 
   const getState = (test: Test | undefined): TestState => {
     const history = getHistory(test);
     const derive = (): TestState => deriveTestState(test, history, testCount, settings);
-    return history === emptyHistory ? derive() : cachedTestState(history, testCount, derive);
+    const inputs = history === emptyHistory ? [] : [history, testCount, settings];
+    return cachedTestState(test ?? settings, inputs, derive);
   };
   const tests = restoreParents(units, getState);
   const isSerial = log.some(({ run }) => usesFixedAddress(run));
@@ -76,7 +78,7 @@ function restoreParents(
   units: readonly Unit[],
   getState: (test: Test | undefined) => TestState,
 ): readonly TestState[] {
-  const states = units.map((unit) => ({ ...unit, state: getState(unit.test) }));
+  const states = units.map(({ test, parent }) => ({ test, parent, state: getState(test) }));
   const failureCounts = new Map<Test | undefined, number>();
   for (const { parent, state } of states) {
     if (parent === undefined || state.exclusion?.reason !== 'fails-alone') continue;

@@ -16,8 +16,9 @@ export function findSharedRequests(
 ): ReadonlySet<RecordedRequest> {
   const traces = allTraces.filter(({ length }) => length > 0);
   const testCounts = new Map<string, number>();
-  for (const name of traces.flatMap((trace) => [...new Set(trace.map((entry) => entry.name))])) {
-    testCounts.set(name, (testCounts.get(name) ?? 0) + 1);
+  for (const trace of traces) {
+    for (const name of new Set(trace.map((entry) => entry.name)))
+      testCounts.set(name, (testCounts.get(name) ?? 0) + 1);
   }
   const threshold = Math.max(sharingTestsMin, sharingFractionMin * traces.length);
   const isSpecific = ({ name }: GeneralizedTrace[number]): boolean =>
@@ -27,7 +28,7 @@ export function findSharedRequests(
   return new Set(
     traces.flatMap((trace) => {
       const [first, last] = [trace.findIndex(isSpecific), trace.findLastIndex(isSpecific)];
-      return trace.flatMap(({ request }, i) => (i < first || i > last ? request : []));
+      return trace.filter((_, i) => i < first || i > last).map(({ request }) => request);
     }),
   );
 }

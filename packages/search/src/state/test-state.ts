@@ -60,7 +60,9 @@ export function deriveTestState(
   if (needsAnotherBaseline(history, durationMs, testCount, settings)) {
     return { ...base, needsBaseline: true };
   }
-  const plan = cachedPlan(last, baselines.length, () => planFaults(test, baselines, settings));
+  const plan = cachedPlan(last, [settings, ...baselines], () =>
+    planFaults(test, baselines, settings),
+  );
   if (plan === undefined) {
     return { ...base, needsBaseline: false, exclusion: { reason: 'fails-alone', shown: last } };
   }

@@ -66,8 +66,8 @@ export function collectTrials(
     const tallies = { all: tally, controls: countFailures(selectRuns(entries, 'control')) };
     const classifyTrial = (): Assessment => classify(planned.fault, evidence, rules, tallies);
     // Other faults matter only as probes, so they invalidate only an assessment that waits for one.
-    const version = [entries.length, baselines.length, controls.length].join();
-    const cached = cachedAssessment(first, version, classifyTrial);
+    const inputs = [settings, ...entries, ...baselines, ...controls];
+    const cached = cachedAssessment(first, inputs, classifyTrial);
     const { outcome, next } = cached.next?.purpose === 'probe' ? classifyTrial() : cached;
     const isCostly = next?.isUrgent === true || (next !== undefined && 'pause' in next);
     const isFutile =
