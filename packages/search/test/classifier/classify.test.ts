@@ -1,0 +1,80 @@
+import { expect, it } from 'vitest';
+import { classify } from '../../src/classifier/classify.js';
+import type { Assessment } from '../../src/classifier/classify.js';
+import type { Category } from '../../src/classifier/outcome.js';
+import type { Evidence, Rule } from '../../src/classifier/rule.js';
+import type { TestRun } from '../../src/index.js';
+import { parseRun } from '../support/runs.js';
+import { refusePut } from '../support/simulated-search.js';
+
+const fault = refusePut('a');
+const passed = parseRun('Put a !refused', { failure: fault });
+const failed = { ...passed, code: 1 };
+
+function createRule(category: Category): Rule {
+  return { name: `always-${category}`, check: () => ({ category, message: '' }) };
+}
+
+function assess(run: TestRun, rules: readonly Rule[], evidence?: Partial<Evidence>): Assessment {
+  const defaults = { repetitions: [], baselines: [], isSelected: false, isStrict: false };
+  return classify(fault, { run, findProbe: () => undefined, ...defaults, ...evidence }, rules, {
+    all: { total: 4, failed: 0 },
+    controls: { total: 1, failed: 0 },
+  });
+}
+
+it.each<[string, Partial<TestRun>, Category]>([
+  ['a request that was not sent', { seen: [], code: 1 }, 'missed'],
+  ['a late start without a connection', { failure: { ...fault, name: '' } }, 'missed'],
+  ['a fault that degraded to another', { failure: { ...fault, kind: 'no-leader' } }, 'missed'],
+  ['a double fault that was injected once', { failure: { ...fault, times: 2 } }, 'missed'],
+  ['a test that did not run', { result: { status: 'not-run' } }, 'missed'],
+  ['a test that skipped itself', { result: { status: 'skipped' } }, 'skipped'],
+])('has no result for %s', (_, overrides, category) => {
+  expect(assess({ ...passed, ...overrides }, [createRule('finding')])).toMatchObject({
+    outcome: { verdict: 'missed', tries: 0, classification: { rank: category } },
+    next: undefined,
+  });
+});
+
+it.each<[string, TestRun, Category[], Category, string]>([
+  ['a pass without a rule', passed, [], 'survived', 'survived'],
+  ['a failure without a rule', failed, [], 'finding', 'test-failed'],
+  ['a failure by its first rule', failed, ['expected', 'finding'], 'expected', 'always-expected'],
+  ['an undecided pass', passed, ['undecided'], 'undecided', 'always-undecided'],
+  ['an undecided failure', failed, ['undecided'], 'to-review', 'always-undecided'],
+])('classifies %s', (_, run, categories, category, rule) => {
+  const { classification } = assess(run, categories.map(createRule)).outcome;
+
+  expect(classification).toMatchObject({ rank: category, evidence: rule });
+});
+
+it.each<[Category, Category, string]>([
+  ['passed-up', 'finding', 'test-failed'],
+  ['finding', 'finding', 'always-finding'],
+])('classifies a %s failure as %s (%s) in strict mode', (diagnosed, category, rule) => {
+  const { classification } = assess(failed, [createRule(diagnosed)], { isStrict: true }).outcome;
+
+  expect(classification).toMatchObject({ rank: category, evidence: rule });
+});
+
+it('keeps the category of a failure in strict mode if the sender of the request is in doubt', () => {
+  const check = () => ({ category: 'to-review', message: '', isSenderInDoubt: true }) as const;
+
+  const { outcome } = assess(failed, [{ name: 'doubtful', check }], { isStrict: true });
+
+  expect(outcome.classification.rank).toBe('to-review');
+});
+
+it('confirms a failure by its repetitions, but does not count the held ones', () => {
+  const held = { ...failed, isHeld: true };
+
+  expect(assess(failed, [], { repetitions: [failed, failed] })).toMatchObject({
+    outcome: { verdict: 'broken', failed: 3 },
+    next: undefined,
+  });
+  expect(assess(failed, [], { repetitions: [failed, held] })).toMatchObject({
+    outcome: { verdict: 'unclear', failed: 2 },
+    next: { purpose: 'repetition' },
+  });
+});

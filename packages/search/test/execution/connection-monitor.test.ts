@@ -1,0 +1,125 @@
+// Tests what a search does until the first request arrives.
+import { expect, it } from 'vitest';
+import { getVerdict } from '../../src/index.js';
+import type { TestEnvironment } from '../../src/index.js';
+import type { Runner } from '../../src/runners/runner.js';
+import { parseRun } from '../support/runs.js';
+import { createTests, searchSuite, simulateRun, surviving } from '../support/simulated-search.js';
+
+type Scenario = {
+  readonly isPortInUse?: boolean;
+  /** Where the tests send their request. The first test sends none. */
+  readonly target?: 'default-port' | 'variable' | 'elsewhere';
+  readonly waitsForPort?: boolean;
+  /** Whether the user has specified an address. */
+  readonly hasAddress?: boolean;
+  readonly isWholeCommand?: boolean;
+};
+
+function startSearch(scenario: Scenario) {
+  const { isPortInUse, target = 'default-port', waitsForPort, hasAddress } = scenario;
+  const runs: string[] = [];
+  let [hasPort, requestCount, onListening] = [false, 0, () => {}];
+  const environment: TestEnvironment = {
+    usualPort: {
+      number: 2379,
+      isFree: () => Promise.resolve(!isPortInUse),
+      take() {
+        hasPort = !isPortInUse && !hasAddress;
+        onListening();
+        return Promise.resolve(hasPort);
+      },
+      releaseIfUnused: () => target !== 'default-port',
+    },
+    requestsSoFar: () => requestCount,
+    async run(options) {
+      const [test = 'command'] = options.invocation?.words ?? [];
+      runs.push(test);
+      if (waitsForPort && !hasPort) await new Promise<void>((resolve) => (onListening = resolve));
+      const isReachable = target === 'default-port' ? hasPort : target === 'variable';
+      const run = simulateRun({ requests: isReachable && test !== 'pure' ? 'Put a' : '' }, options);
+      requestCount = run.seen.length;
+      return run;
+    },
+  };
+  const search = searchSuite(
+    createTests('pure a b c d', () => surviving('')),
+    {
+      open: () => Promise.resolve(environment),
+      jobs: 4,
+      silenceMs: waitsForPort ? 1 : Infinity,
+      ...(scenario.isWholeCommand && { suite: undefined }),
+    },
+  );
+  return { runs, search };
+}
+
+it.each<Scenario>([{}, { isWholeCommand: true }, { waitsForPort: true }])(
+  'listens on the default port, and then runs one job at a time: %j',
+  async (scenario) => {
+    const { result, progress } = await startSearch(scenario).search;
+
+    expect(progress).toContain('now also listens on localhost:2379');
+    expect(progress).not.toContain('in parallel');
+    expect(getVerdict(result)).toBe('survived');
+  },
+);
+
+it('releases the port for parallel jobs if only the first test was silent', async () => {
+  const { progress } = await startSearch({ target: 'variable' }).search;
+
+  expect(progress).toContain('jobs in parallel');
+});
+
+it.each<Scenario>([{}, { isWholeCommand: true }, { hasAddress: true }])(
+  'stops after one run of the whole command if another program has the port: %j',
+  async (scenario) => {
+    const { runs, search } = startSearch({ ...scenario, isPortInUse: true });
+
+    await expect(search).rejects.toThrow(/port 2379 is in use.*embedded etcd/s);
+    expect(runs).toEqual(['command']);
+  },
+);
+
+it('continues although another program has the port, if the tests reach the cluster', async () => {
+  const { result } = await startSearch({ isPortInUse: true, target: 'variable' }).search;
+
+  expect(getVerdict(result)).toBe('survived');
+});
+
+it('suggests options if the default port does not help', async () => {
+  await expect(startSearch({ target: 'elsewhere' }).search).rejects.toMatchObject({
+    message: expect.stringContaining(
+      'no request reached the cluster, and the tests pass',
+    ) as string,
+    remedies: ['--port', '--env', '--kubernetes'].map(
+      (flag) => expect.stringContaining(flag) as string,
+    ),
+  });
+});
+
+it('reports a failed build, and not how to connect the tests', async () => {
+  const start = () => ({
+    invocation: { words: ['a'] },
+    read: () => ({ status: 'failed' }) as const,
+  });
+  const runner: Runner = {
+    name: 'compiled',
+    recognizes: () => true,
+    async list(_, context) {
+      await context.compile({ words: ['cc'] });
+      return [{ id: 'a', group: '', start }];
+    },
+  };
+  const output = [{ at: 0, text: 'a.go:3: syntax error' }];
+  const run = () => Promise.resolve(parseRun('', { code: 2, output }));
+  const suite = { command: ['a'], cwd: '/', env: {}, runner };
+
+  const search = searchSuite({}, { open: () => Promise.resolve({ run }), suite });
+
+  await expect(search).rejects.toMatchObject({
+    message: 'the tests failed to build, so no fault was injected',
+    remedies: ['correct the build errors, and run corral try again'],
+    details: { log: ['a.go:3: syntax error'] },
+  });
+});

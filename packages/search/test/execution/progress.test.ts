@@ -1,0 +1,69 @@
+import { expect, it } from 'vitest';
+import { renderFindings } from '../../src/index.js';
+import { listTriedRows } from '../../src/report/summary.js';
+import { formatTitle } from '../../src/report/wording.js';
+import {
+  buggyLock,
+  propagating,
+  refusePut,
+  searchCommand,
+  searchSuite,
+  surviving,
+} from '../support/simulated-search.js';
+
+it.each([1, 3])('ends with the marks and the count of the report (%i jobs)', async (jobs) => {
+  const { result, progress } = await searchSuite(
+    {
+      a: surviving('Put a\nGet a'),
+      b: propagating('Put b'),
+      c: buggyLock,
+      d: buggyLock,
+      e: ({ fault }) => ({ requests: fault ? 'Get x' : 'Put e' }),
+      f: ({ fault }) => ({ requests: 'Put f', result: fault ? { status: 'skipped' } : {} }),
+    },
+    { jobs },
+  );
+
+  const lines = progress.trimEnd().split('\n');
+  const reported = listTriedRows(result).flatMap(({ mark, outcomes }) =>
+    outcomes.map((outcome) => ({ mark, title: formatTitle(outcome) })),
+  );
+  for (const { mark, title } of reported)
+    expect(lines.findLast((line) => line.includes(title))).toContain(`${mark} ${title}`);
+  expect([reported.length, result.coverage?.tried]).toEqual([7, 7]);
+  expect(lines.at(-1)).toContain('faults: 7 tried, 0 left');
+});
+
+it('says that a fault has the same cause as a confirmed finding', async () => {
+  const { progress } = await searchSuite({ a: buggyLock, b: buggyLock });
+
+  expect(progress.match(/. \w: Txn.*(?= {3})/g)).toEqual([
+    '? a: Txn lock#1=answer-lost, own-write, not confirmed yet',
+    '✗ a: Txn lock#1=answer-lost, own-write',
+    '✗ b: Txn lock#1=answer-lost, own-write, same cause as an earlier finding',
+  ]);
+});
+
+it('prints a fault whose urgent follow-up was interrupted', async () => {
+  const next = { purpose: 'repetition', isUrgent: true } as const;
+  const check = () => ({ category: 'undecided', message: '', next }) as const;
+
+  const { progress } = await searchCommand(
+    ({ runNumber, interrupt }) => {
+      if (runNumber === 5) interrupt();
+      return false;
+    },
+    { cases: [refusePut('a')], rules: [{ name: 'waiting', check }] },
+  );
+
+  expect(progress).toContain('Put a#1=refused, undecided   (faults: 1 tried, 0 left)');
+});
+
+it('counts a fault that was not injected, as the report does', async () => {
+  const only = [refusePut('a'), refusePut('gone')];
+
+  const { result, progress } = await searchSuite({ a: surviving('Put a') }, { only });
+
+  expect(progress).toContain('Put gone#1=refused, not injected   (faults: 2 tried, 0 left)');
+  expect(renderFindings(result, [])).toContain('2 faults tried:');
+});

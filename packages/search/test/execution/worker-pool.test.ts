@@ -1,0 +1,97 @@
+// Tests parallel jobs, and test environments that fail.
+import { describe, expect, it } from 'vitest';
+import { getVerdict, renderFindings } from '../../src/index.js';
+import { renderJunit } from '../support/runs.js';
+import {
+  createTests,
+  listExclusions,
+  refusePut,
+  searchCommand,
+  searchSuite,
+  surviving,
+} from '../support/simulated-search.js';
+import type { SimulatedTest } from '../support/simulated-search.js';
+
+const names = 'a b c d e f';
+const independent = createTests(names, (key) => surviving(`Put ${key}`));
+
+function usingFixedPort(key: string): SimulatedTest {
+  return ({ isConcurrent }) =>
+    isConcurrent
+      ? { requests: '', failure: { message: 'address already in use' } }
+      : { requests: `Put ${key}` };
+}
+
+describe('jobs', () => {
+  it('run in parallel, and try each fault once', async () => {
+    const tests = createTests(names, (key) => surviving(`Put ${key}\nGet ${key}`));
+
+    const { result, faultedRuns, concurrencyMax } = await searchSuite(tests, { jobs: 4 });
+
+    expect([concurrencyMax, faultedRuns.length, result.survived.length]).toEqual([4, 12, 12]);
+  });
+
+  it('run one at a time if a test collides with itself', async () => {
+    const { result, progress } = await searchSuite(createTests(names, usingFixedPort), { jobs: 4 });
+
+    expect(progress).toMatch(
+      /one job at a time: a fails when it runs in parallel with itself\n +address already in use/,
+    );
+    expect([result.survived.length, result.missed, listExclusions(result)]).toEqual([6, [], []]);
+  });
+
+  it('pause for a later test that collides with others', async () => {
+    const tests = { ...independent, ...createTests('x y', usingFixedPort) };
+
+    const { result, progress } = await searchSuite(tests, { jobs: 4 });
+
+    expect(progress).toContain('fails when other tests run in parallel, so it runs serially');
+    expect([result.survived.length, result.missed, listExclusions(result)]).toEqual([8, [], []]);
+  });
+
+  it('run one at a time if the tests start their own servers', async () => {
+    const overrides = { hasOwnServer: true };
+    const tests = createTests(names, (key) => () => ({ requests: `Put ${key}`, overrides }));
+
+    const { result, concurrencyMax } = await searchSuite(tests, { jobs: 4 });
+
+    expect([concurrencyMax, result.survived.length]).toEqual([1, 6]);
+  });
+});
+
+describe('a test environment that fails', () => {
+  const error = new Error('no leader within 60 s');
+
+  it('leaves its fault to another job', async () => {
+    const z: SimulatedTest = ({ runNumber }) => {
+      if (runNumber === 4) throw error;
+      return { requests: 'Put z' };
+    };
+
+    const { result } = await searchSuite({ ...independent, z }, { jobs: 2 });
+
+    expect([result.problems, result.survived.length]).toEqual([[error], 7]);
+    expect(getVerdict(result)).toBe('untested');
+  });
+
+  it('is an error in every format', async () => {
+    const { result } = await searchCommand(
+      ({ fault }) => {
+        if (fault?.name === 'Put c') throw error;
+        return false;
+      },
+      { cases: ['a', 'b', 'c'].map(refusePut) },
+    );
+
+    expect(renderFindings(result, [])).toMatch(/^No result: the search was aborted: no leader/);
+    expect(renderJunit(result)).toContain('tests="4" failures="0" skipped="1" errors="1"');
+  });
+
+  it('makes the search throw if no fault has been tried', async () => {
+    const search = searchCommand(() => {
+      throw error;
+    }, {});
+
+    await expect(search).rejects.toBe(error);
+  });
+});

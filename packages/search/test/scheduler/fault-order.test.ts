@@ -1,0 +1,133 @@
+// Tests which faults a search tries, in which tests, and in what order.
+import { describe, expect, it } from 'vitest';
+import { getVerdict, renderFindings, toReportObject } from '../../src/index.js';
+import { renderJunit } from '../support/runs.js';
+import {
+  buggyLock,
+  createTests,
+  refusePut,
+  searchCommand,
+  searchSuite,
+  surviving,
+} from '../support/simulated-search.js';
+import type { SimulatedTest } from '../support/simulated-search.js';
+
+const dropKind = (run: string): string => run.replace('#1=answer-lost', '');
+
+it('tries writes before reads, spreads over the tests, and tries shared setup once and last', async () => {
+  const tests = createTests('a b c', (key) => surviving(`Delete all\nGet ${key}\nPut ${key}`, 5));
+
+  const { faultedRuns } = await searchSuite({ ...tests, idle: surviving('Delete all') });
+
+  expect(faultedRuns.map(dropKind)).toEqual([
+    'a: Put a',
+    'b: Put b',
+    'c: Put c',
+    'a: Get a',
+    'b: Get b',
+    'c: Get c',
+    'idle: Delete all',
+  ]);
+});
+
+it('visits every group before it returns to one', async () => {
+  const { runs } = await searchSuite(createTests('x.1 x.2 y.1', () => surviving('Put a')));
+
+  expect([...new Set(runs)].slice(0, 3)).toEqual(['x.1', 'y.1', 'x.2']);
+});
+
+it('tries a new request in the cheapest test that sends it', async () => {
+  const tests = { slow: surviving('Put a', 900), quick: surviving('Put a', 10) };
+
+  const { faultedRuns } = await searchSuite(tests);
+
+  expect(faultedRuns.map(dropKind)).toEqual(['quick: Put a', 'slow: Put a']);
+});
+
+it('tries a request in every test that sends it', async () => {
+  const others = createTests('a b c', () => surviving('Txn lock'));
+
+  const { result } = await searchSuite({ ...others, d: buggyLock });
+
+  expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'd' } } }]);
+});
+
+it('tries a conditional write in every test, even if it looks like shared setup', async () => {
+  const createTest =
+    (key: string): SimulatedTest =>
+    ({ fault }) => {
+      const hasBug = key === 'd' && fault?.name.startsWith('Txn') === true;
+      const retry = hasBug ? 'Txn lock if free -> condition did not hold\n' : '';
+      const requests = `Txn lock if free -> condition held\n${retry}Put ${key}`;
+      return { requests, failure: hasBug ? {} : undefined };
+    };
+
+  const { result } = await searchSuite(createTests('a b c d', createTest));
+
+  expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'd' } } }]);
+});
+
+it("recognizes shared setup whose keys start with each test's name", async () => {
+  const tests = createTests('test_ant test_bee test_cat test_dog', (name) =>
+    surviving(`Put ${name}/config\nPut ${name}/${name.slice(5)}-data`),
+  );
+
+  const { faultedRuns } = await searchSuite(tests);
+
+  expect(faultedRuns.filter((run) => run.includes('-data'))).toHaveLength(4);
+  expect(faultedRuns.filter((run) => run.includes('config'))).toHaveLength(1);
+});
+
+it('tries faults before a slow suite has had all its baseline runs', async () => {
+  const { runs } = await searchSuite(
+    createTests('a b c', (key) => surviving(`Put ${key}`, 30_000)),
+  );
+
+  expect(runs.slice(0, 3).map(dropKind)).toEqual(['a', 'a: Put a', 'b']);
+});
+
+describe('faults on similar requests', () => {
+  const selection = { cases: [refusePut('a')], similar: [refusePut('b'), refusePut('c')] };
+
+  it('get the time that is left', async () => {
+    const { result } = await searchCommand(({ fault }) => fault?.name === 'Put c', selection);
+
+    expect(result.findings).toMatchObject([{ outcome: { failure: refusePut('c') } }]);
+  });
+
+  it('wait until the findings are fixed, and the report says so', async () => {
+    const { result } = await searchCommand(({ fault }) => fault?.name === 'Put a', selection);
+
+    expect(renderFindings(result, [])).toMatch(
+      /2 faults not tried: .* once the findings are fixed/,
+    );
+  });
+
+  it('are counted and named if no time is left', async () => {
+    const { result } = await searchCommand(({ fault, interrupt }) => {
+      if (fault?.name === 'Put b') interrupt();
+      return false;
+    }, selection);
+
+    expect(getVerdict(result)).toBe('survived');
+    expect(renderFindings(result, [])).toContain('survived the 1 fault that was tried (out of 3)');
+    expect(renderJunit(result)).toContain('tests="3" failures="0" skipped="2" errors="0"');
+    expect(toReportObject(result, [])).toMatchObject({
+      similar: ['Put b#1=refused', 'Put c#1=refused'],
+    });
+  });
+});
+
+describe('a second fault in a row', () => {
+  const retrying: SimulatedTest = ({ fault }) => ({ requests: 'Put a\n'.repeat(fault ? 2 : 1) });
+
+  it.each<[string, SimulatedTest, number]>([
+    ['follows a successful retry', retrying, 1],
+    ['does not follow without a retry', surviving('Put a'), 0],
+    ['does not follow a finding', buggyLock, 0],
+  ])('%s', async (_, test, count) => {
+    const { faultedRuns } = await searchSuite({ test });
+
+    expect(faultedRuns.filter((run) => run.endsWith('=answer-lost-twice'))).toHaveLength(count);
+  });
+});

@@ -1,0 +1,85 @@
+// Tests the runs that rules ask for.
+import { describe, expect, it } from 'vitest';
+import type { FollowUp, Rule } from '../../src/classifier/rule.js';
+import { buggyLock, refusePut, searchCommand, searchSuite } from '../support/simulated-search.js';
+
+const [a, b, c] = [refusePut('a'), refusePut('b'), refusePut('c')];
+const listKeys = (runs: readonly string[]): string =>
+  runs.map((run) => /Put (\w+)/.exec(run)?.[1]).join(' ');
+
+describe('a probe', () => {
+  const probing: Rule = {
+    name: 'probing',
+    check({ run, findProbe }) {
+      if (run.failure?.name === c.name || findProbe(c) !== undefined) return undefined;
+      const next = { purpose: 'probe', fault: c, isUrgent: true } as const;
+      return { category: 'undecided', message: '', next };
+    },
+  };
+
+  it('runs once for all faults that need it, and is not reported as a fault', async () => {
+    const { result, faultedRuns, progress } = await searchCommand(
+      ({ fault }) => fault?.name === c.name,
+      { cases: [a, b], rules: [probing] },
+    );
+
+    expect(listKeys(faultedRuns)).toBe('a c b');
+    expect(result).toMatchObject({ survived: [{}, {}], findings: [], coverage: { tried: 2 } });
+    expect(progress).not.toContain('Put c');
+  });
+
+  it('does not run if its fault has already been tried', async () => {
+    const selection = { cases: [c, a], rules: [probing] };
+
+    const { result, faultedRuns } = await searchCommand(() => false, selection);
+
+    expect([listKeys(faultedRuns), result.survived.length]).toEqual(['c a', 2]);
+  });
+});
+
+it.each([
+  [true, 4],
+  [false, 12],
+])('gives up on follow-ups that miss their fault (urgent: %s)', async (isUrgent, count) => {
+  const next: FollowUp = { purpose: 'probe', fault: refusePut('gone'), isUrgent };
+  const rules: Rule[] = [
+    { name: 'x', check: () => ({ category: 'undecided', message: '', next }) },
+  ];
+
+  const { result, faultedRuns } = await searchCommand(() => false, { cases: [a], rules });
+
+  expect([faultedRuns.length, result.undecided?.length]).toEqual([1 + count, 1]);
+});
+
+it('passes a hold to the environment, and extends the timeout by it', async () => {
+  const hold = { maxMs: 5_000, until: () => true };
+  const holding: Rule = {
+    name: 'holding',
+    check: ({ repetitions }) =>
+      repetitions.some(({ isHeld }) => isHeld)
+        ? undefined
+        : { category: 'undecided', message: '', next: { purpose: 'repetition', hold } },
+  };
+  const faulted: unknown[] = [];
+
+  await searchCommand(
+    ({ fault, options }) => {
+      if (fault) faulted.push([options.hold, options.limitMs]);
+      return false;
+    },
+    { cases: [a], rules: [holding] },
+    { limitMs: 1_000 },
+  );
+
+  expect(faulted).toEqual([
+    [undefined, 1_000],
+    [hold, 6_000],
+  ]);
+});
+
+it('confirms a cause in only one of the tests that show it', async () => {
+  const { result, faultedRuns } = await searchSuite({ a: buggyLock, b: buggyLock });
+
+  expect(faultedRuns.map((run) => run[0]).join('')).toBe('aaab');
+  expect(result.findings).toMatchObject([{ alike: [{ tries: 1 }] }]);
+});

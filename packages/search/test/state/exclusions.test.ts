@@ -1,0 +1,111 @@
+// Tests which tests a search excludes, and what it does with flaky ones.
+import { describe, expect, it } from 'vitest';
+import { getVerdict, renderFindings, withAccepted } from '../../src/index.js';
+import { renderJunit } from '../support/runs.js';
+import {
+  buggyLock,
+  listExclusions,
+  refusePut,
+  searchCommand,
+  searchSuite,
+  surviving,
+} from '../support/simulated-search.js';
+import type { SimulatedTest } from '../support/simulated-search.js';
+
+const failing: SimulatedTest = () => ({ requests: 'Put a', failure: { message: 'always wrong' } });
+
+it('excludes the unsuitable tests, says why, and searches the others', async () => {
+  const { result } = await searchSuite({
+    red: failing,
+    flaky: ({ runNumber }) => ({ requests: 'Put b', failure: runNumber === 2 ? {} : undefined }),
+    retried: ({ fault }) => ({ requests: 'Put c', result: { isRetried: fault !== undefined } }),
+    skipped: () => ({ requests: '', result: { status: 'skipped' } }),
+    slow: () => ({ requests: 'Put d', failure: {}, overrides: { isHung: true } }),
+    buggyLock,
+  });
+
+  expect(listExclusions(result)).toEqual([
+    'red fails-alone',
+    'flaky flaky',
+    'retried retried',
+    'skipped skipped',
+    'slow too-slow',
+  ]);
+  expect([getVerdict(result), result.survived]).toEqual(['broken', []]);
+  expect(renderFindings(result, [])).toContain(
+    'red fails without a fault: it is broken, or depends on other tests (always wrong)\n',
+  );
+});
+
+it('excludes a test that turns out to be flaky while a failure is being confirmed', async () => {
+  const late: SimulatedTest = (context) =>
+    context.fault || context.runNumber <= 4 ? buggyLock(context) : failing(context);
+
+  const { result } = await searchSuite({ late, b: surviving('Put b') });
+
+  expect([listExclusions(result), result.findings]).toEqual([['late flaky'], []]);
+});
+
+it('excludes a test that fails three times before its fault', async () => {
+  const { result, faultedRuns } = await searchSuite({
+    a: ({ fault }) =>
+      fault ? { requests: '', failure: {} } : { requests: 'Put a\nPut b\nPut c\nPut d' },
+  });
+
+  expect([listExclusions(result), faultedRuns.length]).toEqual([['a flaky'], 3]);
+});
+
+it("keeps a failure that the runner's retries did not hide", async () => {
+  const retried: SimulatedTest = (context) => ({
+    ...buggyLock(context),
+    result: { isRetried: context.fault !== undefined },
+  });
+
+  expect(getVerdict((await searchSuite({ retried })).result)).toBe('broken');
+});
+
+it('does not report success if most tests were excluded', async () => {
+  const tests = { x: failing, y: failing, a: surviving('Put a\nPut b\nPut c') };
+
+  expect(getVerdict((await searchSuite(tests)).result)).toBe('untested');
+});
+
+describe('a command that fails without a fault', () => {
+  const race = { ...refusePut('a'), kind: 'overtaken' } as const;
+
+  it('gets only races, even if its first three runs fail', async () => {
+    const { result } = await searchCommand(
+      ({ fault, runNumber }) => fault !== undefined || runNumber < 4,
+      { cases: [refusePut('a')], races: [race] },
+    );
+
+    expect(result.findings).toMatchObject([{ outcome: { failure: race }, alike: [] }]);
+    const accepted = withAccepted(result);
+    expect(getVerdict(accepted)).toBe('survived');
+    expect(renderFindings(accepted, [])).toMatch(/^No new findings: .* 1 accepted fault\n/);
+    expect(renderJunit(accepted)).toContain('failures="0"');
+  });
+
+  it.each([
+    ['twice', []],
+    ['5 times', [race]],
+  ])('is rejected after it has failed %s, given the races %j', async (count, races) => {
+    await expect(searchCommand(() => true, { races })).rejects.toThrow(`${count} in a row`);
+  });
+});
+
+it('stops trying a reused server once two tests have needed a new one', async () => {
+  const needsNewServer: SimulatedTest = ({ options }) =>
+    options.needsNewServer === true
+      ? { requests: 'Put a' }
+      : { requests: 'Put a', failure: {}, overrides: { hasReusedServer: true } };
+
+  const { result, runs } = await searchSuite({
+    a: needsNewServer,
+    b: needsNewServer,
+    c: needsNewServer,
+  });
+
+  const baselineCounts = ['a', 'b', 'c'].map((id) => runs.filter((run) => run === id).length);
+  expect([baselineCounts, result.survived.length]).toEqual([[5, 5, 3], 3]);
+});

@@ -1,0 +1,35 @@
+// Tests how the faults of a slow test are named, given that it gets only one baseline run.
+import { expect, it } from 'vitest';
+import { searchSuite } from '../support/simulated-search.js';
+import type { SimulatedTest } from '../support/simulated-search.js';
+
+function createSlowTest(getKey: (runNumber: number) => string): SimulatedTest {
+  return ({ runNumber }) => ({
+    requests: `Put ${getKey(runNumber)}`,
+    overrides: { lengthMs: 30_000 },
+  });
+}
+
+it('assumes that a UUID in a key is random', async () => {
+  const a = createSlowTest((runNumber) => `jobs/0000000${runNumber}-aaaa-4bbb-8ccc-123456789abc`);
+
+  expect((await searchSuite({ a })).runs).toEqual(['a', 'a: Put jobs/*#1=answer-lost']);
+});
+
+it('learns from a missed fault that another key is random', async () => {
+  const a = createSlowTest((runNumber) => `jobs/${'xyz'[runNumber - 1]}`);
+
+  const { result, runs } = await searchSuite({ a });
+
+  expect(runs).toEqual(['a', 'a: Put jobs/x#1=answer-lost', 'a: Put jobs/*#1=answer-lost']);
+  expect([result.survived.length, result.missed.length]).toEqual([1, 0]);
+});
+
+it('finds a reported fault again with --only, although that makes more baseline runs', async () => {
+  const tests = { a: createSlowTest(() => 'jobs/constant1') };
+  const fault = (await searchSuite(tests)).result.survived[0]!.failure;
+
+  const { result } = await searchSuite(tests, { only: [fault], test: 'a' });
+
+  expect([fault.name, result.survived.length]).toEqual(['Put jobs/*', 1]);
+});

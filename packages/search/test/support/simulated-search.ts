@@ -1,0 +1,211 @@
+// Runs whole searches without processes: a simulated test maps its fault to its requests and its result.
+import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
+import type { RequestFault } from '@corral/witness';
+import type { SearchOptions } from '../../src/execution/options.js';
+import { etcdProtocol, formatFaultId, runSearch } from '../../src/index.js';
+import type { Findings, Protocol, RunOptions, TestRun } from '../../src/index.js';
+import type { Runner, Test, TestFailure, TestResult } from '../../src/runners/runner.js';
+import type { FaultSelection } from '../../src/state/protocol.js';
+import { parseRun } from './runs.js';
+
+export type Behavior = {
+  /** In the notation of `parseRun`. The trace ends at the fault if `failure` is `injectedError`. */
+  readonly requests: string;
+  readonly failure?: Partial<TestFailure> | undefined;
+  readonly result?: Partial<TestResult>;
+  /** Whether the run lasts until the search aborts it. */
+  readonly blocks?: boolean;
+  readonly overrides?: Partial<TestRun>;
+};
+
+export type SimulatedTest = (context: {
+  readonly fault: RequestFault | undefined;
+  /** Counts the runs of this test from 1. */
+  readonly runNumber: number;
+  /** Whether another run is in progress. */
+  readonly isConcurrent: boolean;
+  readonly options: RunOptions;
+  /** Acts like Ctrl-C. */
+  readonly interrupt: () => void;
+}) => Behavior;
+
+export type SimulationOptions = Partial<SearchOptions> & {
+  /** The kinds of etcd faults to try. Default: `answer-lost`. */
+  readonly kinds?: readonly string[];
+  /** Overrides what the etcd protocol selects. */
+  readonly selection?: Partial<FaultSelection>;
+  readonly test?: string;
+};
+
+export type Simulation = {
+  readonly result: Findings;
+  /** `TEST` for each run without a fault, and `TEST: FAULT` for the others. */
+  readonly runs: readonly string[];
+  readonly faultedRuns: readonly string[];
+  readonly progress: string;
+  readonly concurrencyMax: number;
+};
+
+export const injectedError = { kind: 'error', message: '14 UNAVAILABLE: read ECONNRESET' } as const;
+
+export function surviving(requests: string, lengthMs = 1): SimulatedTest {
+  return () => ({ requests, overrides: { lengthMs } });
+}
+
+export function propagating(requests: string): SimulatedTest {
+  return ({ fault }) => ({ requests, failure: fault && injectedError });
+}
+
+/** Retries after a lost response, and mistakes its own write for that of another client. */
+export const buggyLock: SimulatedTest = ({ fault }) =>
+  fault === undefined
+    ? { requests: 'Txn lock -> condition held' }
+    : {
+        requests: 'Txn lock -> condition held\nTxn lock -> condition did not hold',
+        failure: { message: 'no lock', file: 'lock.js', line: 7 },
+      };
+
+/** Returns one test for each of the space-separated names. */
+export function createTests(
+  names: string,
+  createTest: (name: string) => SimulatedTest,
+): Readonly<Record<string, SimulatedTest>> {
+  return Object.fromEntries(names.split(' ').map((name) => [name, createTest(name)]));
+}
+
+export function refusePut(key: string): RequestFault {
+  return { name: `Put ${key}`, count: 1, kind: 'refused' };
+}
+
+export function listExclusions({ coverage }: Findings): readonly string[] | undefined {
+  return coverage?.setAside.map(({ shown: run, reason }) => `${run.test} ${reason}`);
+}
+
+/** In `tests`, `a/b` is a subtest of `a`, `a>b` is listed instead of `a`, and `x.b` is in the group `x`. */
+export async function searchSuite(
+  tests: Readonly<Record<string, SimulatedTest>>,
+  { kinds = ['answer-lost'], selection, test, ...overrides }: SimulationOptions = {},
+): Promise<Simulation> {
+  const runs: string[] = [];
+  const runCounts = new Map<string, number>();
+  const interruption = new AbortController();
+  let [concurrency, concurrencyMax, progress] = [0, 0, ''];
+  const run = async (options: RunOptions): Promise<TestRun> => {
+    const { invocation, failure: fault, signal } = options;
+    const [id = 'command'] = invocation?.words ?? [];
+    const runNumber = (runCounts.get(id) ?? 0) + 1;
+    runCounts.set(id, runNumber);
+    runs.push(fault === undefined ? id : `${id}: ${formatFaultId(fault)}`);
+    concurrency += 1;
+    concurrencyMax = Math.max(concurrencyMax, concurrency);
+    try {
+      // Let the other jobs start their runs.
+      await setImmediate();
+      const interrupt = (): void => interruption.abort();
+      const isConcurrent = concurrency > 1;
+      const behavior = tests[id]!({ fault, runNumber, isConcurrent, options, interrupt });
+      if (behavior.blocks === true && !signal?.aborted) await once(signal!, 'abort');
+      await setImmediate();
+      return simulateRun(behavior, options);
+    } finally {
+      concurrency -= 1;
+    }
+  };
+  const runner = createRunner(Object.keys(tests));
+  const result = await runSearch({
+    protocol: createProtocol(kinds, selection),
+    open: () => Promise.resolve({ run }),
+    suite: { command: ['tests'], cwd: '/', env: {}, runner, test },
+    jobs: 1,
+    only: [],
+    timeMs: Infinity,
+    limitMs: undefined,
+    kill: undefined,
+    accepted: new Set(),
+    signal: interruption.signal,
+    say: (text) => void (progress += text),
+    ...overrides,
+  });
+  const faultedRuns = runs.filter((description) => description.includes('='));
+  return { result, runs, faultedRuns, progress, concurrencyMax };
+}
+
+/** Searches a whole command that writes the keys a, b and c. It gets only the selected faults, and no rules. */
+export function searchCommand(
+  shouldFail: (context: Parameters<SimulatedTest>[0]) => boolean,
+  selection: Partial<FaultSelection>,
+  options: SimulationOptions = {},
+): Promise<Simulation> {
+  const command: SimulatedTest = (context) => ({
+    requests: 'Put a\nPut b\nPut c',
+    failure: shouldFail(context) ? { message: context.fault?.name ?? 'wrong' } : undefined,
+  });
+  const nothing = { cases: [], similar: [], races: [], rules: [], tierOf: () => 0 };
+  const defaults = { suite: undefined, selection: { ...nothing, ...selection } };
+  return searchSuite({ command }, { ...defaults, ...options });
+}
+
+export function createProtocol(
+  kinds: readonly string[],
+  overrides?: Partial<FaultSelection>,
+): Protocol {
+  const protocol = etcdProtocol({ canLoseLeader: true });
+  const isWanted = ({ kind }: RequestFault): boolean => kinds.includes(kind);
+  return {
+    ...protocol,
+    choose(baselines, vocabulary) {
+      const selection = protocol.choose(baselines, vocabulary);
+      const cases = selection.cases.filter(isWanted);
+      return { ...selection, cases, similar: selection.similar.filter(isWanted), ...overrides };
+    },
+  };
+}
+
+/** The run's only line of output is its result, for the simulated runner to read. */
+export function simulateRun(behavior: Behavior, options: RunOptions): TestRun {
+  const { failure: fault, vocabulary } = options;
+  const failure = behavior.failure && { kind: 'assertion', message: 'wrong', ...behavior.failure };
+  const result = { status: failure ? 'failed' : 'passed', failure, ...behavior.result };
+  const run = parseRun(behavior.requests, {}, vocabulary);
+  const index = run.seen.findIndex(
+    ({ name, count }) => name === fault?.name && count === fault.count,
+  );
+  const endsAtFault = index !== -1 && behavior.failure === injectedError;
+  const requests = run.seen
+    .map((request, i) => (i === index && fault ? { ...request, failure: fault.kind } : request))
+    .slice(0, endsAtFault ? index + 1 : undefined);
+  return {
+    ...run,
+    failure: fault,
+    seen: requests,
+    output: [{ at: 0, text: JSON.stringify(result) }],
+    code: failure ? 1 : 0,
+    lengthMs: 1,
+    ...behavior.overrides,
+  };
+}
+
+function createRunner(ids: readonly string[]): Runner {
+  const tests = new Map<string, Test>();
+  const getTest = (id: string): Test => {
+    const test = tests.get(id) ?? {
+      id,
+      group: id.split('.')[0]!,
+      parent: id.includes('>') ? getTest(id.split('>')[0]!) : undefined,
+      start: () => ({
+        invocation: { words: [id] },
+        read: ({ lines }) => ({
+          ...(JSON.parse(lines[0]!) as TestResult),
+          subtests: ids.filter((other) => other.startsWith(`${id}/`)).map(getTest),
+        }),
+      }),
+    };
+    tests.set(id, test);
+    return test;
+  };
+  const listed = ids
+    .filter((id) => !id.includes('/') && !ids.some((other) => other.startsWith(`${id}>`)))
+    .map(getTest);
+  return { name: 'simulated', recognizes: () => true, list: () => Promise.resolve(listed) };
+}
