@@ -24,8 +24,10 @@ export function rejectEmptySearch(
   if (signal.aborted) return;
   const runs = tests.flatMap(({ baselines }) => baselines);
   if (!monitor.isConnected && protocol.unreachable !== undefined) {
-    if (runs.length === 0 && !monitor.hasPrintedAdvice) return monitor.printAdvice();
-    throw createNoRequestError(runs, monitor, deadline);
+    if (runs.length > 0 || monitor.hasPrintedAdvice)
+      throw createNoRequestError(runs, monitor, deadline);
+    monitor.printAdvice();
+    return;
   }
   const requests = runs.flatMap(({ code, seen }) => (code === 0 ? seen : []));
   if (kill !== undefined && !requests.some(isKillableWrite)) {

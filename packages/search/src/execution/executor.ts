@@ -34,7 +34,7 @@ export async function executeRun(
     signal: AbortSignal.any([signal, lingering.signal]),
   });
   if (signal.aborted) return undefined;
-  if (rawRun.isToRepeat === true) return executeRun(environment, spec, { protocol, signal });
+  if (rawRun.isToRepeat === true) return await executeRun(environment, spec, { protocol, signal });
   const reported = prepared?.read({ code: rawRun.code, lines: getOutputLines(rawRun) });
   // A runner mistakes the signal that kills a hung run for a crash.
   const wasKilled = rawRun.isHung && reported?.failure?.kind === 'crash';
