@@ -31,7 +31,7 @@ it('exits with 6 if the time runs out before any fault is tried', async () => {
     environment,
   });
 
-  expect(stdout).toMatch(/^No fault was tried: time ran out before the first run/);
+  expect(stdout).toMatch(/^No fault was tried: --time ran out before the first run/);
   expect(code).toBe(6);
 });
 
