@@ -73,9 +73,11 @@ describe('evaluateTrials, given the report for the fixed program', () => {
       survived,
       passedUp: propagated,
       toReview: propagated,
+      expected: propagated,
+      undecided: [fault('watch-ended')],
     });
     expect(formatTrial(trial)).toBe(
-      '1 survived; 1 to review; 1 propagated; verdict untested, exit code 6',
+      '1 survived; 1 to review; 1 propagated; 1 failed as expected; inconclusive: Put a#1=watch-ended; verdict untested, exit code 6',
     );
   });
 });

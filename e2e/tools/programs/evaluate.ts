@@ -28,12 +28,14 @@ export function isSuccess(results: readonly TrialResult[], missedMax: number): b
 }
 
 export function formatTrial(trial: Trial): string {
-  const { findingIds, survived, toReview, propagated, inconclusive, verdict, exitCode } = trial;
+  const { findingIds, survived, toReview, propagated, expected, inconclusive, verdict, exitCode } =
+    trial;
   return [
     ...findingIds,
     `${survived} survived`,
     ...(toReview === 0 ? [] : [`${toReview} to review`]),
     ...(propagated === 0 ? [] : [`${propagated} propagated`]),
+    ...(expected === 0 ? [] : [`${expected} failed as expected`]),
     ...(inconclusive.length === 0 ? [] : [`inconclusive: ${inconclusive.join(', ')}`]),
     `verdict ${verdict}, exit code ${exitCode}`,
   ].join('; ');

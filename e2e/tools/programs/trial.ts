@@ -66,6 +66,8 @@ export type Trial = {
   readonly survived: number;
   readonly toReview: number;
   readonly propagated: number;
+  /** How many faults failed a test as they would with a correct program. */
+  readonly expected: number;
   readonly verdict: string;
   /** Null if `corral try` was killed by a signal. */
   readonly exitCode: number | null;
@@ -81,7 +83,10 @@ export type Report = {
   readonly findings: readonly (Fault & { readonly alike: readonly Fault[] })[];
   readonly toReview?: readonly unknown[];
   readonly passedUp?: readonly unknown[];
+  readonly expected?: readonly unknown[];
   readonly survived: readonly unknown[];
+  readonly undecided?: readonly { readonly id: string }[];
+  readonly skipped?: readonly { readonly id: string }[];
   readonly unclear: readonly { readonly id: string }[];
   readonly missed: readonly { readonly id: string }[];
   readonly untried: readonly string[];
@@ -142,6 +147,9 @@ export function toTrial(report: Report, exitCode: number | null, time: string): 
     survived,
     toReview = [],
     passedUp = [],
+    expected = [],
+    undecided = [],
+    skipped = [],
     unclear,
     missed,
     untried,
@@ -153,9 +161,13 @@ export function toTrial(report: Report, exitCode: number | null, time: string): 
     survived: survived.length,
     toReview: toReview.length,
     propagated: passedUp.length,
+    expected: expected.length,
     verdict,
     exitCode,
-    inconclusive: [...[...unclear, ...missed].map(({ id }) => id), ...untried],
+    inconclusive: [
+      ...[...undecided, ...skipped, ...unclear, ...missed].map(({ id }) => id),
+      ...untried,
+    ],
     time,
   };
 }
