@@ -166,6 +166,6 @@ function isNextStep(
 export function coversKey({ keys = [], isV2 }: EtcdRequestRecord, key: KeyRange): boolean {
   return (
     haveCommonKeys(keys, [key]) ||
-    (isV2 === true && keys.some(({ from }) => key.from.startsWith(from)))
+    (isV2 === true && keys.some(({ from }) => key.from.startsWith(from.replace(/\/?$/, '/'))))
   );
 }

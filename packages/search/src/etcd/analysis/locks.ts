@@ -2,7 +2,7 @@
 import type { EtcdRequestRecord, KeyWrite } from '@corral/witness';
 import { hasSucceeded } from './fault-trace.js';
 
-const lockKeyPattern = /lock|mutex|claim|owner|leader|semaphore/i;
+const lockKeyPattern = /(?<![bc])lock|mutex|claim|owner|leader|semaphore/i;
 
 /** Returns the key that a request created on the condition that it did not exist yet. */
 export function getAcquiredKey(request: EtcdRequestRecord): KeyWrite | undefined {
@@ -15,6 +15,17 @@ export function getAcquiredKey(request: EtcdRequestRecord): KeyWrite | undefined
 export function looksLikeLock(request: EtcdRequestRecord): boolean {
   const write = getAcquiredKey(request);
   return write !== undefined && (write.lease !== undefined || lockKeyPattern.test(write.keys.from));
+}
+
+/** Unlike `looksLikeLock`, this also rejects a record with a TTL, whose lease nobody renews. */
+export function isLeasedLock(
+  requests: readonly EtcdRequestRecord[],
+  request: EtcdRequestRecord,
+): boolean {
+  const { lease, keys } = getAcquiredKey(request) ?? {};
+  if (lease === undefined || keys === undefined) return false;
+  const isRenewed = requests.some((other) => other.sort === 'renewal' && other.lease === lease);
+  return isRenewed || isOwnedByLease(request) || lockKeyPattern.test(keys.from);
 }
 
 /** No other client can create a key that is named after this client's lease, as in etcd's lock recipe. */

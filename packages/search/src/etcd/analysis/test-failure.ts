@@ -37,7 +37,9 @@ const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
 /** Go's etcd client logs every failed call, and a line that starts with a Go file comes from the test. */
 const foreignLogPattern = /"logger":"etcd-client"|retry_interceptor\.go|^\s+\S+\.go:\d+: /;
 const missingKeyPattern = /not.?found|no such|does ?n.t exist/i;
-const errorTypePattern = /\b(?!Assertion|Mismatch)[A-Z]\w+(Error|Exception)\b/;
+/** An assertion that shows an error's type, an error value or an HTTP server error. */
+const shownErrorPattern =
+  /\b(?!Assertion|Mismatch)[A-Z]\w+(Error|Exception)\b|\b(got|[Uu]nexpected) err|\b50[0234]\b/;
 /** Without a runner's report, an error counts as the reason for a failure only if it is this recent. */
 const finalOutputMs = 1_000;
 
@@ -54,7 +56,7 @@ export function isErrorPropagated(trace: FaultTrace): boolean {
   const isWrapped =
     failure.kind === 'error'
       ? failure.origin !== 'test'
-      : failure.kind === 'assertion' && errorTypePattern.test(failure.message);
+      : failure.kind === 'assertion' && shownErrorPattern.test(failure.message);
   if (isWrapped && hasUnhandledError(trace)) return !isReportedAsMissing(trace);
   return hasKilledTestThread(trace);
 }

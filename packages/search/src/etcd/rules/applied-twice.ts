@@ -5,21 +5,24 @@ import type { StoredKey } from '../../runs/test-run.js';
 import { findSuccessfulRetry, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 
+type Store = readonly StoredKey[];
+
 export const appliedTwice: Rule = {
   name: 'applied-twice',
   check({ run, baselines }) {
     const trace = readTrace(run);
     const { faulted } = trace;
     const retry = findAppliedRetry(trace);
-    if (run.code === 0 || !faulted || !retry || isIdempotent(faulted, retry)) return undefined;
+    if (!faulted || !retry || isIdempotent(faulted, retry)) return undefined;
     const { store } = run;
-    const key = faulted.wrote?.[0]?.from ?? '';
+    const key = faulted.writes?.[0]?.keys.from ?? '';
+    const differs = retry.writes?.[0]?.keys.from === key ? hasOtherValue : hasOtherKeyCount;
     const usualStores = baselines.flatMap((baseline) => (baseline.store ? [baseline.store] : []));
     const isDifferent =
       store !== undefined && usualStores.length > 0 && differs(key, store, usualStores);
     if (!isDifferent) return undefined;
     return {
-      category: 'finding',
+      category: run.code === 0 ? 'to-review' : 'finding',
       message:
         'The retry applied the write a second time, so the store ended up with different contents.',
       advice:
@@ -58,20 +61,18 @@ function isIdempotent(first: EtcdRequestRecord, retry: EtcdRequestRecord): boole
   return describe(first) === describe(retry);
 }
 
-/** Compares the key's value, if it is the same in all baselines, and the number of keys beside it. */
-function differs(
-  key: string,
-  store: readonly StoredKey[],
-  usualStores: readonly (readonly StoredKey[])[],
-): boolean {
-  const directory = key.slice(0, key.lastIndexOf('/') + 1);
-  const getDigest = (keys: readonly StoredKey[]) => keys.find((other) => other.key === key)?.digest;
-  const countSiblings = (keys: readonly StoredKey[]) =>
-    keys.filter((other) => other.key.startsWith(directory)).length;
+/** A value that differs among the baselines, such as a timestamp, proves nothing. */
+function hasOtherValue(key: string, store: Store, usualStores: readonly Store[]): boolean {
+  const getDigest = (keys: Store): string | undefined =>
+    keys.find((other) => other.key === key)?.digest;
   const [usualDigest, ...otherDigests] = new Set(usualStores.map(getDigest));
-  const hasStableValue = usualDigest !== undefined && otherDigests.length === 0;
-  return (
-    (hasStableValue && getDigest(store) !== usualDigest) ||
-    usualStores.every((usual) => countSiblings(usual) !== countSiblings(store))
-  );
+  const isStable = usualDigest !== undefined && otherDigests.length === 0 && usualStores.length > 1;
+  return isStable && getDigest(store) !== usualDigest;
+}
+
+function hasOtherKeyCount(key: string, store: Store, usualStores: readonly Store[]): boolean {
+  const directory = key.slice(0, key.lastIndexOf('/') + 1);
+  const countSiblings = (keys: Store): number =>
+    keys.filter((other) => other.key.startsWith(directory)).length;
+  return usualStores.every((usual) => countSiblings(usual) !== countSiblings(store));
 }

@@ -1,7 +1,7 @@
 // A watch was closed and never reopened, so the application missed a later change.
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
-import { findInBaseline, readTrace } from '../analysis/fault-trace.js';
+import { findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import {
@@ -25,6 +25,7 @@ export const deadWatch: Rule = {
     if (dead === undefined) return undefined;
     const { watch, closedAt } = dead;
     const stoppedInBaselineAt = findBaselineWatchEnd(trace, watch);
+    if (run.code === 0 && isClosedEarly(trace, stoppedInBaselineAt)) return undefined;
     const recovery = checkRecovery(evidence, {
       hasRecovered: (held) =>
         findClosedWatches(held).some(
@@ -57,4 +58,12 @@ export const deadWatch: Rule = {
 function isOneShot(trace: FaultTrace, stoppedInBaselineAt: number): boolean {
   const inBaseline = trace.faulted && findInBaseline(trace, trace.faulted);
   return stoppedInBaselineAt - (inBaseline?.at ?? 0) < oneShotMs;
+}
+
+/** Whether the baseline closes the watch right after this event, long before its test ends. */
+function isClosedEarly(trace: FaultTrace, stoppedInBaselineAt: number): boolean {
+  const { baseline } = trace.run;
+  const baselineEndAt =
+    baseline === undefined ? 0 : (findCleanupTime(baseline) ?? baseline.lengthMs);
+  return isOneShot(trace, stoppedInBaselineAt) && baselineEndAt - stoppedInBaselineAt > oneShotMs;
 }

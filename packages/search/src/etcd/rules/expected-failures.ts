@@ -28,6 +28,17 @@ export const shortWait: Rule = {
   },
 };
 
+export const reportedConflict: Rule = {
+  name: 'fault-effect',
+  check: ({ run }) =>
+    run.failure?.kind === 'overtaken' && run.result?.failure?.kind === 'error'
+      ? {
+          category: 'expected',
+          message: 'The application reported a conflict with the other request.',
+        }
+      : undefined,
+};
+
 export const expiredKeys: Rule = {
   name: 'fault-effect',
   check: ({ run }) =>

@@ -3,7 +3,7 @@ import type { Rule } from '../../classifier/rule.js';
 import { identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { appliedTwice, repeatedWrite } from './applied-twice.js';
 import { deadWatch } from './dead-watch.js';
-import { expiredKeys, injectedError, shortWait } from './expected-failures.js';
+import { expiredKeys, injectedError, reportedConflict, shortWait } from './expected-failures.js';
 import { leakedLock } from './leaked-lock.js';
 import { ignoredLeaseError, writeWithoutLease } from './lost-lease.js';
 import { lostRegistration } from './lost-registration.js';
@@ -45,6 +45,7 @@ export const etcdRules: readonly Rule[] = [
   repeatedWrite,
   wrongResult,
   // Failures without proof of harm.
+  reportedConflict,
   expiredKeys,
   shortWait,
   timedOut,

@@ -1,4 +1,5 @@
 // The application ignored that it had lost a lease.
+import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import {
@@ -8,7 +9,8 @@ import {
   identifyHandler,
   readTrace,
 } from '../analysis/fault-trace.js';
-import { getAcquiredKey } from '../analysis/locks.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
+import { findRelease, isLeasedLock } from '../analysis/locks.js';
 import { hasFailedOnResult, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** It kept writing after its lock had expired. */
@@ -19,7 +21,7 @@ export const writeWithoutLease: Rule = {
     const write = trace.requests.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
     // Losing an ordinary key with a TTL does not forbid further writes.
     const lock = trace.requests.find(
-      (request) => request.at < trace.faultStartAt && getAcquiredKey(request)?.lease !== undefined,
+      (request) => isLeasedLock(trace.requests, request) && wasHeldAtFault(trace, request),
     );
     if (run.code === 0 || write === undefined || lock === undefined) return undefined;
     // If the runner reports the lease error as the failure, the test has not seen the write do harm.
@@ -61,3 +63,11 @@ export const ignoredLeaseError: Rule = {
     };
   },
 };
+
+function wasHeldAtFault(
+  { requests, faultStartAt }: FaultTrace,
+  acquisition: EtcdRequestRecord,
+): boolean {
+  const releasedAt = findRelease(requests, acquisition)?.at ?? Infinity;
+  return acquisition.at < faultStartAt && releasedAt >= faultStartAt;
+}

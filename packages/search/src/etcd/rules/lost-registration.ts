@@ -18,7 +18,7 @@ export const lostRegistration: Rule = {
     );
     const inBaseline = put && findInBaseline(trace, put);
     const renewal = inBaseline && findRenewals(trace.baseline, inBaseline)[0];
-    if (!put || !inBaseline || !renewal || run.code === 0) return undefined;
+    if (!put || !inBaseline || !renewal) return undefined;
     const notice = findExpiryNotice(trace, put);
     const details = {
       advice:
@@ -32,7 +32,7 @@ export const lostRegistration: Rule = {
     const undecided = {
       ...details,
       category: 'undecided',
-      message: 'A key vanished with its lease, and the test failed before it was written again.',
+      message: 'A key vanished with its lease, and the test ended before it was written again.',
     } as const;
 
     // If the error of a renewal reaches the test, the test renews the lease, and nothing has to recover.
@@ -47,11 +47,11 @@ export const lostRegistration: Rule = {
       possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt),
       stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
     });
-    if (recovery.status === 'late') return slowRecovery;
+    if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
     if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
     const message =
       'The application lost the lease that kept its key alive, and never wrote the key again.';
-    return { ...details, category: 'finding', message };
+    return { ...details, category: run.code === 0 ? 'to-review' : 'finding', message };
   },
 };
 
@@ -71,7 +71,22 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
   if (notice !== undefined) return removedAt > notice.at;
   // After an injected expiry, the application cannot know before its next renewal.
   const isMissing = run.store?.every(({ key }) => key !== put.writes?.[0]?.keys.from) === true;
-  return effect !== 'lease-loss' && isMissing && removedAt > trace.testEndAt;
+  const isRemoved = removedAt <= trace.testEndAt || (run.code === 0 && removedAt < Infinity);
+  // Many tests end by deleting all keys, so only a lease that is no longer renewed explains the loss.
+  const isRenewed = findRenewals(trace.later, put).some(hasSucceeded);
+  return (
+    effect !== 'lease-loss' &&
+    isMissing &&
+    !isRemoved &&
+    !isRenewed &&
+    isRenewedLessOften(trace, put)
+  );
+}
+
+function isRenewedLessOften(trace: FaultTrace, put: EtcdRequestRecord): boolean {
+  const inBaseline = findInBaseline(trace, put);
+  const usualCount = inBaseline === undefined ? 0 : findRenewals(trace.baseline, inBaseline).length;
+  return findRenewals(trace.requests, put).filter(hasSucceeded).length < usualCount;
 }
 
 function isWrittenAgain({ later }: FaultTrace, put: EtcdRequestRecord): boolean {

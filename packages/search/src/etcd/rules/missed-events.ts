@@ -1,7 +1,7 @@
 // A watch was reopened, but not from where it had stopped, and no read made up for the gap.
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
-import { coversKey, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
+import { coversKey, findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { findClosedWatches, findUndeliveredChanges } from '../analysis/watches.js';
 import type { Change, ClosedWatch } from '../analysis/watches.js';
@@ -38,14 +38,16 @@ export const missedEvents: Rule = {
 };
 
 function isSkipped(
-  { later }: FaultTrace,
+  trace: FaultTrace,
   { replacement }: ClosedWatch,
   { key, revision }: Change,
 ): boolean {
   if (replacement === undefined) return false;
   const resumedAt = replacement.startRevision ?? (replacement.revision ?? Infinity) + 1;
-  const isRead = later.some(
+  // A failed test may have read the key itself, so then only a read that the baseline lacks counts.
+  const isRead = trace.later.some(
     (request) =>
+      (trace.run.code === 0 || findInBaseline(trace, request) === undefined) &&
       request.sort === 'read' &&
       hasSucceeded(request) &&
       coversKey(request, key) &&

@@ -2,8 +2,9 @@
 import { conditionUnmet } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { findRetry } from '../../runs/test-run.js';
-import { identifyHandler, readTrace } from '../analysis/fault-trace.js';
+import { findSuccessfulRetry, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { isOwnedByLease } from '../analysis/locks.js';
+import { isErrorPropagated } from '../analysis/test-failure.js';
 
 export const ownWrite: Rule = {
   name: 'own-write',
@@ -15,6 +16,9 @@ export const ownWrite: Rule = {
     const retry = later.findLast(({ failure }) => failure !== undefined) ?? findRetry(faulted, run);
     const isKeyGone = /^no (such key|keys deleted)$/.test(retry?.answer ?? '');
     if (retry === undefined || (retry.answer !== conditionUnmet && !isKeyGone)) return undefined;
+    // A test that goes on after the error may itself repeat the write, to provoke a conflict.
+    if (findSuccessfulRetry(trace, faulted) === undefined && isErrorPropagated(trace))
+      return undefined;
     return {
       category: 'finding',
       message: isKeyGone

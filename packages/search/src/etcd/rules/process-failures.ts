@@ -5,7 +5,12 @@ import { summarizeFailure } from '../../runs/failure-summary.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
+import {
+  findAbandonedRequest,
+  getServerError,
+  identifyHandler,
+  readTrace,
+} from '../analysis/fault-trace.js';
 import { isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** No library raises these on purpose, so they are a bug even if the fault's error is their cause. */
@@ -35,6 +40,11 @@ export const hung: Rule = {
     if (!run.isHung || run.result?.failure !== undefined) return undefined;
     const trace = readTrace(run);
     const cause = identifyHandler(trace);
+    const isRetryingLostLease = trace.later.filter((request) => getServerError(request)).length > 1;
+    if (trace.effect === 'lease-loss' && !isRetryingLostLease) {
+      const message = 'The test hung, perhaps only because it waits for a key that has expired.';
+      return { category: 'to-review', message, cause };
+    }
     // The test may be waiting for one of its own threads, which has ended with the error.
     return findAbandonedRequest(trace) !== undefined && isErrorLogged(trace)
       ? {

@@ -8,6 +8,7 @@ import {
   readTrace,
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
+import { isLeasedLock } from '../analysis/locks.js';
 import { recoveryMs, slowRecovery } from '../analysis/recovery.js';
 import { hasFailedOnResult, haveSameFailure } from '../analysis/test-failure.js';
 import { findClosedWatches } from '../analysis/watches.js';
@@ -22,6 +23,8 @@ export const wrongResult: Rule = {
   check({ run, findProbe }) {
     const trace = readTrace(run);
     if (run.code === 0) return undefined;
+    // A conflict that the application reports is the right response to a race.
+    if (trace.kind === 'overtaken' && !hasFailedOnResult(run)) return undefined;
     if (trace.effect === 'interleaving') {
       return { category: 'finding', message: 'The result was wrong, although no request failed.' };
     }
@@ -52,17 +55,32 @@ export const wrongResult: Rule = {
 
 function hadTimeToSpare(trace: FaultTrace): boolean {
   const { run, effect, faulted, later, faultStartAt, faultEndAt, testEndAt } = trace;
-  if (findAbandonedRequest(trace) !== undefined) return false;
+  // A grant whose response was lost leaves an unused lease behind, which a test may count.
+  if (
+    findAbandonedRequest(trace) !== undefined ||
+    (effect === 'error' && faulted?.name === 'LeaseGrant')
+  )
+    return false;
   if (effect === 'error')
     return ((faulted && findSuccessfulRetry(trace, faulted))?.at ?? Infinity) < testEndAt;
   const extraMs = run.lengthMs - (run.baseline?.lengthMs ?? 0) - (faultEndAt - faultStartAt);
   // A test that only notices that leased keys are gone fails without waiting for anything.
   const isLeaseLost =
     effect === 'lease-loss' || later.some(({ answer }) => answer === 'lease is gone');
-  if (isLeaseLost) return extraMs >= recoveryMs;
+  if (isLeaseLost) return extraMs >= recoveryMs && !hasGivenUp(trace);
   const reopenTimes = findClosedWatches(trace).map(
     ({ replacement }) => replacement?.at ?? faultEndAt,
   );
   const recoveredAt = Math.max(faultEndAt, later.find(hasSucceeded)?.at ?? 0, ...reopenTimes);
   return extraMs >= spareMs && testEndAt - recoveredAt >= spareMs;
+}
+
+/**
+ * After losing a lease, an application may be right to stop. It has not stopped if it has requested
+ * a new lease, or if it held a lock and did not react at all.
+ */
+function hasGivenUp({ requests, later, testEndAt }: FaultTrace): boolean {
+  const reactions = later.filter(({ sort, at }) => sort === 'write' && at < testEndAt - spareMs);
+  if (reactions.some(({ name }) => name === 'LeaseGrant')) return false;
+  return reactions.length > 0 || !requests.some((request) => isLeasedLock(requests, request));
 }
