@@ -5,7 +5,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { shellQuote } from '@corral/kit';
-import { findRealEtcds } from '@corral/kit/testing';
+import { findRealEtcds, uniqueProcessNumber } from '@corral/kit/testing';
 import { trackChild } from './child-processes.js';
 import { isLeader, waitUntilWritable, retryUntil } from './http.js';
 import type { Api } from './http.js';
@@ -92,29 +92,28 @@ export function spawnServer(
   return trackChild(spawn(program, [...args, ...flags], { stdio: 'ignore', env }));
 }
 
+const processNumber = await uniqueProcessNumber();
+let clusterCount = 0;
+
 /**
- * The second octet of all member addresses. It depends on the pid, so that concurrent runs on one
- * host are unlikely to collide.
+ * Returns the address of a member, for up to 9 members in each of 225 clusters. The third octet is
+ * 241 to 249, because the clusters of `corral up` use the lower ones for their nodes and relays.
  */
-const runOctet = 100 + (process.pid % 150);
-let networkCount = 0;
+function memberAddress(clusterIndex: number, memberNumber: number): string {
+  const lastOctet = 10 * Math.floor(clusterIndex / 9) + memberNumber;
+  return `127.${100 + processNumber}.${241 + (clusterIndex % 9)}.${lastOctet}`;
+}
 
 export class BenchCluster implements AsyncDisposable {
   readonly side: Side;
   readonly members: readonly Member[];
   readonly #options: BenchClusterOptions;
+  readonly #index = clusterCount++;
 
   constructor(options: BenchClusterOptions) {
     this.#options = options;
     this.side = options.side;
-    networkCount += 1;
-    const network = `127.${runOctet}.${networkCount}`;
-    this.members = Array.from({ length: options.members ?? 3 }, (_, i) => ({
-      name: `m${i + 1}`,
-      clientUrl: `http://${network}.${i + 1}:2379`,
-      peerUrl: `http://${network}.${i + 1}:2380`,
-      child: undefined,
-    }));
+    this.members = Array.from({ length: options.members ?? 3 }, (_, i) => this.#planMember(i + 1));
   }
 
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
@@ -134,11 +133,13 @@ export class BenchCluster implements AsyncDisposable {
   }
 
   planExtraMember(): Member {
-    const name = `m${this.members.length + 1}`;
-    const [firstMember] = this.members;
-    const host = `${new URL(firstMember?.clientUrl ?? '').hostname.slice(0, -1)}${this.members.length + 1}`;
+    return this.#planMember(this.members.length + 1);
+  }
+
+  #planMember(number: number): Member {
+    const host = memberAddress(this.#index, number);
     return {
-      name,
+      name: `m${number}`,
       clientUrl: `http://${host}:2379`,
       peerUrl: `http://${host}:2380`,
       child: undefined,
