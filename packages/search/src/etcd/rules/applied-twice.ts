@@ -13,7 +13,8 @@ export const appliedTwice: Rule = {
     const trace = readTrace(run);
     const { faulted } = trace;
     const retry = findAppliedRetry(trace);
-    if (!faulted || !retry || isIdempotent(faulted, retry)) return undefined;
+    // If the test passes, the second write may be harmless, like a gap in a sequence of numbers.
+    if (run.code === 0 || !faulted || !retry || isIdempotent(faulted, retry)) return undefined;
     const { store } = run;
     const key = faulted.writes?.[0]?.keys.from ?? '';
     const differs = retry.writes?.[0]?.keys.from === key ? hasOtherValue : hasOtherKeyCount;
@@ -22,7 +23,7 @@ export const appliedTwice: Rule = {
       store !== undefined && usualStores.length > 0 && differs(key, store, usualStores);
     if (!isDifferent) return undefined;
     return {
-      category: run.code === 0 ? 'to-review' : 'finding',
+      category: 'finding',
       message:
         'The retry applied the write a second time, so the store ended up with different contents.',
       advice:

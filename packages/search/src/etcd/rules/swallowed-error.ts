@@ -16,7 +16,7 @@ export const swallowedError: Rule = {
     const trace = readTrace(run);
     const request = findAbandonedRequest(trace);
     const isMistranslated = isReportedAsMissing(trace);
-    if (request === undefined) return undefined;
+    if (request === undefined || request.at > trace.testEndAt) return undefined;
     if (!isMistranslated && !hasFailedOnResult(run)) return undefined;
     const details = {
       advice: 'Return the error, or retry. If the fallback is deliberate, record it with --accept.',

@@ -54,4 +54,10 @@ describe('applied-twice', () => {
       'applied-twice',
     );
   });
+
+  it('accepts a gap in a sequence if the test passes', () => {
+    const { baseline, trace } = counter;
+
+    expect(judge({ baseline, trace }).verdict).toBe('survived');
+  });
 });

@@ -152,4 +152,13 @@ describe('dead-watch', () => {
       });
     });
   });
+
+  it('accepts a watch that only waited for one event, in a test that passes', () => {
+    const scripts = {
+      baseline: `${watch}\nPut config/a\n${event}\ncancel\n@10000 exit`,
+      trace: `${closed}\nGet config/a\n@10000 exit`,
+    };
+
+    expect(judge(scripts).verdict).toBe('survived');
+  });
 });

@@ -102,4 +102,22 @@ describe('leaked-lock', () => {
 
     expect(judge({ ...leak, trace, failure: wrongValue }).verdict).not.toContain('leaked-lock');
   });
+
+  it('does not take a release during the cleanup for one by the failed call', () => {
+    const trace = `${leak.trace}\nfail\ncleanup\n${release}`;
+
+    expect(judge({ ...leak, trace }).verdict).toBe('finding leaked-lock');
+  });
+
+  it('is to review if the test passes, but the lock is still in the store', () => {
+    const { baseline, trace } = leak;
+
+    expect(judge({ baseline, trace }).verdict).toBe('to-review leaked-lock');
+  });
+
+  it('does not apply to an outage, which hides an attempt to release the lock', () => {
+    const trace = `${acquire}\nGet jobs/a !unavailable`;
+
+    expect(judge({ ...leak, trace }).verdict).toBe('passed-up injected-error');
+  });
 });

@@ -98,4 +98,16 @@ describe('lost-lease', () => {
       ).toBe('expected fault-effect');
     });
   });
+
+  it.each([
+    ['a lock that was released before', `${elected}\nDelete leader/a\nPut cache/a (lease 1)`],
+    ['a record with a TTL', 'LeaseGrant\nTxn: if users/a does not exist: put users/a (lease 1)'],
+  ])('accepts a write after the lease of %s has expired', (_, setUp) => {
+    const scripts = {
+      baseline: `${setUp}\nPut jobs/a`,
+      trace: `${setUp}\nPut jobs/a !lease-expired`,
+    };
+
+    expect(judge({ ...scripts, failure: wrongValue }).verdict).toBe('expected fault-effect');
+  });
 });

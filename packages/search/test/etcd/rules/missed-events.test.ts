@@ -85,4 +85,13 @@ describe('missed-events', () => {
       expect(judge(scenario).verdict).toBe(verdict);
     });
   });
+
+  it("does not take the test's own read for a recovery", () => {
+    const scripts = {
+      baseline: `${baseline}\nB: Get config/a`,
+      trace: `${closed}\n${watch}\nB: Get config/a\n@600 fail`,
+    };
+
+    expect(judge({ ...scripts, failure: wrongValue }).verdict).toBe('finding missed-events');
+  });
 });

@@ -80,4 +80,13 @@ describe('own-write', () => {
 
     expect(judge({ ...scripts, failure: injectedError }).verdict).toBe('passed-up injected-error');
   });
+
+  it('accepts a second attempt that the test makes to provoke a conflict', () => {
+    const scripts = {
+      baseline: `${create}\n${create}\nGet users/ann`,
+      trace: `${create} !answer-lost\n${create}`,
+    };
+
+    expect(judge({ ...scripts, failure: injectedError }).verdict).toBe('passed-up injected-error');
+  });
 });

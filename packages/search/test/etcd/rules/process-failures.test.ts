@@ -86,3 +86,22 @@ describe('timed-out', () => {
     expect(judge({ ...scripts, trace, failure: timeout }).verdict).toBe('to-review timed-out');
   });
 });
+
+describe('a hung test after a lease has expired', () => {
+  const baseline = 'LeaseGrant\nPut cache/a (lease 1)';
+
+  it('is to review, because it may wait for a key that is gone', () => {
+    const scripts = {
+      baseline: `${baseline}\nGet cache/a`,
+      trace: `${baseline}\nGet cache/a !lease-expired\n@10000 exit`,
+    };
+
+    expect(judge({ ...scripts, overrides: killed }).verdict).toBe('to-review hung');
+  });
+
+  it('is a finding if the application keeps retrying with that lease', () => {
+    const trace = `${baseline} !lease-expired\nPut cache/a (lease 1)\nPut cache/a (lease 1)\n@10000 exit`;
+
+    expect(judge({ baseline, trace, overrides: killed }).verdict).toBe('finding hung');
+  });
+});

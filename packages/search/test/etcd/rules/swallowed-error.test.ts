@@ -96,4 +96,22 @@ describe('swallowed-error', () => {
       });
     });
   });
+
+  it.each(['expected 500 to equal 200', 'got error "storage failure", want "limit exceeded"'])(
+    'accepts an assertion that shows an error: %s',
+    (message) => {
+      expect(judge({ ...scenario, failure: { ...wrongValue, message } }).verdict).toBe(
+        'passed-up injected-error',
+      );
+    },
+  );
+
+  it('does not blame a request that was sent after the test had failed', () => {
+    const scripts = {
+      baseline: 'Put limits/a\ncleanup\nDelete limits/a',
+      trace: 'Put limits/a\nfail\ncleanup\nDelete limits/a !refused',
+    };
+
+    expect(judge({ ...scripts, failure: wrongValue }).verdict).not.toContain('swallowed-error');
+  });
 });

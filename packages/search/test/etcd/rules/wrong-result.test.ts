@@ -62,4 +62,45 @@ describe('wrong-result', () => {
       expect(failAt(briefMs)).toBe('expected slow-recovery');
     });
   });
+
+  it('accepts a conflict that the application reports after it was overtaken', () => {
+    const update = 'Get stock/a\nTxn: if stock/a is unchanged: put stock/a';
+    const scripts = {
+      baseline: `${update}\nB: Put stock/a`,
+      trace: `${update} -> condition did not hold !overtaken\nB: Put stock/a`,
+    };
+    const failure = { kind: 'error', origin: 'application', message: 'ConflictError' } as const;
+
+    expect(judge({ ...scripts, failure }).verdict).toBe('expected fault-effect');
+  });
+
+  it('accepts the unused lease that a retried grant leaves behind', () => {
+    const scripts = { baseline: 'LeaseGrant', trace: 'LeaseGrant !answer-lost\nLeaseGrant\nfail' };
+
+    expect(judge({ ...scripts, failure: wrongValue }).verdict).toMatch(/^expected /);
+  });
+
+  it('accepts a test that waits in vain for a key that has expired', () => {
+    const baseline = 'LeaseGrant\nPut cache/a (lease 1)\nGet cache/a';
+    const trace = `${baseline} !lease-expired\n@10000 fail`;
+
+    expect(judge({ baseline, trace, failure: wrongValue }).verdict).toBe('expected fault-effect');
+  });
+
+  it.each([
+    ['finding wrong-result', undefined],
+    ['expected wrong-result', wrongValue],
+  ])(
+    'is %s after a slow retry, depending on whether a mere delay fails the test too',
+    (verdict, failure) => {
+      const scenario = {
+        baseline: 'Get jobs/a',
+        trace: 'Get jobs/a !answer-lost\n@500 Get jobs/a\n@600 fail',
+        failure: wrongValue,
+      };
+      const probe = { trace: 'Get jobs/a !no-leader', ...(failure && { failure }) };
+
+      expect(judge({ ...scenario, probe }).verdict).toBe(verdict);
+    },
+  );
 });
