@@ -1,5 +1,6 @@
 // Prints what each run has changed in the state of a search.
 import { pluralize } from '@corral/kit';
+import { isReportable } from '../classifier/classify.js';
 import type { Category, ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
 import { collectFindings } from '../findings/findings.js';
 import { categoryMarks, describeExclusion, describeFault } from '../report/wording.js';
@@ -35,7 +36,7 @@ export class ProgressPrinter {
     if (state === undefined || state.needsBaseline) return;
     this.#printNotes(search, state);
     const duplicates = findDuplicates(search);
-    // An urgent follow-up comes next, and may change the result.
+    // Do not print a result yet if its rule is waiting for another run, which may change it.
     for (const trial of state.trials)
       if (!trial.next?.isUrgent) this.#printTrial(search, state, trial, duplicates);
     if (state.exclusion !== undefined) {
@@ -46,7 +47,7 @@ export class ProgressPrinter {
     }
   }
 
-  /** Prints the trials whose follow-ups ran out of time, so that every fault in the report has a line. */
+  /** Prints the results that are still missing or have changed, so that the lines agree with the report. */
   finish(search: SearchState): void {
     const duplicates = findDuplicates(search);
     for (const state of search.tests) {
@@ -121,7 +122,7 @@ export function getTestName({ test }: { readonly test: Test | undefined }): stri
 function findDuplicates({ tests }: SearchState): ReadonlySet<Outcome> {
   const outcomes = tests
     .flatMap(({ trials }) => trials.map(({ outcome }) => outcome))
-    .filter(({ classification }) => classification.rank === 'finding');
+    .filter(({ classification }) => isReportable(classification.rank));
   return new Set(collectFindings(outcomes, new Set()).findings.flatMap(({ alike }) => alike));
 }
 
@@ -131,11 +132,11 @@ function describeResult(
 ): { readonly mark: string; readonly note: string } {
   const { rank: category, evidence: rule } = classification;
   const mark = categoryMarks[category];
-  if (category === 'finding') {
-    if (verdict === 'broken') return { mark, note: `, ${rule}` };
-    if (isDuplicate) return { mark, note: `, ${rule}, same cause as an earlier finding` };
+  if (category === 'finding' && verdict === 'broken') return { mark, note: `, ${rule}` };
+  if (isDuplicate)
+    return { mark: categoryMarks.finding, note: `, ${rule}, same cause as an earlier finding` };
+  if (category === 'finding')
     return { mark: categoryMarks['to-review'], note: `, ${rule}, not confirmed yet` };
-  }
   if (category === 'to-review') return { mark, note: `, ${rule}, to review` };
   if (category === 'missed')
     return { mark, note: run.code === 0 ? ', not injected' : ', the test failed before the fault' };

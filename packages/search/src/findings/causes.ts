@@ -5,7 +5,7 @@ import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { maskIds } from '../runs/request-shapes.js';
 
-/** A longer value is probably a message that names the failed request, and so differs for each fault. */
+/** Longer field values are not compared. They are probably error messages, which differ for each fault. */
 const comparedValueLengthMax = 24;
 
 type Symptoms = {
@@ -14,22 +14,23 @@ type Symptoms = {
   readonly category: Category;
   readonly isConfirmedFinding: boolean;
   readonly test: string | undefined;
-  /** Undefined if the harm only shows in the objects. */
+  /** Identifies the failed check. Undefined if the test passed and only the Kubernetes objects differ. */
   readonly assertion: string | undefined;
-  /** Undefined if the objects show nothing. */
+  /** Identifies how the Kubernetes objects differ from the baseline's. Undefined if they do not. */
   readonly objects: string | undefined;
 };
 
 type Group = [ClassifiedOutcome, ...ClassifiedOutcome[]];
 
-/** If `a` is a confirmed finding, it also explains a run to review. */
+/** Whether `b` belongs in the same report entry as `a`. A confirmed finding absorbs less certain outcomes. */
 export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
   return areAlike(extractSymptoms(a), extractSymptoms(b));
 }
 
 /** Keeps the order of the outcomes, both among the groups and within each. */
 export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly Readonly<Group>[] {
-  // Likeness is not transitive, so only a group's first member and those with a named cause attract others.
+  // `areAlike` is not transitive. To keep groups from chaining, compare each outcome only with the
+  // first member of a group, and with the members whose rule names a cause.
   const anchors: { readonly symptoms: Symptoms; readonly group: Group }[] = [];
   for (const outcome of outcomes) {
     const symptoms = extractSymptoms(outcome);
@@ -43,7 +44,7 @@ export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly R
   return [...new Set(anchors.map(({ group }) => group))];
 }
 
-/** One bug leaves the same wrong objects in many tests, but two assertions of one test are two bugs. */
+/** Compares the causes, then the failed assertions within one test, then the objects across tests. */
 function areAlike(a: Symptoms, b: Symptoms): boolean {
   const canExplain = a.isConfirmedFinding || a.category === b.category;
   if (a.cause !== undefined && a.cause === b.cause && canExplain) return true;

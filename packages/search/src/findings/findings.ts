@@ -95,7 +95,7 @@ export type Findings = {
   readonly ofTest: readonly RequestFault[];
   /** The outcomes of the faults in `ofTest` that were tried. */
   readonly testRequests?: readonly Outcome[];
-  /** Whether every test that got faults is flaky. */
+  /** Whether all tests that got faults are flaky: they sometimes fail without a fault too. */
   readonly failsAlone: boolean;
   /** The errors that each ended the search in one test environment. */
   readonly problems: readonly Error[];
@@ -184,14 +184,17 @@ function groupOutcomes(
 ): readonly Finding[] {
   // The first outcome of a group represents it. If it is confirmed, it confirms the others.
   const credible = outcomes.filter(isCredible).sort((a, b) => rateEvidence(b) - rateEvidence(a));
-  // A difference in the objects that was seen once only counts next to a finding that has it, too.
+  // A change in the Kubernetes objects that was seen just once is only reported with a matching finding.
   const rare = outcomes.filter((outcome) => isSilent(outcome) && !isCredible(outcome));
   return groupByCause([...credible, ...rare])
     .filter(([first]) => isCredible(first))
     .map(([outcome, ...others]) => {
       const ranking = rankGroup(outcome);
       const alike = ranking.rank === 'finding' ? others : others.filter(isCredible);
-      const areAccepted = [outcome, ...alike].every((member) => isAccepted(accepted, member));
+      // A run to review that a finding explains needs no entry of its own.
+      const areAccepted = [outcome, ...alike]
+        .filter(({ classification }) => classification.rank === outcome.classification.rank)
+        .every((member) => isAccepted(accepted, member));
       return { outcome, alike, ranking, givesUp: false, isAccepted: areAccepted };
     });
 }
@@ -200,7 +203,7 @@ function isConfirmed({ verdict }: Outcome): boolean {
   return verdict === 'broken';
 }
 
-/** The statistics count failures, so they do not apply to a suspicious trace in a passing run. */
+/** Whether an outcome is worth reporting. A suspicious trace in a passing run needs no statistics. */
 function isCredible(outcome: Outcome): boolean {
   const isTraceOnly = outcome.shown.code === 0 && !isSilent(outcome);
   // Most differences that only one passing run shows are due to its timing.

@@ -10,6 +10,7 @@ import {
   searchSuite,
   surviving,
 } from '../support/simulated-search.js';
+import type { SimulatedTest } from '../support/simulated-search.js';
 
 it.each([1, 3])('ends with the marks and the count of the report (%i jobs)', async (jobs) => {
   const { result, progress } = await searchSuite(
@@ -66,4 +67,20 @@ it('counts a fault that was not injected, as the report does', async () => {
 
   expect(progress).toContain('Put gone#1=refused, not injected   (faults: 2 tried, 0 left)');
   expect(renderFindings(result, [])).toContain('2 faults tried:');
+});
+
+it('marks a run to review as a duplicate if the report lists it under a finding', async () => {
+  const swallow =
+    (mayIgnoreErrors: boolean): SimulatedTest =>
+    ({ fault }) => ({
+      requests: `Get users/${mayIgnoreErrors} -> found`,
+      failure: fault && { message: 'no user', file: 'a.js', line: 1, mayIgnoreErrors },
+    });
+
+  const { result, progress } = await searchSuite({ a: swallow(false), b: swallow(true) });
+
+  expect(result.toReview).toEqual([]);
+  expect(
+    progress.split('\n').findLast((line) => line.includes(' b: Get users/true#1=answer-lost')),
+  ).toMatch(/✗.*same cause/);
 });

@@ -1,8 +1,9 @@
 // How outcomes are grouped into findings and runs to review, and which verdict they lead to.
 import { describe, expect, it } from 'vitest';
 import type { Category, Classification, ClassifiedOutcome } from '../../src/classifier/outcome.js';
+import { encodeEntry, toAcceptedFault } from '../../src/findings/accepted-entries.js';
 import { haveSameCause } from '../../src/findings/causes.js';
-import { listOutcomes } from '../../src/findings/findings.js';
+import { collectFindings, listOutcomes } from '../../src/findings/findings.js';
 import type { Coverage, Finding } from '../../src/findings/findings.js';
 import { explainVerdict, getVerdict } from '../../src/findings/verdict.js';
 import { createFindings, createOutcome, parseRun } from '../support/runs.js';
@@ -56,10 +57,20 @@ describe('grouping', () => {
     expect(findings[0]?.ranking.evidence).toBe('leaked-lock');
   });
 
-  it('separates a finding from a run to review with the same cause and assertion', () => {
+  it('adds a run to review to a confirmed finding with the same cause, but not the reverse', () => {
+    const finding = failAt('a', 'A', 7, leakedLock);
     const toReview = failAt('b', 'A', 7, { ...leakedLock, rank: 'to-review' });
 
-    expect(haveSameCause(failAt('a', 'A', 7, leakedLock), toReview)).toBe(false);
+    expect(haveSameCause(finding, toReview)).toBe(true);
+    expect(haveSameCause(toReview, finding)).toBe(false);
+  });
+
+  it('keeps a finding accepted if another test has a run to review with its cause', () => {
+    const finding = failAt('a', 'A', 7, leakedLock);
+    const toReview = failAt('b', 'B', 7, { ...leakedLock, rank: 'to-review' });
+    const accepted = new Set([encodeEntry(toAcceptedFault(finding))]);
+
+    expect(getVerdict(collectFindings([finding, toReview], accepted))).toBe('survived');
   });
 
   it('separates the failures of a whole command at different lines', () => {
