@@ -10,6 +10,8 @@ import type { RunSpec } from '../state/run-log.js';
 /** How long a process may live on after its runner has finished. A failed test often leaks a thread. */
 const exitGraceMs = 500;
 const pollIntervalMs = 100;
+/** A process that a signal has killed gets this exit code plus the signal's number. */
+const signalExitCodeBase = 128;
 
 /** Returns undefined if `signal` was aborted, because a run that was cut short proves nothing. */
 export async function executeRun(
@@ -39,8 +41,9 @@ export async function executeRun(
   // A runner mistakes the signal that kills a hung run for a crash.
   const wasKilled = rawRun.isHung && reported?.failure?.kind === 'crash';
   const result = wasKilled ? { status: reported.status } : reported;
-  // The exit code of a lingering process only says that it was killed.
-  const exit = lingering.signal.aborted ? { code: 0, isHung: false } : rawRun;
+  // If Corral had to kill a process that outlived its tests, the runner's result counts instead.
+  const wasLingering = lingering.signal.aborted && rawRun.code > signalExitCodeBase;
+  const exit = wasLingering ? { code: 0, isHung: false } : rawRun;
   return {
     ...rawRun,
     code: normalizeExitCode(exit, result),

@@ -45,3 +45,17 @@ it.each<[string, Partial<TestRun>, TestResult, Partial<TestRun>]>([
 
   expect(run).toEqual(expect.objectContaining(expected));
 });
+
+it('keeps the exit code of a process that ended by itself while the store was being read', async () => {
+  const readStoreSlowly: TestEnvironment['run'] = async ({ signal }) => {
+    await once(signal!, 'abort');
+    return parseRun('', { code: 1 });
+  };
+
+  const run = await execute(readStoreSlowly, {
+    read: () => ({ status: 'passed' }),
+    hasFinished: () => true,
+  });
+
+  expect(run?.code).toBe(1);
+});
