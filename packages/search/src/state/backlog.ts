@@ -8,7 +8,7 @@ import { failedWithoutFault } from './test-history.js';
 import type { TestState } from './test-state.js';
 import type { Trial } from './trials.js';
 
-/** How often the errors of a class must be propagated before its remaining faults are skipped. */
+/** Once a kind of request has propagated an error this many times, its other faults are skipped. */
 const propagationsMax = 2;
 
 export type Candidate = {
@@ -67,10 +67,8 @@ export function collectBacklog(tests: readonly TestState[], settings: SearchSett
   return { candidates, redundant };
 }
 
-/** Whether the test merely received the fault's error, or observed its effect. */
 function isPropagated({ outcome, next }: Trial): boolean {
-  const { rank: category } = outcome.classification;
-  return next === undefined && (category === 'passed-up' || category === 'expected');
+  return next === undefined && outcome.classification.rank === 'passed-up';
 }
 
 /**
