@@ -14,6 +14,8 @@ const suitesDir = join(repoRoot, 'e2e/corpus/suites');
 const searchTimeoutMs = 400_000;
 export const testTimeoutMs = searchTimeoutMs + 20_000;
 
+const commonFlags = ['-q', '-o', 'json', '--central', '1', '--jobs', '1'];
+
 export type Search = {
   readonly suite: string;
   /** Whether to apply the suite's `fix.diff`. */
@@ -48,7 +50,7 @@ export async function trySuite(search: Search): Promise<SearchResult> {
     for (const name of ['shared', suite]) cpSync(join(suitesDir, name), cwd, { recursive: true });
     if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd });
     const flags = [
-      ...['-q', '-o', 'json', '--central', '1', '--jobs', '1'],
+      ...commonFlags,
       ...(test === undefined ? [] : ['--test', test]),
       ...(only === undefined ? [] : ['--only', only]),
     ];

@@ -64,8 +64,10 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
   const match = applyRules(rules, evidence);
   if (run.code === 0) return match ?? unmatched('survived');
   if (match?.category === 'finding' || match?.isSenderInDoubt === true) return match;
+  if (isStrict && match?.category === 'to-review' && match.proof?.length)
+    return { ...match, category: 'finding' };
   if (isStrict || match === undefined) {
-    // A rule that is still undecided may yet name the bug.
+    // Keep the run that an undecided rule has asked for, because it may yet name the bug.
     const next = match?.next?.isUrgent === true ? match.next : undefined;
     return { category: 'finding', rule: 'test-failed', message: '', next };
   }
@@ -83,7 +85,7 @@ function countOccurrences(
     const tries = 1 + repetitions.filter(({ isHeld }) => isHeld !== true).length;
     return { tries, failed: isReportable(category) ? occurrences : 0 };
   }
-  // The hold may change the test's result, so held runs only inform the rules.
+  // Holding a test back may change its result, so the statistics leave held runs out.
   const heldRuns = repetitions.filter(({ isHeld }) => isHeld === true);
   const counted = repetitions.filter(({ isHeld }) => isHeld !== true);
   const reproduces = (repetition: TestRun): boolean =>
@@ -103,7 +105,7 @@ function checkCause(
     return { verdict: run.code === 0 && category !== 'undecided' ? 'survived' : 'unclear', next };
   }
   if (next !== undefined) return { verdict: 'unclear', next };
-  // A rule that finds harm in a passing run has asked for its own repetitions.
+  // The statistics only cover failed tests. For a passing one, the rule has done its own repetitions.
   if (run.code === 0) return { verdict: 'broken', next };
   const purpose = planConfirmation(counts, controls);
   return {

@@ -22,7 +22,7 @@ const connectionAdvice: NonNullable<Protocol['unreachable']> = {
   ],
 };
 
-/** Ordered by how often each kind has exposed a bug. Among the rest, those that take seconds come last. */
+/** Faults in lower tiers are tried first. They have exposed the most bugs, and take the least time. */
 const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
   // These two are only planned with `--kill`.
   'killed-before': 1,
@@ -101,7 +101,7 @@ function getTier({ kind, name }: RequestFault, request: EtcdRequestRecord | unde
   return kind === 'answer-lost' && request?.answer !== undefined && / if /.test(name) ? 0 : tier;
 }
 
-/** A lost response and a rejected request look the same to the client. */
+/** Groups the faults that look the same to a client, such as a lost response and a rejected request. */
 function getErrorClass({ kind, times }: RequestFault): string | undefined {
   const effect = faultEffects[kind as RequestFaultKind<'etcd'>];
   if (effect === 'interleaving') return undefined;

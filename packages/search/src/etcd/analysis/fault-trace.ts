@@ -71,7 +71,7 @@ export function readTrace(run: TestRun): FaultTrace {
   };
 }
 
-/** Identifies the code that has to handle the fault. A bug there may break several rules. */
+/** Returns a key for the code that has to handle the fault. Findings with one key are reported together. */
 export function identifyHandler({ run, effect, faulted }: FaultTrace, request = faulted): string {
   return `${effect === 'outage' ? 'error' : effect} at ${getCallSite(request, run.test)}`;
 }

@@ -11,7 +11,7 @@ export function getAcquiredKey(request: EtcdRequestRecord): KeyWrite | undefined
   return isConditional && others.length === 0 && write?.isDelete === false ? write : undefined;
 }
 
-/** A conditional create may also store an ordinary record, which has no lease and another name. */
+/** Tells a lock from an ordinary record that is created conditionally: by its lease, or by its name. */
 export function looksLikeLock(request: EtcdRequestRecord): boolean {
   const write = getAcquiredKey(request);
   return write !== undefined && (write.lease !== undefined || lockKeyPattern.test(write.keys.from));
@@ -28,7 +28,7 @@ export function isLeasedLock(
   return isRenewed || isOwnedByLease(request) || lockKeyPattern.test(keys.from);
 }
 
-/** No other client can create a key that is named after this client's lease, as in etcd's lock recipe. */
+/** Whether the key is named after the client's lease, as in etcd's lock recipe. No other client uses it. */
 export function isOwnedByLease({ name }: EtcdRequestRecord): boolean {
   return name.includes('{lease}') || /^(Lock|Campaign) /.test(name);
 }

@@ -6,7 +6,7 @@ import type { FaultTrace } from './fault-trace.js';
 
 /** An application that has not recovered after this long never will. npm's `etcd3` backs off for 5 s. */
 export const recoveryMs = 5_500;
-/** A held run needs some slack, because its timing differs from the first run's. */
+/** How long a repetition holds the test back. The extra second allows for different timing. */
 const holdMs = recoveryMs + 1_000;
 /** A watch or lease that ends this close to the end of the run was still in use when the process exited. */
 const exitMs = 300;
@@ -51,7 +51,7 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
       status: hasHadTime(held, findCleanupTime(heldRun) ?? heldRun.lengthMs) ? 'never' : 'unknown',
     };
   }
-  // A request that the baseline sends too is a step of the test, not of a recovery, so it can wait.
+  // Hold the test by delaying its next request. A request belongs to the test if the baseline sends it too.
   const next = trace.later.find(
     (request) => isReadOrWrite(request) && request.at > possibleAt && request.at < trace.testEndAt,
   );

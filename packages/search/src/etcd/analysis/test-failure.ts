@@ -8,7 +8,7 @@ import type { TestRun } from '../../runs/test-run.js';
 import { findAbandonedRequest, getServerError, hasSucceeded } from './fault-trace.js';
 import type { FaultEffect, FaultTrace } from './fault-trace.js';
 
-/** A closed connection carries no message, so each client has its own wording. */
+/** How clients report a closed connection. It carries no message from etcd, so the wording varies. */
 const connectionErrors = [
   injectedMark,
   // Matches the gRPC status, but not every use of the word.
@@ -34,13 +34,18 @@ const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
   'lease-loss': matchAny(leaseErrors),
   interleaving: undefined,
 };
-/** Go's etcd client logs every failed call, and a line that starts with a Go file comes from the test. */
+/** Matches output that is not the application's: the log of Go's etcd client, and Go's `t.Log`. */
 const foreignLogPattern = /"logger":"etcd-client"|retry_interceptor\.go|^\s+\S+\.go:\d+: /;
 const missingKeyPattern = /not.?found|no such|does ?n.t exist/i;
-/** An assertion that shows an error's type, an error value or an HTTP server error. */
+/** Matches an assertion that shows an error's type or an error value. */
 const shownErrorPattern =
-  /\b(?!Assertion|Mismatch)[A-Z]\w+(Error|Exception)\b|\b(got|[Uu]nexpected) err|\b50[0234]\b/;
-/** Without a runner's report, an error counts as the reason for a failure only if it is this recent. */
+  /\b(?!Assertion|Mismatch)[A-Z]\w+(Error|Exception)\b|\b(got|[Uu]nexpected) err/;
+/** Matches an HTTP server error. A bare 500 could be any number, so the message must suggest a status. */
+const httpErrorPattern = /^(?=.*\b50[0234]\b).*(http|status|server error|\b20[0-4]\b)/is;
+const timeoutPattern = /timed? ?out|deadline.?exceeded/i;
+/** A client that passes on the error of a fault does so within this time after the fault has ended. */
+const propagationMs = 1_000;
+/** If no runner reports why a command failed, Corral looks for the error in this last part of its output. */
 const finalOutputMs = 1_000;
 
 /** Whether the test failed because the fault's error reached it, perhaps wrapped in another type. */
@@ -52,11 +57,13 @@ export function isErrorPropagated(trace: FaultTrace): boolean {
     const isRecovered = effect === 'error' && findAbandonedRequest(trace) === undefined;
     return !isRecovered && getFinalError(run).some((line) => mentionsFault(trace, line));
   }
+  if (timeoutPattern.test(failure.message) && hasWaitedAfterFault(trace)) return false;
   if (failure.message.split('\n').some((line) => mentionsFault(trace, line))) return true;
   const isWrapped =
     failure.kind === 'error'
       ? failure.origin !== 'test'
-      : failure.kind === 'assertion' && shownErrorPattern.test(failure.message);
+      : failure.kind === 'assertion' &&
+        [shownErrorPattern, httpErrorPattern].some((pattern) => pattern.test(failure.message));
   if (isWrapped && hasUnhandledError(trace)) return !isReportedAsMissing(trace);
   return hasKilledTestThread(trace);
 }
@@ -75,7 +82,7 @@ export function isErrorLogged(trace: FaultTrace): boolean {
   );
 }
 
-/** Whether the test failed on a value that it was given, in an assertion or in its own code. */
+/** Whether the test failed because of a returned value: in an assertion, or in the test's own code. */
 export function hasFailedOnResult(run: TestRun): boolean {
   const failure = run.result?.failure;
   if (failure === undefined) return !run.isHung && run.code !== 0;
@@ -104,7 +111,14 @@ function mentionsFault({ run, effect, faulted, later }: FaultTrace, line: string
   return isMatch && baselineLines.every((other) => maskIds(other) !== maskIds(line));
 }
 
-/** The last lines of a hung run are just whatever it logged last. */
+/** Whether the test went on waiting after the fault, with no request left that could time out. */
+function hasWaitedAfterFault(trace: FaultTrace): boolean {
+  const { effect, faultEndAt, testEndAt } = trace;
+  const isOver = effect === 'closed-stream' || (effect === 'outage' && !hasUnhandledError(trace));
+  return isOver && testEndAt - faultEndAt > propagationMs;
+}
+
+/** Returns the error that a command ended with. A hung run has none, whatever it logged last. */
 function getFinalError(run: TestRun): readonly string[] {
   if (run.isHung) return [];
   const lastAt = run.output.at(-1)?.at ?? 0;
@@ -127,7 +141,7 @@ function hasUnhandledError(trace: FaultTrace): boolean {
   return !hasResumed || findAbandonedRequest(trace) !== undefined;
 }
 
-/** Python tests often send a request from a thread, whose exception only shows in the output. */
+/** Whether the fault's error ended a thread of a Python test. Python only prints such an exception. */
 function hasKilledTestThread(trace: FaultTrace): boolean {
   const { file } = summarizeFailure(trace.run);
   const lines = getOutputLines(trace.run);

@@ -2,8 +2,14 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import type { StoredKey } from '../../runs/test-run.js';
-import { findSuccessfulRetry, identifyHandler, readTrace } from '../analysis/fault-trace.js';
+import {
+  coversKey,
+  findSuccessfulRetry,
+  identifyHandler,
+  readTrace,
+} from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
+import { hasFailedOnResult } from '../analysis/test-failure.js';
 
 type Store = readonly StoredKey[];
 
@@ -13,8 +19,7 @@ export const appliedTwice: Rule = {
     const trace = readTrace(run);
     const { faulted } = trace;
     const retry = findAppliedRetry(trace);
-    // If the test passes, the second write may be harmless, like a gap in a sequence of numbers.
-    if (run.code === 0 || !faulted || !retry || isIdempotent(faulted, retry)) return undefined;
+    if (!faulted || !retry || isIdempotent(faulted, retry)) return undefined;
     const { store } = run;
     const key = faulted.writes?.[0]?.keys.from ?? '';
     const differs = retry.writes?.[0]?.keys.from === key ? hasOtherValue : hasOtherKeyCount;
@@ -23,7 +28,8 @@ export const appliedTwice: Rule = {
       store !== undefined && usualStores.length > 0 && differs(key, store, usualStores);
     if (!isDifferent) return undefined;
     return {
-      category: 'finding',
+      // If the test passes, the second write may be harmless, like a gap in a sequence of numbers.
+      category: run.code === 0 ? 'undecided' : 'finding',
       message:
         'The retry applied the write a second time, so the store ended up with different contents.',
       advice:
@@ -40,12 +46,24 @@ export const repeatedWrite: Rule = {
   check({ run }) {
     const trace = readTrace(run);
     const retry = findAppliedRetry(trace);
-    if (run.code === 0 || !trace.faulted || !retry || !isIdempotent(trace.faulted, retry))
+    if (!hasFailedOnResult(run) || !trace.faulted || !retry || !isIdempotent(trace.faulted, retry))
       return undefined;
-    return {
-      category: 'expected',
-      message: 'The test noticed that a retry wrote the same value again.',
-    };
+    const isObserved = trace.requests.some(
+      (request) =>
+        (request.sort === 'watch' || (request.sort === 'read' && request.at > retry.at)) &&
+        retry.wrote?.some((key) => coversKey(request, key)),
+    );
+    return isObserved
+      ? {
+          category: 'expected',
+          message: 'The test noticed that a retry wrote the same value again.',
+        }
+      : {
+          category: 'to-review',
+          message:
+            'A retry wrote the same value again, and the test failed. It may only check the previous value or the revision in the response.',
+          cause: identifyHandler(trace),
+        };
   },
 };
 

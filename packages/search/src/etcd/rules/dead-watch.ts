@@ -1,6 +1,6 @@
 // A watch was closed and never reopened, so the application missed a later change.
 import type { Rule } from '../../classifier/rule.js';
-import { getCallSite } from '../../runs/request-shapes.js';
+import { getOperation } from '../../runs/request-shapes.js';
 import { findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -10,7 +10,7 @@ import {
   findUndeliveredChanges,
 } from '../analysis/watches.js';
 
-/** A watch that the baseline closes this soon after an event was only waiting for that event. */
+/** If the baseline closes a watch this soon after an event, the client only wanted that one event. */
 const oneShotMs = 500;
 
 export const deadWatch: Rule = {
@@ -42,7 +42,7 @@ export const deadWatch: Rule = {
         { request: watch, label: 'closed, and never reopened' },
         ...(missed === undefined ? [] : [{ request: missed, label: 'never delivered' }]),
       ],
-      cause: `resumption of ${getCallSite(watch, run.test)}`,
+      cause: `resumption of ${getOperation(watch)}`,
     };
     if (recovery.status === 'unknown') {
       if (recovery.next === undefined && isOneShot(trace, stoppedInBaselineAt)) return undefined;

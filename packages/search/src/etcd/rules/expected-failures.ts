@@ -1,6 +1,7 @@
 // Failures that a correct application causes too.
 import type { Rule } from '../../classifier/rule.js';
 import { readTrace } from '../analysis/fault-trace.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
 import { slowRecovery } from '../analysis/recovery.js';
 import { hasFailedOnResult, isErrorPropagated } from '../analysis/test-failure.js';
 
@@ -15,12 +16,14 @@ export const injectedError: Rule = {
       : undefined,
 };
 
-/** Applies once `wrong-result` has found that the test had no time to spare. */
+/** The test did not wait for the recovery. `wrong-result` has already taken the tests that waited. */
 export const shortWait: Rule = {
   name: 'slow-recovery',
   check({ run }) {
-    const { effect, faultEndAt, testEndAt } = readTrace(run);
+    const trace = readTrace(run);
+    const { effect, faultEndAt, testEndAt } = trace;
     if (run.code === 0 || effect === 'lease-loss' || effect === 'interleaving') return undefined;
+    if (effect === 'closed-stream' && hasReceivedExtraEvents(trace)) return undefined;
     const hasEndedInOutage = effect === 'outage' && testEndAt < faultEndAt + reconnectMs;
     return hasEndedInOutage || hasFailedOnResult(run)
       ? { ...slowRecovery, message: 'The test failed before the application had time to recover.' }
@@ -49,3 +52,9 @@ export const expiredKeys: Rule = {
         }
       : undefined,
 };
+
+/** Waiting longer would not help a test that has already received more events than its baseline. */
+function hasReceivedExtraEvents({ requests, baseline, testEndAt }: FaultTrace): boolean {
+  const received = requests.filter(({ answer, at }) => answer === 'delivered' && at <= testEndAt);
+  return received.length > baseline.filter(({ answer }) => answer === 'delivered').length;
+}

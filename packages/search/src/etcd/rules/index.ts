@@ -21,20 +21,20 @@ const unexplained: Rule = {
       ? undefined
       : {
           category: 'to-review',
-          message: 'The test failed with an error other than the injected one.',
+          message: 'The test failed, but not with the injected error.',
           cause: identifyHandler(readTrace(run)),
         },
 };
 
 export const etcdRules: readonly Rule[] = [
-  // Harm that the trace proves, whatever error the test reports.
+  // These come before `injectedError`, because they are bugs even if the test received the error.
   ownWrite,
   writeWithoutLease,
   leakedLock,
   noFailover,
   crashed,
   injectedError,
-  // Harm that the test has seen, or could have seen, instead of the injected error.
+  // These only apply if the injected error did not reach the test.
   ignoredLeaseError,
   lostRegistration,
   deadWatch,

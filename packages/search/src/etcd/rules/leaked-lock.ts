@@ -4,7 +4,9 @@ import type { Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import {
+  countNamed,
   findAbandonedRequest,
+  findCleanupTime,
   findInBaseline,
   hasSucceeded,
   readTrace,
@@ -34,9 +36,9 @@ export const leakedLock: Rule = {
       return isStored === true ? { ...details, category: 'to-review' } : undefined;
     }
 
-    // If a fault in the acquisition fails the test on the same line, one call sent both requests.
-    // Otherwise the test held the lock, and was aborted before it could release it.
-    if (summarizeFailure(run).line === undefined) return undefined;
+    // The lock may belong to the test, which was aborted before it could release it. To tell, fail
+    // the acquisition instead. If the test then fails on the same line, one call sent both requests.
+    if (summarizeFailure(run).line === undefined) return { ...details, category: 'to-review' };
     const fault = { name: acquisition.name, count: acquisition.count, kind: 'refused' } as const;
     const probe = findProbe(fault);
     if (probe === undefined) {
@@ -46,6 +48,7 @@ export const leakedLock: Rule = {
         next: { purpose: 'probe', fault, isUrgent: true },
       };
     }
+    if (probe.code === 0) return { ...details, category: 'to-review' };
     if (!haveSameFailure(run, probe)) return undefined;
     const message = 'One call acquired a lock, failed at a later request, and kept the lock.';
     return { ...details, category: 'finding', message };
@@ -53,11 +56,26 @@ export const leakedLock: Rule = {
 };
 
 function isUnreleasedLock(trace: FaultTrace, request: EtcdRequestRecord): boolean {
-  const { run, requests, baseline, testEndAt } = trace;
+  const { run, requests, baseline } = trace;
   if (!looksLikeLock(request) || isOwnedByLease(request) || !hasSucceeded(request)) return false;
   const inBaseline = findInBaseline(trace, request);
   if (inBaseline === undefined || findRelease(baseline, inBaseline) === undefined) return false;
-  // A release after the test has failed is part of the test's cleanup.
   const release = findRelease(requests, request);
-  return release === undefined || (run.code !== 0 && release.at > testEndAt);
+  return release === undefined || (run.code !== 0 && isCleanup(trace, release));
+}
+
+/** A request after the test has failed is either a late release, or the cleanup that the baseline has too. */
+function isCleanup(
+  { run, requests, baseline, testEndAt }: FaultTrace,
+  release: EtcdRequestRecord,
+): boolean {
+  const cleanupAt = (run.baseline && findCleanupTime(run.baseline)) ?? Infinity;
+  const countAfter = (all: readonly EtcdRequestRecord[], startAt: number): number =>
+    countNamed(
+      all.filter(({ at }) => at >= startAt),
+      release,
+    );
+  return (
+    release.at > testEndAt && countAfter(requests, testEndAt) <= countAfter(baseline, cleanupAt)
+  );
 }

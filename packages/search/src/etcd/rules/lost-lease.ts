@@ -1,5 +1,6 @@
 // The application ignored that it had lost a lease.
 import type { EtcdRequestRecord } from '@corral/witness';
+import type { Category } from '../../classifier/outcome.js';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import {
@@ -13,7 +14,10 @@ import type { FaultTrace } from '../analysis/fault-trace.js';
 import { findRelease, isLeasedLock } from '../analysis/locks.js';
 import { hasFailedOnResult, isErrorPropagated } from '../analysis/test-failure.js';
 
-/** It kept writing after its lock had expired. */
+/** A client may need this long to stop its work, once etcd has told it that its lease is gone. */
+const reactionMs = 1_000;
+
+/** The application kept writing after its lock had expired. */
 export const writeWithoutLease: Rule = {
   name: 'lost-lease',
   check({ run }) {
@@ -23,11 +27,9 @@ export const writeWithoutLease: Rule = {
     const lock = trace.requests.find(
       (request) => isLeasedLock(trace.requests, request) && wasHeldAtFault(trace, request),
     );
-    if (run.code === 0 || write === undefined || lock === undefined) return undefined;
-    // If the runner reports the lease error as the failure, the test has not seen the write do harm.
-    const isHarmVisible = run.result?.failure === undefined || !isErrorPropagated(trace);
+    if (write === undefined || lock === undefined) return undefined;
     return {
-      category: isHarmVisible ? 'finding' : 'to-review',
+      category: assessHarm(trace),
       message: `The application kept writing after it had lost its lease: ${write.text}`,
       proof: [
         { request: lock, label: 'lock acquired' },
@@ -38,7 +40,7 @@ export const writeWithoutLease: Rule = {
   },
 };
 
-/** It did not report that etcd had rejected a write because of the lease. */
+/** The application did not report that etcd had rejected a write because of the lease. */
 export const ignoredLeaseError: Rule = {
   name: 'lost-lease',
   check({ run }) {
@@ -63,6 +65,20 @@ export const ignoredLeaseError: Rule = {
     };
   },
 };
+
+function assessHarm(trace: FaultTrace): Category {
+  const { run, requests } = trace;
+  if (run.code !== 0) {
+    // If the test failed with the lease error itself, it has not shown that the write did harm.
+    return run.result?.failure === undefined || !isErrorPropagated(trace) ? 'finding' : 'to-review';
+  }
+  // Until its next renewal, even a correct client cannot know that its lease is gone.
+  const noticedAt = requests.find(({ answer }) => answer === 'lease is gone')?.at ?? Infinity;
+  const hasIgnoredNotice = requests.some(
+    ({ isAfterLeaseLoss, at }) => isAfterLeaseLoss === true && at > noticedAt + reactionMs,
+  );
+  return hasIgnoredNotice ? 'to-review' : 'undecided';
+}
 
 function wasHeldAtFault(
   { requests, faultStartAt }: FaultTrace,

@@ -13,9 +13,10 @@ export const lostRegistration: Rule = {
   check(evidence) {
     const { run, findProbe } = evidence;
     const trace = readTrace(run);
-    const put = trace.requests.find(
-      (request) => isRegistration(trace, request) && isLost(trace, request),
-    );
+    const registrations = trace.requests.filter((request) => isRegistration(trace, request));
+    const put =
+      registrations.find((request) => isLost(trace, request)) ??
+      registrations.find((request) => isLostUnnoticed(trace, request));
     const inBaseline = put && findInBaseline(trace, put);
     const renewal = inBaseline && findRenewals(trace.baseline, inBaseline)[0];
     if (!put || !inBaseline || !renewal) return undefined;
@@ -34,8 +35,10 @@ export const lostRegistration: Rule = {
       category: 'undecided',
       message: 'A key vanished with its lease, and the test ended before it was written again.',
     } as const;
+    if (!isLost(trace, put)) return undecided;
 
-    // If the error of a renewal reaches the test, the test renews the lease, and nothing has to recover.
+    // Fail a renewal to learn who renews the lease. If that error reaches the test, then the test
+    // itself does, and the application has nothing to recover.
     const fault = { name: renewal.name, count: renewal.count, kind: 'renewal-lost' } as const;
     const probe = trace.kind === 'renewal-lost' ? run : findProbe(fault);
     if (probe === undefined)
@@ -55,7 +58,7 @@ export const lostRegistration: Rule = {
   },
 };
 
-/** A conditional write is a lock or an election, which an application is right to give up. */
+/** Only an unconditional put is a registration. A conditional one is a lock, which may be given up. */
 function isRegistration(
   { faultStartAt }: FaultTrace,
   { at, name, writes = [] }: EtcdRequestRecord,
@@ -81,6 +84,13 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
     !isRenewed &&
     isRenewedLessOften(trace, put)
   );
+}
+
+/** Whether the test passed before the renewal that would have told the application about the expiry. */
+function isLostUnnoticed(trace: FaultTrace, put: EtcdRequestRecord): boolean {
+  const { run, requests, effect, faultStartAt } = trace;
+  const wasRegistered = (findRemoval(requests, put)?.at ?? Infinity) > faultStartAt;
+  return run.code === 0 && effect === 'lease-loss' && wasRegistered && !isWrittenAgain(trace, put);
 }
 
 function isRenewedLessOften(trace: FaultTrace, put: EtcdRequestRecord): boolean {

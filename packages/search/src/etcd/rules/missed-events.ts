@@ -1,6 +1,6 @@
 // A watch was reopened, but not from where it had stopped, and no read made up for the gap.
 import type { Rule } from '../../classifier/rule.js';
-import { getCallSite } from '../../runs/request-shapes.js';
+import { getOperation } from '../../runs/request-shapes.js';
 import { coversKey, findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { findClosedWatches, findUndeliveredChanges } from '../analysis/watches.js';
@@ -30,7 +30,7 @@ export const missedEvents: Rule = {
             : [{ request: change.request, label: 'never delivered' }]),
           { request: replacement, label: 'reopened after that change' },
         ],
-        cause: `resumption of ${getCallSite(watch, run.test)}`,
+        cause: `resumption of ${getOperation(watch)}`,
       };
     }
     return undefined;

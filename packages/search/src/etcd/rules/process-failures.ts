@@ -13,7 +13,7 @@ import {
 } from '../analysis/fault-trace.js';
 import { isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
 
-/** No library raises these on purpose, so they are a bug even if the fault's error is their cause. */
+/** Matches errors that no library raises on purpose. They are a bug even if the fault triggered them. */
 const programmingErrorPattern =
   /^(AttributeError|UnboundLocalError|NameError|ReferenceError|TypeError(?!: (fetch failed|terminated))|java\.lang\.NullPointerException)\b/;
 
@@ -25,8 +25,11 @@ export const crashed: Rule = {
       failure?.origin === 'application' && programmingErrorPattern.test(failure.message);
     if (!isProgrammingError && (!hasCrashed(run) || isErrorPropagated(readTrace(run))))
       return undefined;
+    // A Go test that ignores an error may go on to call a method on nil, which panics in the application.
+    const mayBeCausedByTest =
+      failure?.mayIgnoreErrors === true && /nil pointer/.test(failure.message);
     return {
-      category: 'finding',
+      category: mayBeCausedByTest ? 'to-review' : 'finding',
       message: 'The application crashed with an error other than the injected one.',
       advice: 'Check the code that handles the error of this request.',
       cause: maskIds(summarizeFailure(run).message[0] ?? ''),

@@ -6,7 +6,7 @@ import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import { hasFailedOnResult, isErrorLogged, isReportedAsMissing } from '../analysis/test-failure.js';
 
-/** A test that fails this soon after the request was waiting for the call, so no retry is pending. */
+/** If a test fails within this time after the request, the call has returned, and no retry will follow. */
 const synchronousMs = 100;
 
 export const swallowedError: Rule = {

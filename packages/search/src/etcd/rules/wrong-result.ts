@@ -13,16 +13,16 @@ import { recoveryMs, slowRecovery } from '../analysis/recovery.js';
 import { hasFailedOnResult, haveSameFailure } from '../analysis/test-failure.js';
 import { findClosedWatches } from '../analysis/watches.js';
 
-/** How much longer than its baseline a test must wait after a recovery, to have time to spare. */
+/** A test has had enough time if it waited this long after the application had recovered. */
 const spareMs = 1_000;
-/** A test that a quicker retry could upset would be flaky without faults too. */
+/** A retry that takes at least this long may fail a test that depends on timing. */
 const noticeableDelayMs = 50;
 
 export const wrongResult: Rule = {
   name: 'wrong-result',
   check({ run, findProbe }) {
     const trace = readTrace(run);
-    if (run.code === 0) return undefined;
+    if (run.code === 0 || run.result?.failure?.kind === 'timeout') return undefined;
     // A conflict that the application reports is the right response to a race.
     if (trace.kind === 'overtaken' && !hasFailedOnResult(run)) return undefined;
     if (trace.effect === 'interleaving') {
@@ -58,7 +58,7 @@ function hadTimeToSpare(trace: FaultTrace): boolean {
   // A grant whose response was lost leaves an unused lease behind, which a test may count.
   if (
     findAbandonedRequest(trace) !== undefined ||
-    (effect === 'error' && faulted?.name === 'LeaseGrant')
+    (faulted?.failure === 'answer-lost' && faulted.name === 'LeaseGrant')
   )
     return false;
   if (effect === 'error')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, judge, wrongValue } from './scenario.js';
+import { injectedError, judge, timeout, wrongValue } from './scenario.js';
 
 const update = 'Txn: if stock/tea is unchanged: put stock/tea';
 const counter = {
@@ -35,12 +35,15 @@ describe('applied-twice', () => {
   });
 
   it.each([
-    ['survived', undefined],
-    ['expected fault-effect', { ...wrongValue, message: 'expected version 1, got 2' }],
-  ])('is %s after an idempotent retry', (verdict, failure) => {
-    const trace = 'Put config/a = 1 !answer-lost\nPut config/a = 1';
+    ['passes', '', undefined, 'survived'],
+    ['reads the key and fails', 'Get config/a', wrongValue, 'expected fault-effect'],
+    ['fails without reading the key', '', wrongValue, 'to-review fault-effect'],
+    ['times out', 'Get config/a', timeout, 'to-review timed-out'],
+  ])('reports no finding after an idempotent retry if the test %s', (_, read, failure, verdict) => {
+    const baseline = `Put config/a = 1\n${read}`;
+    const trace = `Put config/a = 1 !answer-lost\n${baseline}`;
 
-    expect(judge({ baseline: 'Put config/a = 1', trace, failure }).verdict).toBe(verdict);
+    expect(judge({ baseline, trace, failure }).verdict).toBe(verdict);
   });
 
   it('does not apply if the first attempt never reached etcd', () => {
@@ -55,9 +58,9 @@ describe('applied-twice', () => {
     );
   });
 
-  it('accepts a gap in a sequence if the test passes', () => {
+  it('stays undecided if the test passes, because a gap in a sequence may be harmless', () => {
     const { baseline, trace } = counter;
 
-    expect(judge({ baseline, trace }).verdict).toBe('survived');
+    expect(judge({ baseline, trace }).verdict).toBe('undecided applied-twice');
   });
 });

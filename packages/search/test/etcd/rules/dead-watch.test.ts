@@ -161,4 +161,12 @@ describe('dead-watch', () => {
 
     expect(judge(scripts).verdict).toBe('survived');
   });
+
+  it('flags a dead watch if the application reports that its wait for an event timed out', () => {
+    const failure = { ...injectedError, message: 'TimeoutError: no update within 10 s' };
+
+    expect(judge({ baseline, trace: `${closed}\n@10000 exit`, failure }).verdict).toBe(
+      'finding dead-watch',
+    );
+  });
 });

@@ -103,10 +103,24 @@ describe('leaked-lock', () => {
     expect(judge({ ...leak, trace, failure: wrongValue }).verdict).not.toContain('leaked-lock');
   });
 
-  it('does not take a release during the cleanup for one by the failed call', () => {
+  it("flags a lock that only the test's cleanup releases", () => {
+    const baseline = `${leak.baseline}\ncleanup\n${release}`;
     const trace = `${leak.trace}\nfail\ncleanup\n${release}`;
 
-    expect(judge({ ...leak, trace }).verdict).toBe('finding leaked-lock');
+    expect(judge({ ...leak, baseline, trace }).verdict).toBe('finding leaked-lock');
+  });
+
+  it('accepts a release that arrives just after the test has failed', () => {
+    const trace = `${leak.trace}\nfail\n${release}`;
+
+    expect(judge({ ...leak, trace }).verdict).toBe('passed-up injected-error');
+  });
+
+  it.each([
+    ['the acquisition is retried', { probe: { trace: `${acquire} !refused\n${leak.baseline}` } }],
+    ['the failure has no line number', { failure: { ...injectedError, line: undefined } }],
+  ])('asks for a review if it cannot tell who held the lock, because %s', (_, overrides) => {
+    expect(judge({ ...leak, ...overrides }).verdict).toBe('to-review leaked-lock');
   });
 
   it('is to review if the test passes, but the lock is still in the store', () => {

@@ -110,4 +110,30 @@ describe('lost-lease', () => {
 
     expect(judge({ ...scripts, failure: wrongValue }).verdict).toBe('expected fault-effect');
   });
+
+  it.each([
+    ['before it could know about the expiry', 'Put jobs/a !lease-expired', 'undecided'],
+    [
+      'long after a renewal has failed',
+      'LeaseKeepAlive 1 !lease-expired\n@3000 Put jobs/a',
+      'to-review',
+    ],
+  ])('does not count a passing test as survived if the leader writes %s', (_, rest, category) => {
+    const baseline = `${elected}\nLeaseKeepAlive 1\nPut jobs/a`;
+
+    expect(judge({ baseline, trace: `${elected}\n${rest}` }).verdict).toBe(
+      `${category} lost-lease`,
+    );
+  });
+
+  it('names the rule when --strict turns a run to review into a finding', () => {
+    const scripts = {
+      baseline: `${elected}\nPut jobs/a`,
+      trace: `${elected}\nPut jobs/a !lease-expired`,
+      failure: leaseError,
+    };
+
+    expect(judge(scripts).verdict).toBe('to-review lost-lease');
+    expect(judge({ ...scripts, isStrict: true }).verdict).toBe('finding lost-lease');
+  });
 });

@@ -97,4 +97,13 @@ describe('lost-registration', () => {
       });
     });
   });
+
+  it('stays undecided if the test passes before the next renewal', () => {
+    const registered = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1\nGet config/a`;
+
+    expect(judge({ baseline: registered, trace: `${registered} !lease-expired` })).toMatchObject({
+      verdict: 'undecided lost-registration',
+      next: undefined,
+    });
+  });
 });

@@ -13,6 +13,12 @@ describe('crashed', () => {
     );
   });
 
+  it('asks for a review of a nil dereference if the test may have ignored the error', () => {
+    expect(judge({ ...scripts, failure: { ...crash, mayIgnoreErrors: true } }).verdict).toBe(
+      'to-review crashed',
+    );
+  });
+
   it.each([
     "TypeError: Cannot read properties of undefined (reading 'kvs')",
     "UnboundLocalError: cannot access local variable 'response'\nConnectionResetError: connection reset",

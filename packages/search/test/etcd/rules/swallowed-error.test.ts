@@ -114,4 +114,10 @@ describe('swallowed-error', () => {
 
     expect(judge({ ...scripts, failure: wrongValue }).verdict).not.toContain('swallowed-error');
   });
+
+  it('does not mistake every 500 for an HTTP status', () => {
+    const failure = { ...wrongValue, message: 'AssertionError: 0 != 500' };
+
+    expect(judge({ ...scenario, failure }).verdict).toBe('finding swallowed-error');
+  });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { judge, wrongValue } from './scenario.js';
+import { judge, timeout, wrongValue } from './scenario.js';
 
 describe('wrong-result', () => {
   it('flags a wrong result after a successful retry', () => {
@@ -103,4 +103,31 @@ describe('wrong-result', () => {
       expect(judge({ ...scenario, probe }).verdict).toBe(verdict);
     },
   );
+
+  it('flags a wrong result after the retry of a grant that etcd never received', () => {
+    const scripts = { baseline: 'LeaseGrant', trace: 'LeaseGrant !refused\nLeaseGrant\nfail' };
+
+    expect(judge({ ...scripts, failure: wrongValue }).verdict).toBe('finding wrong-result');
+  });
+
+  it('flags a test that waits in vain until its own deadline, long after an outage', () => {
+    const trace = 'Get jobs/a !unavailable\n@2100 Get jobs/a\n@12000 exit';
+    const failure = { ...wrongValue, message: 'no update: context deadline exceeded' };
+
+    expect(judge({ baseline: 'Get jobs/a', trace, failure }).verdict).toBe('finding wrong-result');
+  });
+
+  it("asks for a review if the runner's timeout ends a test after a process was killed", () => {
+    const scripts = { baseline: 'Put jobs/a', trace: 'Put jobs/a !killed-after\n@2000 exit' };
+
+    expect(judge({ ...scripts, failure: timeout }).verdict).toBe('to-review timed-out');
+  });
+
+  it('asks for a review if a resumed watch delivers an event twice', () => {
+    const event = 'Watch jobs: put jobs';
+    const baseline = `Watch jobs\nPut jobs\n${event}`;
+    const trace = `${baseline} !watch-ended\nWatch jobs (from 2)\n${event}\n${event}\n@1000 cleanup`;
+
+    expect(judge({ baseline, trace, failure: wrongValue }).verdict).toBe('to-review unexplained');
+  });
 });
