@@ -4,6 +4,7 @@ import os
 import re
 
 START_DIRECTORY = os.getcwd()
+STANDARD_LIBRARY = os.path.join(os.path.dirname(inspect.getfile(inspect)), "")
 TEST_FRAMEWORKS = {
     "unittest", "doctest", "mock", "testtools", "testscenarios", "fixtures", "_pytest", "pluggy",
     "flaky", "pytest_asyncio", "pytest_timeout", "runpy", "__main__", "corral_pytest_plugin",
@@ -14,6 +15,8 @@ CONTROL_FLOW_MODULES = {"asyncio", "contextlib", "threading"}
 TEST_CODE_NAME = re.compile(r"_?(tests?|testing|conftest|test_?utils?|tests?_\w+|\w+_tests?)$")
 # These exceptions of unittest, testtools and pytest end a test without failing it.
 NON_FAILURES = {"SkipTest", "TestSkipped", "_ExpectedFailure", "_ShouldStop", "Skipped", "XFailed"}
+# With these exceptions, the standard library passes on the failure of another process.
+RELAYED_ERRORS = {"CalledProcessError", "ConnectionError", "HTTPException", "URLError"}
 
 # The files that define the one test that this process runs.
 test_files = set()
@@ -39,6 +42,8 @@ def describe_failure(error, traceback, assertion_type=AssertionError):
         frames += list_frames(error.__traceback__)
     failure.update(find_location(frames))
     user_frames = [frame for frame, _ in frames if not is_framework(frame)]
+    if not class_names(error) & RELAYED_ERRORS:
+        user_frames = [frame for frame in user_frames if not is_standard_library(frame)]
     is_from_application = bool(user_frames) and not is_test_code(user_frames[-1])
     failure["kind"] = classify(error, assertion_type)
     if failure["kind"] == "assertion" and is_from_application:
@@ -137,6 +142,12 @@ def is_framework(frame):
         or "__tracebackhide__" in frame.f_globals
         or "__tracebackhide__" in frame.f_code.co_varnames
     )
+
+
+def is_standard_library(frame):
+    file = frame.f_code.co_filename
+    is_installed = "site-packages" in file or "dist-packages" in file
+    return file.startswith((STANDARD_LIBRARY, "<frozen ")) and not is_installed
 
 
 def is_test_code(frame):

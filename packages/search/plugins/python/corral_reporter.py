@@ -87,7 +87,7 @@ def report_thread_errors():
                 run()
             except Exception as error:
                 failure = describe_failure(error, error.__traceback__)
-                failure.update(kind="error", origin="application", at=now_ms())
+                failure["at"] = now_ms()
                 emit("thread-error", failure=failure)
                 raise
             finally:

@@ -9,6 +9,7 @@ def save(step):
     if step == 1: raise OSError("first request")
     raise OSError("second request")
 def check_invariant(): assert False, "corrupt"
+def parse(): __import__('json').loads(None)
 async def save_async(): save(1)
 `;
 
@@ -66,8 +67,34 @@ class T(unittest.IsolatedAsyncioTestCase):
     const error = { kind: 'error', origin: 'application' };
     expect(await runTests(source)).toMatchObject({
       test_raises: { failure: { ...error, line: findLine(source, 'raises') } },
-      test_times_out: { failure: { ...error, line: findLine(source, 'wait') } },
+      test_times_out: {
+        failure: { kind: 'error', origin: 'test', line: findLine(source, 'wait') },
+      },
       test_asserts: { failure: { kind: 'assertion', line: findLine(source, 'asserts') } },
+    });
+  });
+
+  it.runIf(hasRunner)('in the standard library comes from the code that called it', async () => {
+    const source = `
+import json, os, queue, signal, subprocess, threading, unittest, app
+class T(unittest.TestCase):
+    def test_waits(self): queue.Queue().get(timeout=0)
+    def test_parses(self): json.loads(app.load("a"))
+    def test_application_parses(self): app.parse()
+    def test_runs_application(self): subprocess.check_call("false")
+    def test_thread_waits(self):
+        thread = threading.Thread(target=lambda: queue.Queue().get(timeout=0))
+        thread.start()
+        thread.join()
+        os.kill(os.getpid(), signal.SIGTERM)
+`;
+    const from = (origin: string): object => ({ failure: { kind: 'error', origin } });
+    expect(await runTests(source)).toMatchObject({
+      test_waits: from('test'),
+      test_parses: from('test'),
+      test_application_parses: from('application'),
+      test_runs_application: from('application'),
+      test_thread_waits: from('test'),
     });
   });
 
