@@ -176,6 +176,21 @@ describe('the kind of a failed check', () => {
   });
 
   it.each([
+    ['assertion', 'select {\ncase <-ctx.Done():\n\tt.Fatalf("no event: %v", ctx.Err())'],
+    ['assertion', 'if err := waitCtx.Err(); err != nil {\n\tt.Fatalf("no event: %v", err)'],
+    ['assertion', 'require.NoError(t, ctx.Err())'],
+    ['error', 'select {\ncase <-session.Done():\n\tt.Fatalf("no event: %v", session.Err())'],
+    ['error', 'for ctx.Err() == nil {\n\tmust(t, put(ctx))'],
+  ])('is %s for an expired context in %j', (kind, code) => {
+    const output = [
+      entry(code.split('\n').length + 1, 'no event: context deadline exceeded'),
+      failLine,
+    ];
+
+    expect(readFailure(code, output)?.kind).toBe(kind);
+  });
+
+  it.each([
     [
       'error',
       'c.Assert(err, IsNil)',

@@ -25,6 +25,8 @@ const errorArgument = new RegExp(
 const errorCondition = new RegExp(
   String.raw`\b(?:if|case) (?:.*[; ])?(?:${errorValue}) ([!=])= nil(?: && [^|{]*)? ?[{:]`,
 );
+/** Matches code that reports the end of the test's own context. */
+const expiredContext = /(?:ctx|context)\w*(?:\(\))?\.(?:Err\(\)(?! == nil)|Done\(\):)/i;
 const expectsNoError =
   /\bExpect\(.*\.(?:(?:NotTo|ToNot|ShouldNot)\((?:\w+\.)?HaveOccurred|(?:To|Should)\((?:\w+\.)?Succeed)\(/;
 /** The messages of testify and Gomega for an unexpected error. */
@@ -66,6 +68,7 @@ export function classifyCheck(
 function isErrorReport(line: SourceLine | undefined, message: string, roots: SourceRoots): boolean {
   // Gomega's Eventually and Consistently assert on a state, even if they quote an error.
   if (/^(?:Timed out|Failed) after [\d.]+s\./m.test(message)) return false;
+  if (line !== undefined && expiredContext.test(readCheck(line))) return false;
   if (errorMessages.some((pattern) => pattern.test(message))) return true;
   if (line === undefined) return false;
   const calls = findLikelyCalls(line, message, roots);
@@ -125,6 +128,11 @@ function reportsError(line: SourceLine, message: string): boolean {
   // Other values may be nil too. The last argument is printed last.
   const isLastArgument = argument[1] !== undefined;
   return !(isLastArgument ? /<nil>\W*$/ : /<nil>/).test(actual);
+}
+
+/** Returns the first line of a statement, together with the condition that leads to it. */
+function readCheck(line: SourceLine): string {
+  return `${findCondition(line)}\n${line.code[line.index]}`;
 }
 
 /** Returns the line that opens the innermost block around a statement. */
