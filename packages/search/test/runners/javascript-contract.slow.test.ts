@@ -81,6 +81,23 @@ describe.each(runnerCases)('$runner.name', (runnerCase) => {
     });
   });
 
+  it('attributes errors of test helpers, and of built-in modules, to their caller', async () => {
+    const project = createProject({
+      'app.js': `exports.decode = () => Buffer.from(undefined);`,
+      'test/helpers.js': `exports.waitFor = async () => { throw new Error('no event'); };`,
+      'a.test.js': `${prelude}${imports}
+        it('waits', () => require('./test/helpers.js').waitFor());
+        it('decodes', () => Buffer.from(undefined));
+        it('application decodes', () => app.decode());`,
+    });
+
+    expect(await runEachTest(runner, command, project)).toMatchObject({
+      waits: { failure: { kind: 'error', origin: 'test' } },
+      decodes: { failure: { kind: 'error', origin: 'test' } },
+      'application decodes': { failure: { kind: 'error', origin: 'application' } },
+    });
+  });
+
   if (runner === jest || runner === vitest) {
     it('classifies the failures of `expect`', async () => {
       const project = createSuite(`

@@ -36,7 +36,7 @@ function toTestFailure(event: FailedEvent, { testFile, cwd }: Paths): TestFailur
   // An error without a stack is a value that the test passed on, such as a rejection reason.
   const defaultOrigin = kind === 'error' ? 'application' : undefined;
   const hasOrigin = kind === 'error' || kind === 'crash';
-  const origin = hasOrigin ? (findOrigin(stacks, testFile) ?? defaultOrigin) : undefined;
+  const origin = hasOrigin ? (findOrigin(stacks, testFile, cwd) ?? defaultOrigin) : undefined;
   return {
     kind,
     message: stripVTControlCharacters(message)

@@ -1,6 +1,7 @@
 // Locates an error by the V8 stack traces of the error and its causes.
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { TestFailure } from '../runner.js';
+import { toRelativePath } from './paths.js';
 
 type Frame = { readonly path: string; readonly line: number };
 
@@ -8,21 +9,39 @@ const framePattern = /^\s+at (?:async )?(?:.*? \()?(.+?)(?:\?[^/:]*)?:(\d+):\d+\
 /** Matches the files of test frameworks and assertion libraries. */
 const frameworkPattern =
   /^node:(assert|internal\/(assert|test_runner))\b|node_modules\/(@jest|@vitest|chai|expect|jest-[\w-]+|mocha|vitest)\//;
+/** Matches Node's own modules, except the one that passes on the failure of another process. */
+const builtInPattern = /^node:(?!child_process)/;
+/** Matches a directory or file that holds tests or their helpers. */
+const testCodePattern = /(^|[/.])_*(tests?|testing|specs?|test[-_]?(util|helper)s?)_*(\/|\.\w+$)/i;
 
 export function findInnermostLine(stacks: readonly string[], file: string): number | undefined {
   return stacks.flatMap(parseFrames).find((frame) => isInFile(frame, file))?.line;
 }
 
 /**
- * Returns `test` only if the error and all its causes were raised in the test file, because a test
+ * Returns `test` only if the error and all its causes were raised in test code, because a test
  * may wrap an error of the application. Returns undefined if the stacks have no usable frame.
  */
-export function findOrigin(stacks: readonly string[], testFile: string): TestFailure['origin'] {
-  const innermostFrames = stacks.flatMap(
-    (stack) => parseFrames(stack).find(({ path }) => !frameworkPattern.test(path)) ?? [],
-  );
+export function findOrigin(
+  stacks: readonly string[],
+  testFile: string,
+  cwd: string,
+): TestFailure['origin'] {
+  const innermostFrames = stacks.flatMap((stack) => {
+    const frames = parseFrames(stack).filter(({ path }) => !frameworkPattern.test(path));
+    // An error with only built-in frames, such as that of a socket, does not come from the test.
+    return frames.find(({ path }) => !builtInPattern.test(path)) ?? frames[0] ?? [];
+  });
   if (innermostFrames.length === 0) return undefined;
-  return innermostFrames.every((frame) => isInFile(frame, testFile)) ? 'test' : 'application';
+  const isFromTest = innermostFrames.every(
+    (frame) => isInFile(frame, testFile) || isTestCode(frame, cwd),
+  );
+  return isFromTest ? 'test' : 'application';
+}
+
+function isTestCode({ path }: Frame, cwd: string): boolean {
+  const file = toRelativePath(path.startsWith('file:///') ? fileURLToPath(path) : path, cwd);
+  return !file.includes('node_modules/') && testCodePattern.test(file);
 }
 
 function parseFrames(stack: string): readonly Frame[] {
