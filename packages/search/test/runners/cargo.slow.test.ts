@@ -138,6 +138,40 @@ mod tests {
     }
   });
 
+  it('attributes a panic or an expired wait in test code to the test', async () => {
+    const context = createRunnerContext({
+      'Cargo.toml': manifest('a'),
+      'src/lib.rs': `#[cfg(test)] use std::{sync::mpsc, time::Duration};
+#[cfg(test)]
+mod tests {
+  use super::*;
+  fn index() { let _ = "}"; list()[0]; }
+  #[test] fn indexes() { index() }
+  #[test] fn waits() { let (_tx, rx) = mpsc::channel::<u8>(); rx.recv_timeout(Duration::ZERO).unwrap(); }
+  #[test] fn unwraps() { put().unwrap() }
+  #[test] fn calls() { first(); }
+}
+pub fn list() -> Vec<u8> { vec![] }
+pub fn first() -> u8 { list()[0] }
+pub fn put() -> Result<(), u8> { Err(1) }`,
+      'tests/it.rs': 'fn index() { a::list()[0]; }\n#[test] fn integrates() { index() }',
+    });
+
+    const failures: Record<string, unknown> = {};
+    for (const test of await list('cargo test', context)) {
+      const { failure } = (await runAlone(test, context)).result;
+      failures[test.id.split('::').at(-1)!] = [failure?.kind, failure?.origin];
+    }
+
+    expect(failures).toEqual({
+      indexes: ['crash', 'test'],
+      integrates: ['crash', 'test'],
+      waits: ['error', 'test'],
+      unwraps: ['error', 'application'],
+      calls: ['crash', undefined],
+    });
+  });
+
   it('rejects the listing with the compile error', async () => {
     const context = createRunnerContext({
       'Cargo.toml': manifest('a'),

@@ -26,6 +26,11 @@ const panicForms = [
   // The format before Rust 1.73.
   /^'(?<message>[^]*)', (?<file>.+):(?<line>\d+):(?<column>\d+)$/m,
 ];
+/** Matches the errors of `recv_timeout` and of Tokio's `timeout`. */
+const expiredWait = /: (?:Timeout|Elapsed\(\(\)\))$/;
+const testPath = /^(?!\/)(?:.*\/)?tests(?:\/|\.rs$)/;
+const testAttribute = /#\[(?:cfg\((?:all\()?test\b|(?:\w+::)?test\b)/g;
+const literalOrComment = /r(#+)"[^]*?"\1|"(?:\\[^]|[^"\\])*"|'\\?.'|\/\/.*|\/\*[^]*?\*\//g;
 
 export function toCargoResult(name: string, { code, lines }: Exit, roots: SourceRoots): TestResult {
   const counts = summary.exec(lines.findLast((line) => summary.test(line)) ?? '');
@@ -91,10 +96,15 @@ const takeMessage = (text: string): string => (text.split(messageEnd)[0] ?? '').
 
 function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
   const file = resolve(workspace, panic.file);
-  const kind = classifyPanic(panic, readCodeAt(file, panic));
+  const { before, code } = readSourceAt(file, panic);
+  const kind = classifyPanic(panic, code);
+  // Any other error that a test unwraps was returned by the application.
+  const mayBeOwn = kind === 'crash' || (kind === 'error' && expiredWait.test(panic.message));
+  const isOwn = mayBeOwn && (testPath.test(panic.file) || endsInTestItem(before));
   return {
     kind,
-    ...(kind === 'error' ? { origin: 'application' } : {}),
+    ...(kind === 'error' && { origin: 'application' }),
+    ...(isOwn && { origin: 'test' }),
     message: panic.message,
     ...toSourceLocation(file, panic.line, cwd),
   };
@@ -110,13 +120,29 @@ function classifyPanic({ message }: Panic, code: string): TestFailure['kind'] {
   return isCheck ? 'assertion' : 'crash';
 }
 
-function readCodeAt(file: string, { line, column }: Panic): string {
+/** Whether an item with `#[cfg(test)]` or `#[test]` is still open at the end of `source`. */
+function endsInTestItem(source: string): boolean {
+  const code = source.replace(literalOrComment, '');
+  return [...code.matchAll(testAttribute)].some(({ index }) => {
+    let depth = 0;
+    for (const [token] of code.slice(index).matchAll(/[{};]/g)) {
+      if (token !== ';') depth += token === '{' ? 1 : -1;
+      if (depth <= 0) return false;
+    }
+    return true;
+  });
+}
+
+/** Returns the source before the panic's location, and the rest of its line. */
+function readSourceAt(file: string, { line, column }: Panic): { before: string; code: string } {
   try {
-    const text = readProjectFile(file).toString().split('\n')[line - 1] ?? '';
-    return Array.from(text)
-      .slice(column - 1)
-      .join('');
+    const lines = readProjectFile(file).toString().split('\n');
+    const characters = Array.from(lines[line - 1] ?? '');
+    return {
+      before: [...lines.slice(0, line - 1), characters.slice(0, column - 1).join('')].join('\n'),
+      code: characters.slice(column - 1).join(''),
+    };
   } catch {
-    return '';
+    return { before: '', code: '' };
   }
 }
