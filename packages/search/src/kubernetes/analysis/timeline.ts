@@ -12,8 +12,8 @@ import type { TestRun } from '../../runs/test-run.js';
 import { listChangeTimes } from './objects.js';
 
 /**
- * If the runner reports no phases, a test's final deletes count as its cleanup when the operator
- * stops within this time.
+ * Unless the requests carry Ginkgo's phases, the final deletes of a test's body count as its cleanup
+ * when the operator stops within this time.
  */
 const cleanupMaxMs = 1_000;
 
@@ -34,15 +34,17 @@ export function findCheckTime(run: TestRun): number {
     (request) => request.sort === 'write' && !isBackgroundResource(request),
   );
   const cleanupAt = findCleanupTime(run);
-  if (cleanupAt < Infinity || requests.some(({ phase }) => phase !== undefined)) {
-    return writes.find((write) => write.at >= cleanupAt && mayComeFromTest(write))?.at ?? lengthMs;
-  }
+  const cleanupWriteAt =
+    writes.find((write) => write.at >= cleanupAt && mayComeFromTest(write))?.at ?? lengthMs;
+  if (requests.some(({ phase }) => phase !== undefined)) return cleanupWriteAt;
   const testWrites = findTestWrites(requests);
-  const candidates = testWrites.length > 0 ? testWrites : writes;
+  const candidates = (testWrites.length > 0 ? testWrites : writes).filter(
+    ({ at }) => at < cleanupAt,
+  );
   const firstDelete = candidates[candidates.findLastIndex(({ verb }) => verb !== 'delete') + 1];
   const end = Math.min(lengthMs, findOperatorEnd(run));
   const isCleanup = firstDelete !== undefined && end - firstDelete.at <= cleanupMaxMs;
-  return isCleanup ? firstDelete.at : lengthMs;
+  return isCleanup ? firstDelete.at : cleanupWriteAt;
 }
 
 /** Counts the test's own writes before its final checks. */
