@@ -4,7 +4,7 @@ import type { TestRun } from '../runs/test-run.js';
 import type { RunCounts } from './statistics.js';
 
 export type Category =
-  /** The fault caused visible harm. It is only reported as a finding once repetitions confirm that. */
+  /** The fault exposed a bug. It is only reported as a finding once repeated runs confirm that. */
   | 'finding'
   /** The run is suspicious, but does not prove a bug. */
   | 'to-review'
@@ -25,15 +25,15 @@ export type Category =
   | 'test-request';
 
 export type Classification = {
-  /** The category. */
+  /** The category of the outcome, such as `finding` or `survived`. */
   readonly rank: Category;
   /** The name of the rule that matched. */
   readonly evidence: string;
-  /** The rule's explanation. */
+  /** The message in which the rule explains the outcome to the user. */
   readonly said: string;
   /** How to fix the bug, if the rule knows better than the general advice for the fault. */
   readonly advice?: string | undefined;
-  /** The requests in the outcome's run that prove the rule's point, each with a short label. */
+  /** The requests that are the evidence for the rule's message. Each has a short label for the report. */
   readonly proof?: readonly Proof[] | undefined;
   /** Outcomes with the same cause are reported together, even from different tests. */
   readonly cause?: string | undefined;
@@ -42,13 +42,16 @@ export type Classification = {
 export type Proof = { readonly request: RecordedRequest; readonly label: string };
 
 export type Outcome = RunCounts & {
+  /** The fault that was tried. */
   readonly failure: RequestFault;
   /**
-   * `broken`: the fault is confirmed to be the cause. `unclear`: chance could explain the runs so
-   * far, or they were not repeated. `missed`: the fault was not injected, or the test was skipped.
+   * Whether the fault broke the application.
+   * - `broken`: repeated runs confirm that the fault causes the problem.
+   * - `unclear`: the runs were not repeated, or their results could still be chance.
+   * - `missed`: the fault was not injected, or the test was skipped.
    */
   readonly verdict: 'survived' | 'broken' | 'unclear' | 'missed';
-  /** The run to report: the first one with the fault, unless the rule prefers a repetition. */
+  /** The run that the report shows. This is the first run with the fault, unless the rule picks a later one. */
   readonly shown: TestRun;
   /** How the Kubernetes objects differ from those of the baseline runs. */
   readonly differences?: readonly Difference[] | undefined;
@@ -57,21 +60,24 @@ export type Outcome = RunCounts & {
 export type ClassifiedOutcome = Outcome & { readonly classification: Classification };
 
 export type Difference = {
-  /** Identifies this kind of harm across tests, such as `Machine left over` or `Order status.phase`. */
+  /** Identifies the same kind of difference across tests, such as `Machine left over` or `Order status.phase`. */
   readonly key: string;
-  /** For example `Order tea in shop`. Parts that vary between runs are replaced with `*`. */
+  /** The object that differs, such as `Order tea in shop`. Parts that vary between runs are replaced with `*`. */
   readonly object: string;
   /** The path of a field, or the name of what was counted. */
   readonly what: string;
   readonly expected: string;
   readonly actual: string;
-  /** Whether a correct application could cause it, as with a retry counter. */
+  /** Whether a correct application could also cause this difference. An example is a higher retry counter. */
   readonly isMinor: boolean;
-  /** Whether baseline runs pass through this state too, so that the application may just be late. */
+  /**
+   * Whether the objects also pass through this state in runs without a fault. If so, the application may just be
+   * slow.
+   */
   readonly isLagging: boolean;
 };
 
-/** Whether the test passed, and the harm only shows in the objects. */
+/** Whether the test passed although its Kubernetes objects differ from those of the runs without a fault. */
 export function isSilent({ shown, differences = [] }: Outcome): boolean {
   return shown.code === 0 && differences.length > 0;
 }

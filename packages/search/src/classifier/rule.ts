@@ -1,5 +1,5 @@
-// The interface of a rule. A rule is a pure function: if it needs another run to decide, it asks
-// for that run in its result, and is called again once the run is in the evidence.
+// The interface of a rule, which classifies the runs with one fault. A rule is a pure function. If it needs
+// another run to decide, it requests that run in its result. It is called again once the run has been made.
 import type { RequestFault } from '@corral/witness';
 import type { Pause } from '@corral/witness/kubernetes';
 import type { Hold } from '../runs/test-environment.js';
@@ -7,7 +7,7 @@ import type { TestRun } from '../runs/test-run.js';
 import type { Category, Difference, Proof } from './outcome.js';
 
 export type Rule = {
-  /** Appears in reports, and as `evidence` in the JSON. */
+  /** The name of the rule. It appears in reports, and as `evidence` in the JSON. */
   readonly name: string;
   /** Returns undefined if the rule does not apply. */
   check(evidence: Evidence): Diagnosis | undefined;
@@ -17,11 +17,14 @@ export type Rule = {
 export type Evidence = {
   /** The first run with the fault. */
   readonly run: TestRun;
-  /** The later runs that got the same fault, including paused and held ones. */
+  /** The later runs with the same fault. This includes runs in which the test was delayed (see `Pause` and `Hold`). */
   readonly repetitions: readonly TestRun[];
-  /** The test's runs without a fault that passed or were paused. */
+  /** The test's runs without a fault. A failed run is only included if Corral paused the test in it. */
   readonly baselines: readonly TestRun[];
-  /** Returns the test's run with another fault. A rule that calls this must ask for a missing run. */
+  /**
+   * Returns the run of the same test with a different fault, for comparison. If there is none yet, the rule must
+   * request it through `Diagnosis.next`.
+   */
   readonly findProbe: (fault: RequestFault) => TestRun | undefined;
   /** Whether the user selected this fault with `--only`. */
   readonly isSelected: boolean;
@@ -35,25 +38,34 @@ export type Diagnosis = {
   readonly message: string;
   readonly advice?: string;
   readonly proof?: readonly Proof[];
-  /** Identifies the bug across tests, faults and rules. */
+  /** An identifier for the bug. It is equal whenever the same bug is found, by any test, fault or rule. */
   readonly cause?: string;
-  /** The run that shows the harm best. Default: the first one. */
+  /** The run that shows the problem best. Default: the first run with the fault. */
   readonly run?: TestRun;
   readonly differences?: readonly Difference[];
-  /** If the first run passed: how many runs with the fault show the harm. Default: 1. */
+  /** The number of runs with the fault that show the problem. Only used if the first run passed. Default: 1. */
   readonly occurrences?: number;
-  /** Keeps the category of a failed run under `--strict`, because the application may not have got the fault. */
+  /**
+   * Whether the fault may have hit a request from the test code instead of the application. If so, `--strict` does
+   * not turn the failed run into a finding.
+   */
   readonly isSenderInDoubt?: boolean;
   /** The run that the rule needs next. Until then, the diagnosis is provisional. */
   readonly next?: FollowUp | undefined;
 };
 
+/**
+ * A further run that is needed to classify a fault.
+ * - `repetition`: a run with the same fault.
+ * - `control`: a run without a fault.
+ * - `probe`: a run with a different fault, for comparison.
+ */
 export type FollowUp = (
   | { readonly purpose: 'repetition'; readonly pause?: Pause; readonly hold?: Hold }
   | { readonly purpose: 'control'; readonly pause?: Pause }
   | { readonly purpose: 'probe'; readonly fault: RequestFault }
 ) & {
-  /** An urgent run comes before any new fault. Others wait until there is time for confirmations. */
+  /** Whether to make this run before trying any new fault. Other follow-up runs wait until there is time. */
   readonly isUrgent?: boolean;
 };
 

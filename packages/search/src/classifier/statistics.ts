@@ -5,9 +5,9 @@ export type RunCounts = {
   readonly failed: number;
   /** The number of runs with the fault. */
   readonly tries: number;
-  /** How many of the test's baseline runs failed. */
+  /** How many of the test's runs without a fault ("plain" or baseline runs) failed. */
   readonly plainFailed: number;
-  /** The number of the test's baseline runs. */
+  /** The number of the test's runs without a fault. */
   readonly plainTries: number;
 };
 
@@ -15,14 +15,18 @@ export type Tally = { readonly total: number; readonly failed: number };
 
 const faultedRunsBeforeControl = 3;
 const faultedRunsMax = 12;
-/** A search tries dozens of faults, so a test with mixed results needs a stricter significance level. */
+/**
+ * The highest p-value at which a fault is confirmed as the cause. The level is stricter if the test's results are
+ * mixed, because a search tries dozens of faults and one of them could match by chance.
+ */
 const significanceLevel = { consistent: 0.03, mixed: 0.01 };
-/** After this many runs with the fault, a p-value above this one will not become significant. */
+/** When to give up on confirming a fault: after `runs` runs with it, if the p-value is still above `pValue`. */
 const futility = { runs: 6, pValue: 0.2 };
 
 /**
- * `controls` counts the baseline runs made since the fault's first run. At least one is needed,
- * because a test that passed earlier may have failed in every run since.
+ * Whether the runs confirm that the fault causes the failure.
+ * `controls` counts the runs without a fault that were made after the fault's first run. At least one is required,
+ * because the test may have started to fail for an unrelated reason.
  */
 export function isConfirmed(counts: RunCounts, controls: Tally): boolean {
   const isConsistent = counts.failed === counts.tries && counts.plainFailed === 0;
@@ -30,7 +34,7 @@ export function isConfirmed(counts: RunCounts, controls: Tally): boolean {
   return controls.total > 0 && computePValue(counts) <= level;
 }
 
-/** Whether the runs point to the fault as the cause. A single failure in many runs does not. */
+/** Whether the runs suggest that the fault causes the failure. A single failure in many runs is not enough. */
 export function isSuspect(counts: RunCounts): boolean {
   if (counts.plainFailed > 0) return computePValue(counts) <= futility.pValue;
   return counts.failed > 1 || (counts.failed === 1 && counts.tries < futility.runs);
@@ -45,7 +49,8 @@ export function planConfirmation(
     return undefined;
   }
   const { tries, plainTries } = counts;
-  // Prefer controls while there are few baseline runs. They are quicker if the fault causes a hang.
+  // A control is a run without the fault. Prefer one while there are few such runs, because it is quicker than a
+  // repetition if the fault causes a hang.
   const needsControl =
     controls.total <= tries - faultedRunsBeforeControl || plainTries <= faultedRunsBeforeControl;
   return tries >= faultedRunsBeforeControl && needsControl ? 'control' : 'repetition';
@@ -61,7 +66,10 @@ function isFutile(counts: RunCounts, controls: Tally): boolean {
   );
 }
 
-/** Fisher's exact test, one-sided: the chance of so many failures with a fault that has no effect. */
+/**
+ * Returns the probability of at least this many failures with the fault, assuming that the fault has no effect.
+ * This is the one-sided version of Fisher's exact test.
+ */
 function computePValue({ failed, tries, plainFailed, plainTries }: RunCounts): number {
   const failures = failed + plainFailed;
   let combinations = 0;
