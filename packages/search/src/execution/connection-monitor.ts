@@ -4,12 +4,18 @@ import { ClusterError, systemClock } from '@corral/kit';
 import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
 import type { SearchOptions } from './options.js';
 
-/** After this silence the cluster also listens on the default port. After twice as long, the user gets advice. */
+/**
+ * How long to wait for the first request before the cluster also listens on the default port. After twice this
+ * time, Corral prints advice on how to connect.
+ */
 const defaultSilenceMs = 8_000;
 const pollIntervalMs = 100;
 const buildOutputLinesMax = 20;
 
-/** Wraps the first test environment. Once a request has arrived, it only forwards runs. */
+/**
+ * Wraps the first test environment, to check that the tests connect to it. Once a request has arrived, runs are
+ * passed through unchanged.
+ */
 export class ConnectionMonitor implements TestEnvironment {
   readonly #environment: TestEnvironment;
   readonly #options: SearchOptions;
@@ -34,12 +40,16 @@ export class ConnectionMonitor implements TestEnvironment {
     return this.#hasPrintedAdvice;
   }
 
-  /** Throws ClusterError E_FAILED if no request arrives and another program listens on the default port. */
+  /**
+   * Runs a command. Throws ClusterError E_FAILED if no request arrives and another program listens on the default
+   * port.
+   */
   async run(options: RunOptions): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
     const isAborted = (): boolean => options.signal?.aborted === true;
     if (options.invocation !== undefined && (await this.#isPortInUse())) {
-      // A single test may not need a server, so the only permitted run is the user's whole command.
+      // Another program has the default port, so first check that the tests connect to Corral instead. The check
+      // runs the user's whole command, because a single test may send no request at all.
       const connected = new AbortController();
       const signal = AbortSignal.any([
         connected.signal,
@@ -71,7 +81,7 @@ export class ConnectionMonitor implements TestEnvironment {
       checkedAt = now;
       if (this.#isConnected) return onRequest?.();
       if (this.#silentMs < silenceMs) return;
-      // An error is reported by the call in `run`, which gets the same promise.
+      // Ignore an error here. `run` awaits the same promise and reports it.
       this.listenOnDefaultPort().catch(() => undefined);
       if (this.#silentMs >= 2 * silenceMs) this.printAdvice();
     });
@@ -82,7 +92,7 @@ export class ConnectionMonitor implements TestEnvironment {
     return result;
   }
 
-  /** Returns false if the environment cannot listen on that port. */
+  /** Makes the cluster also listen on the default port. Returns false if that is not possible. */
   listenOnDefaultPort(): Promise<boolean> {
     const { usualPort: port } = this.#environment;
     this.#portRequest ??= (port?.take() ?? Promise.resolve(false)).then((isListening) => {
@@ -97,7 +107,10 @@ export class ConnectionMonitor implements TestEnvironment {
     return this.#portRequest;
   }
 
-  /** Only one environment can have the default port. Returns false if the tests need it. */
+  /**
+   * Stops listening on the default port, which parallel test environments cannot share. Returns false if the tests
+   * still need the port.
+   */
   releaseDefaultPort(): boolean {
     if (this.#hasDefaultPort && this.#environment.usualPort?.releaseIfUnused() === true) {
       this.#hasDefaultPort = false;
@@ -109,7 +122,7 @@ export class ConnectionMonitor implements TestEnvironment {
     this.#buildErrors = lines;
   }
 
-  /** `details` continues the sentence "no request reached the cluster". */
+  /** Creates the error "no request reached the cluster". `details` is appended to that sentence. */
   createNoRequestError(details: string, log: readonly string[] = []): ClusterError {
     if (this.#buildErrors !== undefined) {
       return new ClusterError('E_FAILED', 'the tests failed to build, so no fault was injected', {

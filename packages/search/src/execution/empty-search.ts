@@ -1,4 +1,4 @@
-// Explains a search that had no fault to try, however much time it was given.
+// Creates the errors for a search that found no fault to try, for a reason other than a lack of time.
 import { ClusterError } from '@corral/kit';
 import type { Exclusion } from '../findings/findings.js';
 import { exclusionReasons } from '../report/wording.js';
@@ -14,7 +14,7 @@ import { getTestName } from './progress.js';
 
 const outputLinesMax = 20;
 
-/** Throws ClusterError if the search was empty. */
+/** Throws ClusterError if the search found no fault to try. */
 export function rejectEmptySearch(
   { tests }: SearchState,
   { protocol, kill, shard, signal, say: print }: SearchOptions,

@@ -2,8 +2,9 @@
 import { ClusterError } from '@corral/kit';
 import type { RecordedRequest } from '@corral/witness';
 
-export function isKillableWrite({ sort, isKillable }: RecordedRequest): boolean {
-  return sort === 'write' && isKillable === true;
+/** Whether the request is a write from a process that `--kill` may kill. */
+export function isKillableWrite({ sort: type, isKillable }: RecordedRequest): boolean {
+  return type === 'write' && isKillable === true;
 }
 
 /** Returns the command lines that match `text` and sent a write. Throws ClusterError E_USAGE if none do. */
@@ -16,7 +17,7 @@ export function listKillableProcesses(
   ];
   const killable = listSenders(requests.filter(isKillableWrite));
   if (killable.length > 0) return killable;
-  const writers = listSenders(requests.filter(({ sort }) => sort === 'write'));
+  const writers = listSenders(requests.filter(({ sort: type }) => type === 'write'));
   throw new ClusterError(
     'E_USAGE',
     `--kill ${text}: no process with this text in its command line sent a write. The test command and test runners are never killed. ` +

@@ -27,7 +27,10 @@ type Dependencies = {
 
 export const wholeCommand: TestList = { runner: undefined, tests: [undefined] };
 
-/** Throws ClusterError E_USAGE if `--test` or `--list` needs a list, and there is none. */
+/**
+ * Returns the tests of the user's command. Throws ClusterError E_USAGE if they cannot be listed and `--test` or
+ * `--list` was given.
+ */
 export async function listTests(
   options: SearchOptions,
   dependencies: Dependencies,
@@ -94,7 +97,7 @@ async function queryRunner(
   try {
     return await list();
   } catch (error) {
-    // Some suites connect to etcd while they are being loaded.
+    // Listing may have failed because the suite connects to etcd while it loads. Retry with the default port open.
     const mayNeedPort = progress.hasFailed && !monitor.isConnected && !deadline.hasPassed;
     if (mayNeedPort && (await monitor.listenOnDefaultPort())) return list();
     throw error;

@@ -8,7 +8,7 @@ import type { Shard } from '../state/shard.js';
 /** The command that the test environments run. */
 export type Suite = Pick<RunnerContext, 'cwd' | 'env'> & {
   readonly command: readonly string[];
-  /** Default: detected from the command. */
+  /** The test runner. By default, it is detected from the command. */
   readonly runner?: Runner | undefined;
   /** Restricts the search to the test with this ID. */
   readonly test?: string | undefined;
@@ -18,7 +18,7 @@ export type SearchOptions = {
   readonly protocol: Protocol;
   /** Creates another test environment. The caller must close them all. */
   readonly open: () => Promise<TestEnvironment>;
-  /** Without it, the whole command counts as one test. */
+  /** The command whose tests are run one at a time. If undefined, the whole command counts as one test. */
   readonly suite?: Suite | undefined;
   /** The maximum number of test environments. */
   readonly jobs: number;
@@ -28,7 +28,7 @@ export type SearchOptions = {
   readonly isStrict?: boolean;
   readonly shard?: Shard | undefined;
   readonly timeMs: number;
-  /** The timeout of each run. Undefined: derived from the test's baseline runs. */
+  /** The timeout of each run. If undefined, it is derived from the test's runs without a fault. */
   readonly limitMs: number | undefined;
   /** How long tests may run without a request before the cluster also listens on the default port. */
   readonly silenceMs?: number;
@@ -36,6 +36,6 @@ export type SearchOptions = {
   readonly kill: string | undefined;
   readonly accepted: ReadonlySet<string>;
   readonly signal: AbortSignal;
-  /** Prints progress. */
+  /** Prints a progress message for the user. */
   readonly say: (text: string) => void;
 };

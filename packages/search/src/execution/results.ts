@@ -58,17 +58,21 @@ function estimateCompleteMs({ state: search, workerCount }: PoolResult, spentMs:
     trials.map(({ run }) => run.lengthMs - durationMs),
   );
   const meanDelayMs = Math.max(0, sum(delays) / Math.max(1, delays.length));
-  // A stress test has thousands of similar requests, which would swamp the estimate.
+  // Estimate from the primary faults only, if possible. A stress test sends thousands of similar requests, and
+  // their faults would dominate the estimate.
   const primary = candidates.filter(({ planned }) => planned.priority === 'primary');
   const remaining = primary.length > 0 || startedCount < tests.length ? primary : candidates;
   const remainingMs = sum(remaining.map(({ state }) => state.durationMs + meanDelayMs));
-  // Tests that never ran are assumed to be like the others.
+  // Scale the estimate up for the tests that never ran, assuming that they take as long as the others.
   return (
     ((spentMs + remainingMs / Math.max(1, workerCount)) * tests.length) / Math.max(1, startedCount)
   );
 }
 
-/** A test that has both passed and failed its baseline runs is only searched for races. */
+/**
+ * Returns a `racy` exclusion if the test has both passed and failed without a fault. Such a test only gets the
+ * faults that reorder its requests.
+ */
 function findRacyRun({ plan, baselines }: TestState): Exclusion | undefined {
   const failedRun = plan && baselines.findLast(({ code }) => code !== 0);
   return failedRun && { reason: 'racy', shown: failedRun };

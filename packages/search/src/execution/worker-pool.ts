@@ -18,7 +18,7 @@ import { getTestName, ProgressPrinter } from './progress.js';
 
 export type PoolResult = {
   readonly state: SearchState;
-  /** The errors that each put one test environment out of use. */
+  /** The errors that occurred in test environments. An environment is not used again after an error. */
   readonly problems: readonly Error[];
   readonly workerCount: number;
 };
@@ -55,7 +55,10 @@ export class WorkerPool {
     this.#state = deriveState(settings, []);
   }
 
-  /** Runs until nothing is left or the deadline passes. Throws an error that occurs before the first fault. */
+  /**
+   * Executes runs until none is left or the deadline passes. An error before the first fault is thrown. Later
+   * errors are collected in the result.
+   */
   async run(): Promise<PoolResult> {
     try {
       do {
@@ -69,7 +72,7 @@ export class WorkerPool {
     return { state: this.#state, problems: this.#problems, workerCount: this.#idle.length };
   }
 
-  /** Returns false if no job can start now. */
+  /** Starts the next scheduled run. Returns false if no run can start now. */
   #startJob(): boolean {
     const [environment] = this.#idle;
     const running = [...this.#jobs].map(({ spec }) => spec);
@@ -108,7 +111,8 @@ export class WorkerPool {
 
   #append(entry: LogEntry): void {
     const { settings, log } = this.#state;
-    // The first run of a whole command may have compiled. The next one that passes shows for how long.
+    // Compilation does not count against the time limit, and the first run of a whole command may include it.
+    // Estimate the compile time by comparing that run with the next passing one, and extend the deadline by it.
     const [first, ...others] = log.map(({ run }) => run);
     const isComparable = entry.run.code === 0 && others.every(({ code }) => code !== 0);
     if (entry.spec.test === undefined && first !== undefined && isComparable) {
@@ -118,7 +122,10 @@ export class WorkerPool {
     this.#progress.update(this.#state);
   }
 
-  /** Opens the other environments after the first fault, so that the first result does not wait for them. */
+  /**
+   * Opens more test environments, to run jobs in parallel. This happens only after the first fault has been tried,
+   * so that it does not delay the first result.
+   */
   async #scaleUp(): Promise<void> {
     const { jobs, open, say: print } = this.#options;
     const { tests, candidates, isSerial } = this.#state;
@@ -142,7 +149,10 @@ export class WorkerPool {
     );
   }
 
-  /** Runs one test in all environments at once, where it collides with itself on any fixed port or file. */
+  /**
+   * Returns the reason why tests cannot run in parallel, or undefined if they can. To find out, it runs one test
+   * in all environments at once. A test that uses a fixed port or file then collides with itself.
+   */
   async #findParallelObstacle(
     environments: readonly TestEnvironment[],
     state: TestState,
