@@ -1,4 +1,4 @@
-// Decides which outcomes the entries of corral-try.json accept.
+// Matches outcomes against the entries of corral-try.json, the file that lists the accepted findings.
 import { getRequestClass } from '@corral/witness';
 import type { Outcome } from '../classifier/outcome.js';
 import { findFailedTests } from '../runners/output.js';
@@ -9,8 +9,8 @@ import { findFaultedRequest, getOutputLines } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
 
 /**
- * An entry of version 2. The request has no count and no numbers, because a race exposes the same
- * bug at a different request each time.
+ * An entry in version 2 of the file. `request` omits the occurrence count and any numbers, because a race can
+ * expose the same bug at a different request in each run.
  */
 export type AcceptedFault = {
   readonly test: string;
@@ -18,17 +18,17 @@ export type AcceptedFault = {
   readonly fault: string;
 };
 
-/** Entries of both versions share one set of strings. A version 2 entry is its JSON after this prefix. */
+/** Marks an entry of version 2 in the set of strings that holds both versions. The entry's JSON follows it. */
 const version2Prefix = '\0';
 
-/** Version 1 recorded these kinds of fault under the name of the kind that they were split from. */
+/** Maps a kind of fault to the name that version 1 recorded for it, before one kind was split into two. */
 const legacyKinds: Readonly<Partial<Record<string, string>>> = { unavailable: 'no-leader' };
 
 export function encodeEntry({ test, request, fault }: AcceptedFault): string {
   return version2Prefix + JSON.stringify({ test, request, fault });
 }
 
-/** Returns undefined for an entry of version 1. */
+/** Parses an entry that `encodeEntry` has created. Returns undefined for an entry of version 1. */
 export function decodeEntry(entry: string): AcceptedFault | undefined {
   if (!entry.startsWith(version2Prefix)) return undefined;
   return JSON.parse(entry.slice(version2Prefix.length)) as AcceptedFault;
@@ -49,14 +49,16 @@ export function isAccepted(accepted: ReadonlySet<string>, outcome: Outcome): boo
   if (run.test === undefined && coverFailedTests(entries, outcome)) return true;
   const testLists = findTestLists(entries, run);
   if (testLists.some((list) => matchesTestList(list, run))) return true;
-  // If the file says which tests fail at this request, a fault ID must not accept it in others.
+  // The file lists the tests that may fail at this request, and this test is not one of them. Do not let a more
+  // general entry, a fault ID, accept the failure.
   if (testLists.length > 0 && run.test !== undefined) return false;
   return entries.some((entry) => matchesFaultId(entry, outcome));
 }
 
 /**
- * Version 2 entries hold test IDs, such as `shop.TestQueue`. A run of the whole command, as with
- * `--only` without `--test`, only has the names in its output, such as `TestQueue`.
+ * Whether each test that failed in a run of the whole command has a version 2 entry. Such a run happens with
+ * `--only` without `--test`. Its output only has short names such as `TestQueue`, so they are matched word by word
+ * against test IDs such as `shop.TestQueue`.
  */
 function coverFailedTests(entries: readonly string[], outcome: Outcome): boolean {
   const { request, fault } = toAcceptedFault(outcome);
@@ -72,7 +74,10 @@ function coverFailedTests(entries: readonly string[], outcome: Outcome): boolean
   return names.length > 0 && names.every((name) => isSubtest(name) || hasEntry(name));
 }
 
-/** Version 1 has entries of the form `TEST, TEST: REQUEST CLASS`, which accept any kind of fault. */
+/**
+ * Returns the test lists of the version 1 entries that match the run's faulted request. These entries have the
+ * form `TEST, TEST: REQUEST CLASS`, and accept any kind of fault.
+ */
 function findTestLists(entries: readonly string[], run: TestRun): readonly string[] {
   const request = findFaultedRequest(run);
   if (request === undefined) return [];
@@ -87,7 +92,10 @@ function matchesTestList(list: string, run: TestRun): boolean {
   return names.every((name) => `, ${list}, `.includes(`, ${name}, `));
 }
 
-/** Version 1 also has fault IDs. They count the requests of the whole command, of which one test sends a part. */
+/**
+ * Whether a version 1 entry of the form `REQUEST#COUNT=KIND` accepts the outcome. COUNT refers to a run of the
+ * whole command. A single test sends only some of those requests, so its count may be lower.
+ */
 function matchesFaultId(entry: string, outcome: Outcome): boolean {
   const [, name, count, kind] = /^(.*)#(\d+)=([a-z-]+)$/s.exec(entry) ?? [];
   if (name === undefined) return false;

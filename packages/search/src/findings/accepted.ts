@@ -1,5 +1,5 @@
-// Reads and writes corral-try.json, which lists known findings and runs to review so that they do
-// not fail later searches.
+// Reads and writes corral-try.json. The file lists the findings and suspicious runs that the user has accepted, so
+// that they do not fail later searches.
 import { writeFileSync } from 'node:fs';
 import {
   ClusterError,
@@ -14,7 +14,7 @@ import type { AcceptedFault } from './accepted-entries.js';
 import { listOutcomes } from './findings.js';
 import type { Finding, Findings } from './findings.js';
 
-/** Version 1 only has `accepted`. Version 2 keeps those entries, and adds `faults`. */
+/** The contents of corral-try.json. Version 1 only has `accepted`. Version 2 keeps it and adds `faults`. */
 type AcceptedFile = {
   readonly version: number;
   readonly accepted?: readonly string[];
@@ -23,7 +23,10 @@ type AcceptedFile = {
 
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** Returns an empty set if the file does not exist. Throws ClusterError E_CONFIG. */
+/**
+ * Reads the accepted entries. A missing file has none. Throws ClusterError E_CONFIG if the file is invalid or
+ * unreadable.
+ */
 export function readAccepted(path: string): ReadonlySet<string> {
   try {
     return new Set(parseEntries(JSON.parse(decodeText(readLimitedSync(path, fileBytesMax)))));
@@ -66,7 +69,7 @@ function isListOf(list: unknown, isValid: (value: unknown) => boolean): boolean 
   return Array.isArray(list) && list.every(isValid);
 }
 
-/** Writes the entries that were already accepted, and adds the findings and runs to review. */
+/** Writes the file with its previous entries, plus one for each fault in `result.findings` and `result.toReview`. */
 export function writeAccepted(path: string, previous: ReadonlySet<string>, result: Findings): void {
   const added = [...result.findings, ...result.toReview].flatMap(listOutcomes).map(toAcceptedFault);
   const entries = [...new Set([...previous, ...added.map(encodeEntry)])].sort();
@@ -76,7 +79,7 @@ export function writeAccepted(path: string, previous: ReadonlySet<string>, resul
   writeFileSync(path, `${JSON.stringify(file, null, 2)}\n`);
 }
 
-/** Returns the result as a search would report it after `writeAccepted`. */
+/** Returns a copy of the result in which everything that `writeAccepted` records is marked as accepted. */
 export function withAccepted(result: Findings): Findings {
   const accept = (finding: Finding): Finding => ({ ...finding, isAccepted: true });
   return {

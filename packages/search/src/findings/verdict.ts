@@ -4,12 +4,15 @@ import { isNew, listInconclusive, listOutcomes, listUntriedTestFaults } from './
 import type { Finding, Findings } from './findings.js';
 
 /**
- * `untested`: the runs do not show that the application is safe. `passed-up`: no bug was found, but
- * some faults made a test fail in an expected way.
+ * The overall result of a search.
+ * - `broken`: a new bug was found.
+ * - `survived`: no new bug was found.
+ * - `passed-up`: no new bug was found, but some faults made a test fail in an expected way.
+ * - `untested`: the runs are not enough to show that the application is safe.
  */
 export type Verdict = 'broken' | 'survived' | 'passed-up' | 'untested';
 
-/** Accepted findings do not make the verdict `broken`. */
+/** Returns the overall verdict. Findings that the user has accepted do not make it `broken`. */
 export function getVerdict(result: Findings): Verdict {
   return explainVerdict(result).verdict;
 }
@@ -31,7 +34,7 @@ export function explainVerdict(result: Findings): {
   return { verdict, headline: describeSuccess(result) };
 }
 
-/** Returns the number of faults that had a run, which is the count in the progress lines. */
+/** Returns the number of faults that were tried. It matches the count in the progress output. */
 export function countTried(result: Findings): number {
   const { missed, unattributed, skipped = [], testRequests = [] } = result;
   const others = [listInconclusive(result), missed, unattributed, skipped, testRequests];
@@ -48,7 +51,10 @@ function countFaults(findings: readonly Finding[]): number {
   return findings.flatMap(listOutcomes).length;
 }
 
-/** Counts the tried faults and those that should have been, which excludes similar and redundant ones. */
+/**
+ * Counts the faults that were tried or should have been. Faults that were skipped as similar or redundant do not
+ * count.
+ */
 function countPlanned(result: Findings): number {
   return countTried(result) + result.untried.length + listUntriedTestFaults(result).length;
 }
@@ -76,7 +82,7 @@ function describeDoubt(result: Findings): string | undefined {
     return 'Your tests are flaky, and reordering their requests did not reveal the cause';
   }
   const planned = countPlanned(result);
-  // A request that no other request could overtake leaves nothing untested.
+  // An `overtaken` fault needs a competing request. If there was none, the missed fault is not a gap in coverage.
   const withoutRace = missed.filter(({ failure }) => failure.kind === 'overtaken').length;
   const openFaults = planned - results - withoutRace;
   const uncheckedTests = countUncheckedTests(result);
