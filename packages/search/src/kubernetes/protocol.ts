@@ -16,8 +16,8 @@ import { createRules } from './rules/index.js';
 import { getRequests } from './analysis/timeline.js';
 
 /**
- * Orders the faults by how often they expose a bug. The last ones take seconds, and client libraries
- * handle them by themselves.
+ * The priority of each kind of fault. Lower numbers are tried first, because they expose bugs more often. The last
+ * kinds take seconds each, and client libraries usually handle them.
  */
 const tiers: Readonly<Record<RequestFaultKind<'kubernetes'>, number>> = {
   'killed-before': 1,
@@ -35,8 +35,8 @@ const tiers: Readonly<Record<RequestFaultKind<'kubernetes'>, number>> = {
 const informerTier = 7;
 
 /**
- * `operator` selects the clients whose name contains this text. Without it, the operator is detected
- * by its watches.
+ * Creates the protocol for Kubernetes. Clients whose name contains `operator` are treated as the operator. If it
+ * is undefined, the operator is detected by its watches.
  */
 export function kubernetesProtocol({
   operator,
@@ -55,7 +55,7 @@ export function kubernetesProtocol({
       const traces = baselines.map(getRequests);
       const requests = traces.flat();
       const { shared: ambiguousNames, ...faults } = selectFaults(traces, vocabulary, roles);
-      // A manager that only starts up has nothing to recover from.
+      // Inject no faults if the operator only starts up in this test. It then has no work that a fault could disturb.
       const hasWork = requests.some((request) => isOperatorWork(request, roles));
       return {
         ...(hasWork ? faults : { cases: [], similar: [], races: [] }),
@@ -74,7 +74,7 @@ export function kubernetesProtocol({
     unreachable: bypassHelp,
     // The tests may have to boot an API server first.
     silenceMs: 30_000,
-    // Comparing objects takes more baseline runs later, so each new test costs more than its first run.
+    // Start new tests more slowly than by default. Each one needs further baseline runs later, to compare its objects.
     baselineTimeFraction: 1 / 3,
     adviceOnPort: (port) =>
       port === 8080
@@ -126,7 +126,7 @@ function rateFault(
   const tier = tiers[kind as RequestFaultKind<'kubernetes'>];
   if (request === undefined || request.sort === 'event') return tier;
   if (isInformerRequest(request, requests)) return Math.max(tier, informerTier);
-  // `refused` comes first, because the text of its error reveals who sent the request.
+  // If the sender is ambiguous, try `refused` first. Its error shows in the output who sent the request.
   if (ambiguousNames.has(name)) return kind === 'refused' ? 1 : tier + 2;
   if (request.sort === 'read') return tier + 1;
   return request.verb === 'create' && kind !== 'throttled' ? tier - 1 : tier;

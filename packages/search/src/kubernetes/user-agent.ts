@@ -13,7 +13,7 @@ const examplesByProgram: readonly (readonly [RegExp, string])[] = [
   [/\b(node|npm|npx|vitest|jest|mocha|python[\d.]*|pytest)\b/, 'User-Agent: manager'],
 ];
 
-/** The runner and the command's program determine the language of the example. */
+/** Returns the advice with a code example. The example's language is guessed from the runner and the command. */
 export function formatUserAgentAdvice(
   runner: string | undefined,
   command: readonly string[],

@@ -94,14 +94,15 @@ export const kubernetesWording: ProtocolWording = {
   describeFault(kind, request) {
     const wording = (faultWordings as Partial<Record<RequestFaultKind, FaultWording>>)[kind];
     if (wording === undefined || kind !== 'answer-lost') return wording;
-    // The advice does not fit a subresource, such as an eviction, which has no name to choose.
+    // Extract the verb from a name such as `create pod`. Subresources, as in `create eviction of pod a`, are not
+    // matched. They get the general advice, because `adviceByVerb` only fits whole objects.
     const [, verb = ''] = /^(\w+) (?!\w+ of )/.exec(request?.name ?? '') ?? [];
     return { ...wording, advice: adviceByVerb[verb] ?? wording.advice };
   },
   explainTrace,
   toNamePattern: (name) => name,
   listFaultEvents: () => [],
-  // Each reconciliation repeats the same reads.
+  // Successful reads are routine, because each reconciliation repeats them.
   isRoutine: ({ sort, answer }) => sort === 'read' && (answer === 'found' || answer === 'listed'),
 };
 

@@ -7,12 +7,15 @@ import { findCheckTime, getRequests } from './timeline.js';
 
 /** An operator counts as stopped if it had no open watch for this long before the test failed. */
 const stoppedAfterMs = 5_000;
-/** These faults close the operator's watches by themselves. */
+/**
+ * Matches the kinds of fault that close the operator's watches. After these, a closed watch is not a sign of a
+ * crash.
+ */
 const watchClosingKindPattern = /^(killed-|watch-|restarted)/;
 
 /**
- * Returns undefined if the operator kept running. A panic in the test's own code does not count,
- * because the test may just have used an object that was not ready.
+ * Describes how the operator crashed or stopped, or returns undefined if it kept running. A panic in the test's
+ * own code does not count, because the test may just have used an object that was not ready.
  */
 export function describeCrash(run: TestRun, baselines: readonly TestRun[]): string | undefined {
   if (run.code === 0) return undefined;

@@ -23,7 +23,10 @@ const emptyGroup: ObjectGroup = {
   hasHadValue: () => false,
 };
 
-/** Returns undefined if the objects of the run, or of all baseline runs, are unknown. */
+/**
+ * Returns the differences between the objects of a run and those of its baseline runs. Returns undefined if the
+ * objects were not recorded for the run, or for any baseline run.
+ */
 export function findDifferences(
   run: TestRun,
   baselines: readonly TestRun[],
@@ -33,8 +36,8 @@ export function findDifferences(
   if (run.changes === undefined || unpaused.length === 0) return undefined;
   const stableWords = findStableWords(unpaused);
   const steps = countTestSteps(run);
-  // The operator gets further in a paused baseline run. That does not make a field random, but a
-  // state that such a run reaches is harmless.
+  // Pausing a test gives the operator time to do more work, even without a fault. Paused baseline runs are
+  // therefore compared separately: a difference is dropped if such a run reaches the same state.
   const comparisons = comparable
     .filter(({ pause }) => pause?.afterWrites === steps)
     .filter((paused) => countTestSteps(paused) >= steps)
@@ -62,7 +65,8 @@ function compareRuns(
   stableWords: ReadonlySet<string>,
 ): readonly ObjectDifference[] {
   const actual = takeSnapshot(run, findCheckTime(run), stableWords);
-  // Some test steps are optional, so the test is complete if any baseline run has no more steps.
+  // Decide whether the test ran to its end. Some steps are optional, so it is enough that one baseline run has the
+  // same number of steps.
   const isComplete =
     baselines.some((baseline) => countTestSteps(baseline) === countTestSteps(run)) &&
     findCheckTime(run) < run.lengthMs &&
@@ -72,7 +76,8 @@ function compareRuns(
   const atSameStep = baselines.map((baseline) =>
     takeSnapshot(baseline, findTime(baseline), stableWords),
   );
-  // While a test waits and fails midway, its operator may do work that comes later in the baseline.
+  // Compare the totals with the end of each baseline run. While a test waits for a check that then fails, its
+  // operator may already do work that the baseline runs do later.
   const atEnd = baselines.map((baseline) =>
     takeSnapshot(baseline, Math.max(findTime(baseline), findCheckTime(baseline)), stableWords),
   );
@@ -94,7 +99,7 @@ function compareTotals(
   const [created, deleted, peak] = (['created', 'deleted', 'peak'] as const).map((total) =>
     findCommonValue(baselines.map((group) => group[total])),
   );
-  // An object that no baseline run has created may just be later work.
+  // Ignore an object that the baseline runs never created. They may just have ended before that work.
   if (created === undefined || created === 0) return [];
   if (actual.created > created) {
     // Deleting and recreating an object is a valid way to recover. Having two at once is not.

@@ -14,24 +14,24 @@ import {
 } from './pauses.js';
 
 export type FailedRunAnalysis = {
-  /** The repetition whose test was paused before its final checks. */
+  /** The repeated run in which Corral paused the test before its final checks, to let the operator recover. */
   readonly pausedRun: TestRun | undefined;
-  /** The baseline run whose test was paused at the same step. */
+  /** The run without a fault in which Corral paused the test at the same step. */
   readonly pausedControl: TestRun | undefined;
-  /** The failed run that gave the operator the most time: the paused one if it failed, else the first. */
+  /** The failed run that gave the operator the most time. This is `pausedRun` if that failed, or else the first run. */
   readonly longestRun: TestRun;
   /** Whether the operator had enough time to recover in `longestRun`. */
   readonly hadTime: boolean;
-  /** The paused repetition that would give the operator enough time, unless it has been made. */
+  /** The paused run to make next. Undefined if the operator had enough time, or if a paused run exists already. */
   readonly next: FollowUp | undefined;
   readonly reportedRun: TestRun;
-  /** Undefined if the objects are unknown. */
+  /** How the objects differ from those of the baseline runs. Undefined if the objects were not recorded. */
   readonly differences: readonly ObjectDifference[] | undefined;
 };
 
 const analyses = new WeakMap<Evidence, FailedRunAnalysis>();
 
-/** Creates a rule that applies only if the first run failed, and that reports the differences. */
+/** Creates a rule that applies only if the first run with the fault failed. The rule reports the object differences. */
 export function createFailedRunRule(
   name: string,
   check: (analysis: FailedRunAnalysis, evidence: Evidence) => Diagnosis | undefined,
@@ -54,8 +54,8 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
   const longestRun = pausedRun !== undefined && pausedRun.code !== 0 ? pausedRun : run;
   const recoveryMs = chooseRecoveryMs(run);
   const hadTime = hasWaited(longestRun, recoveryMs);
-  // Some test steps are optional, so a run may be compared with the wrong moment of the baseline
-  // runs. The first run gives a second opinion, if its objects have settled too.
+  // Also compare the first run, if its objects had stopped changing. Some test steps are optional, so a single run
+  // may be compared with the wrong moment of the baseline runs.
   const isFirstSettled = longestRun !== run && hasWaited(run, defaultRecoveryMs);
   const comparisons = [longestRun, ...(isFirstSettled ? [run] : [])].map((settledRun) =>
     findDifferences(settledRun, baselines),

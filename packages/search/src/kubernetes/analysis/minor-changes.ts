@@ -4,7 +4,7 @@ import { unset } from './objects.js';
 
 const durationPattern = /^"([\d.]+(h|m|s|ms|µs|ns))+"$/;
 
-/** `expected` and `actual` are JSON. */
+/** Whether a correct operator could have changed the field at `path` this way. `expected` and `actual` are JSON. */
 export function isMinorChange(path: string, expected: string, actual: string): boolean {
   if (actual.includes(injectedMark) && !path.includes('[')) return false;
   if (/(message|reason)$/i.test(path)) return !actual.includes(injectedMark);
@@ -12,14 +12,14 @@ export function isMinorChange(path: string, expected: string, actual: string): b
   const hasGrown = parseNumber(actual) > parseNumber(expected);
   if (isBookkeeping && (hasGrown || durationPattern.test(actual))) return true;
   if (expected !== unset) return false;
-  // A new list entry is assumed to be part of a history, unless it is a condition that is true.
+  // Treat a new list entry as a harmless history record. The exception is a new condition with the status True.
   if (path.includes('[')) return !(/conditions\[.*\]\.status$/.test(path) && actual === '"True"');
   return ['"<time>"', '0', 'false'].includes(actual);
 }
 
 /**
- * Returns a predicate for the paths inside status lists that have more entries than in the baseline
- * runs. A new entry in such a history may have shifted all the others.
+ * Returns a function that tells whether a field is inside a status list that is longer than in the baseline runs.
+ * Such a list is assumed to be a history, in which one new entry can shift all the others.
  */
 export function matchLongerHistories(
   actualPaths: readonly string[],

@@ -9,7 +9,10 @@ type NameMask = (text: string) => string;
 /** Maps the path of each field to its value as JSON. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** The objects that have the same kind and masked name. With a generated name, there can be several. */
+/**
+ * The objects that have the same kind and the same name, ignoring random parts. A group has several objects if
+ * their names are generated.
+ */
 export type ObjectGroup = {
   readonly kind: string;
   readonly existing: readonly Fields[];
@@ -17,27 +20,27 @@ export type ObjectGroup = {
   readonly deleted: number;
   /** The largest number of objects that existed at the same time. */
   readonly peak: number;
-  /** Whether any of the objects has had this value up to the time of the snapshot. */
+  /** Whether the field at `path` has had this value in any of the objects, up to the time of the snapshot. */
   readonly hasHadValue: (path: string, value: string) => boolean;
 };
 
-/** The keys are labels such as `Order tea in shop`. */
+/** The state of a run's objects at one time. The keys are labels such as `Order tea in shop`. */
 export type Snapshot = ReadonlyMap<string, ObjectGroup>;
 
 /** The placeholder for the value of a missing field. */
 export const unset = '(not set)';
 
-/** Objects of these kinds only record activity, or belong to the API server. */
+/** Matches the kinds that are not compared. Their objects only record activity, or belong to the API server. */
 const ignoredKindPattern =
   /^(Event|Lease|CustomResourceDefinition|APIService|IPAddress|\w+WebhookConfiguration)$/;
-/** These fields identify the object, or count or timestamp its writes. */
+/** Matches the fields that are not compared. They only identify the object, or count or timestamp its writes. */
 const ignoredPathPattern =
   /^(apiVersion|kind|metadata\.(name|namespace|uid|resourceVersion|generation|creationTimestamp|managedFields|annotations\.corral\/changed))$|\.observedGeneration$/;
 const timestampPattern = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
 const uidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 const wordPattern = /[\p{L}\p{N}]+/gu;
 const namePattern = /[\p{L}\p{N}][\p{L}\p{N}-]*/gu;
-/** If one of these fields identifies the entries of a list, their order is ignored. */
+/** The fields that can identify the entries of a list. Entries are matched by such a field instead of by position. */
 const listKeys = ['type', 'name', 'key'];
 
 const changeTimesByRun = new WeakMap<TestRun, readonly number[]>();
@@ -76,8 +79,8 @@ export function takeSnapshot(
 }
 
 /**
- * Returns the times at which an object changed in more than its timestamps. If the run's changes are
- * unknown, returns the times of all applied writes.
+ * Returns the times at which any object changed, ignoring updates of timestamps only. If the run's changes were
+ * not recorded, returns the times of all applied writes.
  */
 export function listChangeTimes(run: TestRun): readonly number[] {
   if (run.changes === undefined) {
@@ -171,7 +174,10 @@ function flattenFields(object: KubernetesObject, mask: NameMask): Fields {
   return fields;
 }
 
-/** Labels each entry with the first of `listKeys` that is unique in the list, or else with its index. */
+/**
+ * Gives each list entry a label. The label is the value of the first field in `listKeys` whose values are unique
+ * in the list. If there is no such field, it is the entry's index.
+ */
 function labelEntries(
   list: readonly unknown[],
   mask: NameMask,

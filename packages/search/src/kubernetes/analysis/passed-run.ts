@@ -16,27 +16,28 @@ import {
 import { findCheckTime, measureQuietMs } from './timeline.js';
 
 export type PassedRunAnalysis = {
-  /** Never empty. */
+  /** How the objects differ from those of the baseline runs. The list is never empty. */
   readonly differences: readonly ObjectDifference[];
   /** Of the runs that show the differences, the one that gave the operator the most time. */
   readonly longestRun: TestRun;
   /** The number of faulted runs that show the differences. */
   readonly occurrences: number;
-  /** Whether too many faulted runs lack the differences to blame the fault. */
+  /** Whether the differences appeared in only some runs with the fault. If so, the fault may not be their cause. */
   readonly isIntermittent: boolean;
   /** Whether the operator had enough time to recover in `longestRun`. */
   readonly hadTime: boolean;
-  /** Whether the operator had too little time to recover, although a pause was tried. */
+  /** Whether the operator had too little time to recover, even though Corral tried to pause the test. */
   readonly isCutShort: boolean;
   /** Whether the objects were still changing shortly before the final checks of `longestRun`. */
   readonly isUnsettled: boolean;
 };
 
-/** This many baseline runs reveal most of what varies between runs. */
+/** The number of runs without a fault that is needed to learn which values vary from run to run anyway. */
 const maskingBaselinesMin = 3;
 /**
- * With these numbers of runs, chance explains a difference in about 3% of cases. One faulted run may
- * lack the difference, because a race does not occur every time.
+ * The numbers of runs that confirm a difference. With these, the chance of a coincidence is about 3%. `missesMax`
+ * runs with the fault may lack the difference, because a race does not occur every time. Each such run requires
+ * `baselinesPerMiss` more runs without a fault.
  */
 const confirmation = { occurrences: 3, missesMax: 1, baselines: 4, baselinesPerMiss: 2 };
 
@@ -69,7 +70,7 @@ export function hasPassedAfterFault(run: TestRun): boolean {
   return run.code === 0 && (findFaultedRequest(run)?.at ?? 0) < findCheckTime(run);
 }
 
-/** Returns undefined if the runs show no harm. */
+/** Analyzes the runs of a test that passed with the fault. Returns undefined if they show no relevant difference. */
 function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis | undefined {
   if (!hasPassedAfterFault(run)) return undefined;
   const faultedRuns = [run, ...repetitions];
@@ -80,19 +81,20 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis |
   const pause = createPause(run, isUnsettled ? settledMs : recoveryMs);
   const hadTime = hasWaited(longestRun, recoveryMs);
   const isCutShort = !hadTime && findPausedRun(faultedRuns, pause) !== undefined;
-  // If the operator never got enough time, a state that it passes through anyway proves nothing.
+  // If the operator never got enough time, ignore intermediate states that also occur without the fault.
   const differences = lasting.differences.filter(({ isLagging }) => !isCutShort || !isLagging);
   const occurrences = lasting.runs.length;
   const isIntermittent = faultedRuns.length - occurrences > confirmation.missesMax;
-  // A duplicate is worth a review even if it occurred only once.
+  // A difference that appeared in only one of several runs is treated as chance, unless it is a duplicate object.
   const isChance = isIntermittent && occurrences === 1 && !differences.some(isDuplicate);
   if (differences.length === 0 || isChance) return undefined;
   return { differences, longestRun, occurrences, isIntermittent, hadTime, isCutShort, isUnsettled };
 }
 
 /**
- * Of the first run's differences that no pause has removed, picks the most frequent one. Returns the
- * runs that show it, longest wait first, and the differences that all of those runs share.
+ * Finds the differences of the first run that remain when the test is paused, and picks the most frequent one.
+ * Returns the runs that show this difference, sorted by how long the operator had to recover, longest first. Also
+ * returns the differences that all of those runs share.
  */
 function findLastingDifferences(
   faultedRuns: readonly TestRun[],
@@ -145,7 +147,7 @@ function planNextRun(
     const pause = createPause(run, defaultRecoveryMs);
     if (findPausedRun(baselines, pause) === undefined) return { purpose: 'control', pause };
   }
-  // Quick repetitions come before the long one, because they may make it unnecessary.
+  // Repeat the run without a pause first. That is quick, and may make the slow, paused run unnecessary.
   if (occurrences < confirmation.occurrences - 1) return { purpose: 'repetition' };
   if (mayWaitingHelp && !hadTime) {
     return { purpose: 'repetition', pause: createPause(run, chooseRecoveryMs(run)) };

@@ -5,11 +5,11 @@ import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { countTestSteps, measureQuietMs } from './timeline.js';
 
-/** Informers back off for up to 5 s after two errors. */
+/** The default time that an operator gets to recover. Informers back off for up to 5 s after two errors. */
 export const defaultRecoveryMs = 6_000;
-/** Many operators handle an error with a `RequeueAfter` of up to 30 s. */
+/** The time to recover from an error that was not retried. Many operators use a `RequeueAfter` of up to 30 s. */
 const requeueRecoveryMs = 32_000;
-/** A test that waits almost long enough by itself needs no pause. */
+/** How much shorter than required a test's own wait may be, before Corral has to pause the test. */
 const toleranceMs = 1_000;
 
 const errorFaultKinds: readonly unknown[] = ['answer-lost', 'refused', 'conflict', 'restarted'];

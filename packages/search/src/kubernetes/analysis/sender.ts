@@ -1,6 +1,6 @@
-// Identifies who sent the faulted request when the test and the operator share one client. A retry
-// proves nothing, because tests retry in `Eventually` and some clients retry by themselves. What
-// counts is where the injected error appears.
+// Identifies who sent the faulted request when the test and the operator share one client. The sender is whoever
+// reports the injected error. A retry does not identify the operator, because tests also retry in `Eventually`,
+// and some clients retry by themselves.
 import { injectedMark } from '@corral/witness';
 import type { RequestFault } from '@corral/witness';
 import { isSenderAmbiguous } from '@corral/witness/kubernetes';
@@ -15,7 +15,7 @@ type Sender = 'operator' | 'test' | 'unknown';
 
 export type Attribution = {
   readonly sender: Sender;
-  /** The run that could still reveal an unknown sender. */
+  /** If the sender is unknown, a further run with a different fault that could identify it. */
   readonly probe?: FollowUp;
 };
 
@@ -25,10 +25,13 @@ export type Attribution = {
  */
 const logLinePattern =
   /^\s*(\S+\.go:\d+: )?(\[?\d{4}[-/]\d\d[-/]\d\d|\d\d:\d\d:\d\d|[IWEF]\d{4} |\{"|time=|"(level|msg|ts|logger)"=|(\[[^\]]*\] )?\[?(ERROR|WARN|INFO|DEBUG)|\d\.\d+e\+\d+\s)/;
-/** Tests log too. These terms mark lines from controller-runtime, the Java Operator SDK, kube-rs and Kopf. */
+/**
+ * Matches log lines from controller-runtime, the Java Operator SDK, kube-rs and Kopf. It tells the operator's log
+ * lines from the test's.
+ */
 const controllerPattern = /reconcil|controller|event ?process|handler '/i;
 const testFilePattern = /\S*(_test\.go|Test\.java|Test\b)/g;
-/** A lost response cannot carry `injectedMark`, so clients report it with their own messages. */
+/** Matches the errors that clients report for a lost response. They lack `injectedMark`, since no response arrived. */
 const lostResponsePattern = /INTERNAL_ERROR; received from peer|socket hang up/;
 
 export function identifySender(
@@ -36,13 +39,14 @@ export function identifySender(
   roles: Roles,
 ): Attribution {
   const request = findFaultedRequest(run) as KubernetesRequestRecord | undefined;
-  // A fault that the user has selected is judged no matter who sent its request.
+  // If the user selected the fault with `--only`, treat the request as the operator's, whoever sent it.
   if (isSelected || request === undefined) return { sender: 'operator' };
-  // Operator code that the test calls may send from its own thread, and so look like the operator.
+  // Check a recorded sender against who received the error. A test may call operator code that sends from its own
+  // thread, and such a request is recorded as the operator's.
   if (request.sender !== undefined) {
     return { sender: findErrorRecipient(run) === 'test' ? 'test' : 'operator' };
   }
-  // Delayed events only affect the operator, no matter who sent the write.
+  // A `stale-cache` fault delays watch events. That only affects the operator, whoever sent the write.
   if (request.failure === 'stale-cache' || !isSenderAmbiguous(request, getRequests(run), roles)) {
     return { sender: 'operator' };
   }
@@ -64,13 +68,16 @@ function findErrorRecipient(run: TestRun): Sender {
       logLinePattern.test(line) &&
       controllerPattern.test(line.replace(testFilePattern, '')),
   );
-  // The test's failure may quote an error that the operator has written into an object's status.
+  // Check for the operator first. The test's failure may only quote an error that the operator wrote into a status.
   if (isLoggedByOperator || containsError(JSON.stringify(run.changes ?? []))) return 'operator';
   const message = run.result?.failure?.message ?? summarizeFailure(run).message.join('\n');
   return run.code !== 0 && containsError(message) ? 'test' : 'unknown';
 }
 
-/** Returns a `refused` fault for the same request, because its error carries `injectedMark`. */
+/**
+ * Returns a `refused` fault for the same request. Its error contains `injectedMark`, so the output of a run with
+ * it shows who sent the request.
+ */
 function chooseProbe(
   { failure: fault }: TestRun,
   { sort }: KubernetesRequestRecord,

@@ -9,7 +9,7 @@ export const minorChange = createPassedRunRule('minor-change', ({ differences })
   return { category: 'to-review', message };
 });
 
-/** Matches every difference that no earlier rule excuses. */
+/** Reports a finding for any difference in the objects that no earlier rule has explained. */
 export const changedState = createPassedRunRule('changed-state', ({ longestRun, hadTime }) => ({
   category: 'finding',
   message: hadTime ? describeNoRecovery(longestRun) : 'The final state of the objects differed.',

@@ -1,4 +1,5 @@
-// The operator panicked or stopped watching. The state of its objects is only a consequence.
+// The rule for an operator that panicked or stopped watching. It reports no object differences, because they are
+// only a consequence of the crash.
 import type { Rule } from '../../classifier/rule.js';
 import { describeCrash } from '../analysis/crash.js';
 

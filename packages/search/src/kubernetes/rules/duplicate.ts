@@ -1,4 +1,5 @@
-// The operator created an object too often. Waiting cannot undo that, so no run is paused.
+// Rules for an operator that created an object too often. They do not request a run with more time to recover,
+// because waiting cannot undo the extra creation.
 import type { Diagnosis } from '../../classifier/rule.js';
 import { isDuplicate } from '../analysis/differences.js';
 import { createFailedRunRule } from '../analysis/failed-run.js';

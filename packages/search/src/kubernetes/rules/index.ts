@@ -29,7 +29,7 @@ import {
 import { wrongResult } from './wrong-result.js';
 
 const harmRules: readonly Rule[] = [
-  // The first run with the fault failed.
+  // These rules apply if the first run with the fault failed.
   testFailed,
   crashed,
   duplicateInFailedRun,
@@ -40,7 +40,7 @@ const harmRules: readonly Rule[] = [
   unchangedState,
   provokedError,
   wrongResult,
-  // The first run with the fault passed.
+  // These rules apply if the first run with the fault passed.
   failedRepetition,
   intermittentDifference,
   duplicateInPassedRun,
@@ -50,7 +50,8 @@ const harmRules: readonly Rule[] = [
 ];
 
 export function createRules(roles: Roles): readonly Rule[] {
-  // The first baseline runs were recorded before the roles of the clients were known.
+  // Mark the test's own requests in the baseline runs. The first of these runs were recorded before Corral knew
+  // which client is the test.
   const markBaseline = memoize<TestRun>((run) => markTestRequests(run, roles));
   const markBaselines = memoize<Evidence>((evidence) => ({
     ...evidence,
@@ -71,7 +72,7 @@ function markTestRequests(run: TestRun, roles: Roles): TestRun {
   return { ...run, seen: requests };
 }
 
-/** Later analyses are cached by object identity, so each input must keep yielding the same copy. */
+/** Caches `copy`, so that the same input always returns the same object. Later analyses are cached by identity. */
 function memoize<T extends object>(copy: (input: T) => T): (input: T) => T {
   const copies = new WeakMap<T, T>();
   return (input) => {

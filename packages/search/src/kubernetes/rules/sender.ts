@@ -21,7 +21,10 @@ export function createTestRequestRule(roles: Roles): Rule {
   };
 }
 
-/** Downgrades the harm that one of `harmRules` finds, because the operator may not be to blame. */
+/**
+ * Creates the rule for a problem that `harmRules` find when the request's sender is unknown. The run is reported
+ * for manual review instead of as a finding, because the fault may have hit the test code.
+ */
 export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]): Rule {
   return {
     name: 'unknown-sender',
@@ -35,14 +38,18 @@ export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]
         category: 'to-review',
         message: unknownSenderMessage,
         isSenderInDoubt: true,
-        // Urgent runs often show that there is no harm. The others could only confirm a finding.
+        // Only request further runs that are urgent, since they often show that nothing is wrong. Other runs would
+        // serve to confirm a finding, and this rule never reports one.
         next: probe ?? (next?.isUrgent === true ? next : undefined),
       };
     },
   };
 }
 
-/** A harmless fault does not count as survived if the operator may never have seen it. */
+/**
+ * Creates the rule for a run without problems whose faulted request has an unknown sender. The run does not count
+ * as survived, because the operator may never have seen the fault.
+ */
 export function createUnattributedRule(roles: Roles): Rule {
   return {
     name: 'unattributed',

@@ -29,11 +29,15 @@ export const ineffectivePause = createFailedRunRule(name, ({ pausedRun, hadTime 
   return { category, message };
 });
 
-/** A test that expects a transient state fails with any pause, so the paused run proves nothing. */
+/**
+ * Matches if pausing the test makes it fail even without a fault, as when it expects a transient state. The
+ * failure of the paused run with the fault then proves nothing.
+ */
 export const failsWithPauseAlone = createFailedRunRule(name, (analysis) => {
   const { pausedRun, pausedControl, longestRun } = analysis;
   if (pausedRun === undefined || pausedControl === undefined) return undefined;
-  // A cleanup that has no time for the pause says nothing about the checks before it.
+  // Ignore a failure that happens only in the cleanup. The pause may have used up the cleanup's time, which says
+  // nothing about the checks before it.
   const isUnrelated = hasFailedInCleanup(pausedControl) && !hasFailedInCleanup(longestRun);
   if (pausedControl.code === 0 || isUnrelated) return undefined;
   const location = formatLocation(summarizeFailure(pausedControl)) ?? 'its end';

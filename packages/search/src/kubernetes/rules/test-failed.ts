@@ -1,5 +1,5 @@
-// In strict mode, every failed test is a finding, and no run is paused. The test's own failure
-// explains the finding, so there is no message.
+// The rule for strict mode, in which every failed test is a finding at once. The message is empty, because the
+// test's own failure explains the finding.
 import { createFailedRunRule } from '../analysis/failed-run.js';
 
 export const testFailed = createFailedRunRule('test-failed', (_analysis, { isStrict }) =>

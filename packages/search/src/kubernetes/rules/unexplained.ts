@@ -56,8 +56,8 @@ export const intermittentDifference = createPassedRunRule(name, ({ isIntermitten
 });
 
 /**
- * Whether the operator logged an error that it also logs without the fault, during the final period
- * in which no write failed and no object changed.
+ * Whether the operator keeps logging an error that it also logs without the fault. Only the quiet period before
+ * the final checks counts, in which no object changed. Returns false if a write failed in that period.
  */
 function keepsLoggingBaselineError(run: TestRun, baselines: readonly TestRun[]): boolean {
   const end = findCheckTime(run);

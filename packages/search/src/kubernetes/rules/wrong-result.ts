@@ -1,11 +1,11 @@
-// The test failed, and no earlier rule excuses the operator. This rule matches every failed run.
+// The last rule for a failed test. It reports a finding for every failure that no earlier rule has explained.
 import type { FollowUp } from '../../classifier/rule.js';
 import { createFailedRunRule } from '../analysis/failed-run.js';
 import { createPause, defaultRecoveryMs, describeNoRecovery } from '../analysis/pauses.js';
 
 export const wrongResult = createFailedRunRule('wrong-result', (analysis, { run }) => {
   const { pausedRun, pausedControl, longestRun, hadTime, next } = analysis;
-  // The pause alone may be what fails the test, so a baseline run must be paused too.
+  // Also request a paused run without the fault, to check that the pause alone does not make the test fail.
   const control: FollowUp | undefined =
     pausedRun !== undefined && pausedControl === undefined
       ? { purpose: 'control', pause: createPause(run, defaultRecoveryMs) }
