@@ -21,7 +21,7 @@ export function formatDiff(differences: readonly Difference[]): readonly string[
   return omitted > 0 ? [...lines, `and ${omitted} more (-o json lists all)`] : lines;
 }
 
-/** Returns one line, or undefined if there are no differences. */
+/** Summarizes the differences in one line. Returns undefined if there are none. */
 export function summarizeDifferences(differences: readonly Difference[]): string | undefined {
   const [first, ...others] = sortMajorFirst(differences);
   if (first === undefined) return undefined;

@@ -12,7 +12,10 @@ import type { CommandLine } from './reproduce-command.js';
 import { listTriedRows } from './summary.js';
 import { describeMiss, findAdvice } from './wording.js';
 
-/** `CommandLine` describes the last three parameters. */
+/**
+ * Converts the result to the object that is printed as JSON or YAML. `command`, `options` and `variables` say how
+ * the search was started (see the type `CommandLine`).
+ */
 export function toReportObject(
   result: Findings,
   command: readonly string[],

@@ -26,7 +26,7 @@ import {
 type TestCase = {
   readonly name: string;
   readonly lengthMs?: number;
-  /** Undefined for a fault that was survived. */
+  /** The XML element that reports the result. Undefined if the case passed, because the fault was survived. */
   readonly element?: 'failure' | 'error' | 'skipped';
   readonly message?: string;
   readonly text?: string;
@@ -40,8 +40,9 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 /**
- * Writes one test case for each fault. A finding is a failure, a run to review is an error, and any
- * other fault that was not survived is skipped. `CommandLine` describes the last three parameters.
+ * Writes a JUnit file with one test case for each fault. A finding becomes a failure, and a run that needs manual
+ * review becomes an error. A survived fault passes, and any other is marked as skipped.
+ * `command`, `options` and `variables` say how the search was started (see the type `CommandLine`).
  */
 export function writeJunit(
   path: string,
@@ -53,9 +54,9 @@ export function writeJunit(
   const cases = listTestCases(result, { command, options, variables });
   const count = (element: TestCase['element']): number =>
     cases.filter((testCase) => testCase.element === element).length;
-  // GitLab keeps one case for each class and name, even across files, whose commands may be the same.
+  // Add the file to the class name. GitLab merges cases with the same class and name, even from different files.
   const file = `(${path.split('/').slice(-2).join('/')})`;
-  // CI services track a case by its class, which should not change with the timeout.
+  // Leave the timeout out of the class name. CI services identify a case by its class, so the name must be stable.
   const classOptions = options.filter((option) => !isTimeoutOption(option));
   const className = escapeXml(['corral try', ...classOptions, '--', ...command, file].join(' '));
   const counts = `tests="${cases.length}" failures="${count('failure')}" skipped="${count('skipped')}" errors="${count('error')}"`;
@@ -102,7 +103,7 @@ function listFailedCases(finding: Finding, commandLine: CommandLine): readonly T
     const title = isFinding
       ? getFaultWording(outcome).description.replace(/[:.]$/, '')
       : 'To review';
-    // The rule's message and proof describe the run that represents the finding.
+    // Only the finding's main outcome gets the full explanation, because the rule's message describes that run.
     const explanation =
       outcome === finding.outcome
         ? [describeRule(finding), ...formatTrace(run, finding.ranking.proof), findAdvice(finding)]
@@ -134,7 +135,7 @@ function listOtherCases({ category, label, outcomes, explain }: TriedRow): reado
   );
 }
 
-/** The name has the bare fault ID, because CI services track a case by its name. */
+/** Creates the test case for a fault. Its name has no explanatory text, because CI services identify a case by name. */
 function createCase(item: Outcome | UntriedFault): TestCase {
   return {
     name: formatTitle(item, formatFaultId),

@@ -16,7 +16,7 @@ export function formatReproduceCommand(
   { failure: fault, shown: run }: Outcome,
   { command, options, variables }: CommandLine,
 ): string {
-  // `--only` has no timeout by default, so a run that hangs would never end.
+  // Add a timeout if the run hung. `--only` has none by default, so the command would never end.
   const needsTimeout = run.isHung && !options.some(isTimeoutOption);
   return [
     ...variables,

@@ -1,4 +1,4 @@
-// The accounting at the end of a report. Each fault is in exactly one row, so the counts add up.
+// The summary at the end of a report. Each fault is counted in exactly one row, so the counts add up.
 import { pluralize } from '@corral/kit';
 import type { Category, ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
 import {
@@ -14,7 +14,7 @@ import { categoryMarks, describeFailure, describeMiss, describeRates } from './w
 export type TriedRow = {
   readonly category: Category | 'accepted' | 'inconclusive';
   readonly mark: string;
-  /** Follows the number of faults. */
+  /** The text after the number of faults, such as `survived`. */
   readonly label: string;
   readonly outcomes: readonly Outcome[];
   /** Returns the details of one outcome, if it has any. */
@@ -23,7 +23,7 @@ export type TriedRow = {
 
 export type UntriedRow = { readonly reason: string; readonly faults: readonly UntriedFault[] };
 
-/** Returns the rows that are not empty. */
+/** Groups the tried faults by their result. Empty rows are omitted. */
 export function listTriedRows(result: Findings): readonly TriedRow[] {
   const marks = { ...categoryMarks, accepted: '-', inconclusive: '-' };
   const row = (
@@ -59,7 +59,7 @@ export function listTriedRows(result: Findings): readonly TriedRow[] {
   ].filter(({ outcomes }) => outcomes.length > 0);
 }
 
-/** Returns the rows that are not empty. */
+/** Groups the untried faults by the reason why they were not tried. Empty rows are omitted. */
 export function listUntriedRows(result: Findings): readonly UntriedRow[] {
   const { findings, untried, similar, redundant = [], coverage } = result;
   const later = findings.some(isNew)
@@ -80,7 +80,7 @@ export function listUntriedRows(result: Findings): readonly UntriedRow[] {
   ].filter(({ faults }) => faults.length > 0);
 }
 
-/** Outcomes that a program has built itself may have no classification. */
+/** Returns the message of the rule that matched. An outcome that was built by a caller of the API may have none. */
 export function getRuleMessage(outcome: Outcome & Partial<ClassifiedOutcome>): string | undefined {
   return outcome.classification?.said;
 }
@@ -98,7 +98,10 @@ export function describeCoverage(result: Findings): readonly string[] {
   );
 }
 
-/** Returns a sentence and lines of code if the sender of a request was in doubt, and otherwise nothing. */
+/**
+ * Returns advice on how to tell the operator's requests from the test's: a sentence, followed by example code.
+ * Returns nothing if the sender of every request was clear.
+ */
 export function formatSenderAdvice(
   { toReview, unattributed, ofTest, coverage }: Findings,
   command: readonly string[],

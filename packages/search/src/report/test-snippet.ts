@@ -26,7 +26,10 @@ const languages: readonly Language[] = [
   { programs: /^(node|npm|npx|pnpm|yarn|jest|mocha|bun|bunx|deno|tsx)$/, format: formatJavaScript },
 ];
 
-/** Returns undefined for faults that only a search can inject: late starts, process kills and repeated faults. */
+/**
+ * Returns code that injects the fault from a test. Returns undefined for faults that only a search can inject:
+ * late starts, process kills and repeated faults.
+ */
 export function createTestSnippet(
   fault: RequestFault,
   command: readonly string[],
@@ -40,7 +43,7 @@ export function createTestSnippet(
   const format =
     language === vitest && !wording.hasTestLibrary ? formatJavaScript : language?.format;
   const { heading, lines } = (format ?? formatShell)({ ...fault, name });
-  // A search counts requests from the start of the command, but the snippet counts from where it runs.
+  // The snippet counts requests from the moment it runs. If the count matters, the heading says where to put it.
   return {
     heading: count > 1 ? `${heading}, before your tests first send this request` : heading,
     lines,
@@ -48,11 +51,11 @@ export function createTestSnippet(
 }
 
 function detectLanguage(command: readonly string[]): Language | undefined {
-  // A shell gets a whole command as one argument: `sh -c 'cd shop && go test ./...'`.
+  // Split the arguments at spaces, because one may hold a whole command: `sh -c 'cd shop && go test ./...'`.
   const programs = command
     .flatMap((argument) => argument.split(/\s+/))
     .map((path) => basename(path));
-  // `npx vitest` names two programs.
+  // Check for vitest first, because `npx vitest` would otherwise match `npx`.
   if (programs.some((program) => vitest.programs.test(program))) return vitest;
   return programs
     .map((program) => languages.find(({ programs: pattern }) => pattern.test(program)))
@@ -117,7 +120,10 @@ function formatRequestBody({ name, count, kind }: RequestFault): string {
   return quote({ name, kind, ...(count > 1 && { count }) });
 }
 
-/** A JSON string is a valid literal in JavaScript, Go, Python and Java, except that Go rejects a raw byte order mark. */
+/**
+ * Formats a value as JSON, whose strings are also valid literals in JavaScript, Go, Python and Java. A byte order
+ * mark is escaped, because Go rejects a raw one.
+ */
 function quote(value: unknown): string {
   return JSON.stringify(value).replaceAll('\ufeff', '\\ufeff');
 }

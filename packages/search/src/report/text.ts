@@ -1,4 +1,4 @@
-// The report that `corral try` prints: the findings, the top runs to review, and a summary of the rest.
+// The report that `corral try` prints: the findings, the most suspicious other runs, and a summary of the rest.
 import { editDistance, pluralize } from '@corral/kit';
 import type { Outcome } from '../classifier/outcome.js';
 import { isNew } from '../findings/findings.js';
@@ -25,13 +25,13 @@ import {
   getFaultWording,
 } from './wording.js';
 
-/** With more findings than this, which do not fit on a screen, the report starts with a list of them. */
+/** If there are more findings than this, they do not fit on a screen, so the report starts with a list of them. */
 const findingsWithoutListMax = 3;
 const runsToReviewMax = 5;
 const listItemsMax = 5;
 const similarNamesMax = 3;
 
-/** The summary lists the faults of these categories. It only counts the others. */
+/** The categories whose faults the summary lists one by one. For other categories, it only shows a count. */
 const itemizedCategories = new Set<TriedRow['category']>([
   'accepted',
   'inconclusive',
@@ -39,7 +39,10 @@ const itemizedCategories = new Set<TriedRow['category']>([
   'unattributed',
 ]);
 
-/** `CommandLine` describes the last three parameters. */
+/**
+ * Returns the text report. `command`, `options` and `variables` say how the search was started. They are used to
+ * print the commands that reproduce each finding.
+ */
 export function renderFindings(
   result: Findings,
   command: readonly string[],
@@ -167,7 +170,10 @@ function formatRow(row: TriedRow, countWidth: number): Paragraph {
   return [`${heading}:`, ...indent(indent(limit(items)))];
 }
 
-/** Helps with a request name that was mistyped, or that the application no longer sends. */
+/**
+ * Lists the sent requests whose names are closest to the fault's. This helps if the name was mistyped or is
+ * outdated.
+ */
 function suggestNames({ failure: fault, shown: run }: Outcome): Paragraph {
   const names = new Set(run.seen.flatMap(({ name, isSpared }) => (isSpared === true ? [] : name)));
   const closest = [...names]

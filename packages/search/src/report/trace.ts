@@ -1,4 +1,4 @@
-// Selects and formats the requests that show how a fault caused harm.
+// Selects and formats the requests that show how a fault led to a problem.
 import { haveCommonKeys } from '@corral/witness';
 import type { RecordedRequest } from '@corral/witness';
 import type { Proof } from '../classifier/outcome.js';
@@ -7,7 +7,7 @@ import { findCompetingWrite, findFaultedRequest, findRetry } from '../runs/test-
 import type { TestRun } from '../runs/test-run.js';
 import { describeResponse, getProtocolWording } from './wording.js';
 
-/** How many rows to show before and after the faulted request. Rows with proof are shown in addition. */
+/** How many rows to show before and after the faulted request. Rows that a rule cites are always shown as well. */
 type TraceSize = { readonly before: number; readonly after: number };
 
 const fullTrace: TraceSize = { before: 3, after: 8 };
@@ -51,7 +51,7 @@ export function formatTrace(
   ];
 }
 
-/** Returns the labels of the faulted request and of the requests that prove the rule's point. */
+/** Returns the labels to print next to requests: one for the faulted request, and one for each request in `proof`. */
 export function labelRequests(
   run: TestRun,
   proof: readonly Proof[],
@@ -75,7 +75,7 @@ export function findFollowUp(run: TestRun): RecordedRequest | undefined {
   if (faulted.failure === 'overtaken') return findCompetingWrite(faulted, run);
   const { arrows = {} } = getProtocolWording(run).describeFault(faulted.failure, faulted) ?? {};
   const isError = faulted.answer === undefined || /^(refused: |[45]\d\d )/.test(faulted.answer);
-  // Some faults let the request succeed. The same request after that is new work, not a retry.
+  // Only look for a retry if the request failed. Some faults let it succeed, and a repeat is then new work.
   const hasFailed = isError || arrows.request === 'broken' || arrows.response === 'broken';
   return hasFailed ? findRetry(faulted, run) : undefined;
 }
@@ -110,7 +110,10 @@ function mergeRepeats(
   return rows;
 }
 
-/** Prefers rows with the same keys as the faulted request, then the nearest. Routine and cleanup requests come last. */
+/**
+ * Selects the rows to show around the faulted request. Rows with the same keys are preferred, then the nearest
+ * rows. Routine requests and the test's cleanup are only used to fill the remaining space.
+ */
 function selectNearbyRows(rows: readonly Row[], run: TestRun, size: TraceSize): ReadonlySet<Row> {
   const faulted = findFaultedRequest(run);
   const followUp = findFollowUp(run);
@@ -144,7 +147,7 @@ function listTestEvents({ result, from: startTime }: TestRun): readonly TraceEve
   return [...failure, ...phases].map(({ at, text }) => ({ at: at - startTime, text }));
 }
 
-/** Requests to a Kubernetes API server may name their sender. */
+/** Returns the name to show for the request's sender. Only requests to Kubernetes may have the field `sender`. */
 function getSender(request: RecordedRequest & { readonly sender?: string }): string {
   return request.isSpared === true ? 'test' : (request.sender ?? request.client ?? '?');
 }

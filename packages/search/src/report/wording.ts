@@ -27,7 +27,7 @@ export const categoryMarks: Readonly<Record<Category, string>> = {
   'test-request': '-',
 };
 
-/** Each reason follows the name of a test. */
+/** The phrase for each reason to exclude a test. It is printed after the name of the test. */
 export const exclusionReasons: Readonly<Record<Exclusion['reason'], string>> = {
   'fails-alone': 'fails without a fault: it is broken, or depends on other tests',
   flaky: 'is flaky: it sometimes fails without a fault',
@@ -53,7 +53,7 @@ export function getFaultWording({ failure: { kind }, shown: run }: Outcome): Fau
   return wording;
 }
 
-/** Returns the ID that `--only` accepts, with an explanation if it names no request. */
+/** Returns the fault's ID, as `--only` accepts it. A late start gets an explanation, since its ID names no request. */
 export function describeFault(fault: RequestFault): string {
   return formatFaultId(fault) + (fault.kind === 'late-start' ? ' (etcd starts 2 s late)' : '');
 }
@@ -86,9 +86,10 @@ export function describeExtent(finding: Finding): string {
   return tests.size === 0 ? faults : `${faults} in ${pluralize(tests.size, 'test')}`;
 }
 
-/** Returns a phrase that follows "Your test". */
+/** Describes how the outcome's run ended, in a phrase that follows "Your test". */
 export function describeEnding(outcome: Outcome): string {
-  const { code, isHung, lengthMs } = outcome.shown;
+  const { shown: run } = outcome;
+  const { code, isHung, lengthMs } = run;
   if (isSilent(outcome)) return 'passed, but the objects ended up in a different state';
   if (code === 0) return 'passed, but does not check for this';
   if (!isHung) return `exited with ${code}`;
@@ -126,12 +127,15 @@ export function describeMiss({ shown: run }: Outcome): string {
   return status === 'skipped' ? 'the test skipped itself' : 'the test did not run';
 }
 
-/** Describes the response and the fault. The JSON keeps the released values, some of which mislead in a trace. */
+/**
+ * Describes a request's response and its fault, for a trace. Some recorded values, such as `taken`, are reworded
+ * here because they would mislead. The JSON report keeps them for compatibility.
+ */
 export function describeResponse({ answer, failure }: RecordedRequest, run: TestRun): string {
   const response = answer
     ?.replace(/^(taken|answered)$/, 'OK')
     .replace(/^lease lives$/, 'lease is alive')
-    // `refused` is also the name of a fault, but this is an error from the server.
+    // Print a server error as `error`, so that it is not confused with the fault named `refused`.
     .replace(/^refused: /, 'error: ');
   const fault = failure && getProtocolWording(run).describeFault(failure)?.label;
   return [response, fault].filter(Boolean).join(', ') || 'no response';
@@ -143,10 +147,11 @@ export function explainFinding(finding: Finding): readonly string[] {
   const { shown: run, failure: fault } = outcome;
   const wording = getProtocolWording(run);
   const { proof = [] } = ranking;
-  // Corral can only tell the test's requests from the application's if the test uses the direct endpoint.
+  // The request may be the test's own. Corral can only rule that out if the test uses the direct endpoint, which
+  // bypasses the fault proxy.
   const mayBeTestRequest = run.usesDirect === false && fault.name !== '';
   return [
-    // A rule with proof has already explained the trace.
+    // Skip the general explanation if the rule has already labeled the relevant requests.
     ...(proof.length > 0 ? [] : wording.explainTrace(run)),
     findAdvice(finding),
     describeRates(outcome),
@@ -154,7 +159,7 @@ export function explainFinding(finding: Finding): readonly string[] {
   ].filter((sentence) => sentence !== undefined);
 }
 
-/** Returns undefined if the application already follows the general advice for the fault. */
+/** Returns advice on how to fix the finding. Returns undefined if the advice is to retry and the application did. */
 export function findAdvice({ outcome, ranking }: Finding): string | undefined {
   if (ranking.advice !== undefined) return ranking.advice;
   const { advice, advisesRetry = false } = getFaultWording(outcome);

@@ -2,12 +2,12 @@
 import { endId } from './timeline.js';
 import type { Entry } from './timeline.js';
 
-/** One side is missing if only one of the runs has the entry. */
+/** One row of the side-by-side view. A side is undefined if only the other run has the entry. */
 export type Row = { readonly faulted?: Entry | undefined; readonly baseline?: Entry | undefined };
 
 export type Divergence = { readonly row: Row; readonly text: string };
 
-/** The indexes of the same request in both runs, linked to the previous match. */
+/** A request that both runs sent, with its index in each. Matches form a linked list through `previous`. */
 type Match = {
   readonly left: number;
   readonly right: number;
@@ -62,13 +62,16 @@ export function findFirstDifference(rows: readonly Row[]): Divergence | undefine
   return undefined;
 }
 
-/** IDs are unique within a run, so the longest common subsequence is a longest increasing one. */
+/**
+ * Returns the longest common subsequence of the two runs. IDs are unique within a run, so this reduces to finding
+ * the longest increasing subsequence of baseline indexes.
+ */
 function findCommonSubsequence(
   faulted: readonly Entry[],
   baseline: readonly Entry[],
 ): readonly Match[] {
   const baselineIndexes = new Map(baseline.map(({ id }, index) => [id, index]));
-  // For each length, keep the chain that ends first, because the most matches can follow it.
+  // `chains[i]` is the chain of i + 1 matches that ends earliest, which leaves the most room to extend it.
   const chains: Match[] = [];
   for (const [left, { id }] of faulted.entries()) {
     const right = id === undefined ? undefined : baselineIndexes.get(id);
@@ -81,7 +84,7 @@ function findCommonSubsequence(
   return matches.reverse();
 }
 
-/** Uses binary search, because the chains are sorted by their end. */
+/** Counts the chains that end before `index`. They are sorted by their end, so a binary search works. */
 function countChainsBefore(index: number, chains: readonly Match[]): number {
   let [low, high] = [0, chains.length];
   while (low < high) {

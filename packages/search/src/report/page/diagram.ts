@@ -14,11 +14,11 @@ import type { Section } from './folding.js';
 import { buildTimeline } from './timeline.js';
 import type { Entry } from './timeline.js';
 
-/** Further clients share the last lane. */
+/** The maximum number of client lanes. Any further clients share the last lane. */
 const lanesMax = 8;
 /** On a narrow screen, text does not fit next to more lanes than this. */
 const narrowLanesMax = 3;
-/** Keeps a page with many long runs small enough to open quickly. */
+/** The maximum number of lines in a collapsed section. It keeps a page with many long runs quick to open. */
 const foldedLinesMax = 50;
 
 export function renderDiagram(
@@ -89,7 +89,7 @@ function renderLanes(lanes: readonly string[], isLastShared: boolean, serverName
   return `${lines.join('')}<i class="store"></i>${names.join('')}<b class="store">${serverName}</b>`;
 }
 
-/** Renders nothing if only the other run has entries here, which leaves the grid row empty. */
+/** Renders one run's side of a section. Returns an empty string if only the other run has entries in it. */
 function renderSection(section: Section, side: keyof Row, column: Column, gridRow: number): string {
   const lines = section
     .map((line) => line.flatMap((row) => row[side] ?? []))

@@ -4,18 +4,18 @@ import type { OutputLine } from '../../runs/test-run.js';
 import { renderArrow } from './arrows.js';
 import type { Entry } from './timeline.js';
 
-/** What the lines of one run have in common. */
+/** The data that is shared by all lines in the diagram of one run. */
 export type Column = {
   readonly clients: readonly string[];
   readonly laneCount: number;
-  /** Each output line belongs to the last entry before it, or to `undefined` if there is none. */
+  /** The output lines that follow each entry. Lines before the first entry have the key `undefined`. */
   readonly output: ReadonlyMap<Entry | undefined, readonly OutputLine[]>;
   /** The first difference between the runs, which gets the element ID `differenceId`. */
   readonly difference: Entry | undefined;
   readonly differenceId: string;
 };
 
-/** Longer requests are folded, because a transaction may have hundreds of keys. */
+/** The number of characters after which a request's text is collapsed. A transaction may have hundreds of keys. */
 const requestLengthMax = 240;
 
 /** Renders consecutive entries that look the same as one line. `position` is a CSS declaration. */

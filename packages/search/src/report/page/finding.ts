@@ -1,4 +1,5 @@
-// Renders a finding or a run to review: the rule, the test's failure, the requests, and how to reproduce it.
+// Renders a finding or a suspicious run as HTML: the rule, the test's failure, the requests, and the command that
+// reproduces it.
 import { escapeHtml } from '@corral/checker';
 import type { Outcome } from '../../classifier/outcome.js';
 import type { Finding } from '../../findings/findings.js';
@@ -22,10 +23,10 @@ import {
 } from '../wording.js';
 import { renderDiagram } from './diagram.js';
 
-/** Matches a line of a test runner's diff, except for the legend, which starts with the same signs. */
+/** Matches an added or removed line in a test runner's diff, but not a legend such as `- expected`. */
 const changedLinePattern = /^\s*[-+] (?!\s*(?:actual|expected|received)\b)/i;
 
-/** `defaultBaseline` is shown next to a run that has no baseline of its own. */
+/** Renders one finding. Its run is shown next to its own baseline run, or next to `defaultBaseline` if it has none. */
 export function renderFinding(
   finding: Finding,
   id: string,

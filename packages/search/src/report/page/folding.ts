@@ -1,5 +1,5 @@
-// A run may have thousands of requests, so a diagram folds all rows except those around the fault,
-// the labeled requests, the first difference and the end.
+// Collapses the unimportant rows of a diagram, since a run may have thousands of requests. Labeled requests stay
+// visible. So do the rows around the fault, the first difference and the end.
 import type { Row } from './alignment.js';
 import { endId } from './timeline.js';
 import type { Entry } from './timeline.js';
@@ -10,7 +10,7 @@ type Line = readonly Row[];
 /** A single visible line, or several lines that are folded. */
 export type Section = readonly Line[];
 
-/** Folding fewer lines would save no space. */
+/** The minimum number of lines to collapse. Collapsing fewer would save no space. */
 const foldedLinesMin = 3;
 
 export function foldRows(rows: readonly Row[], difference: Row | undefined): readonly Section[] {

@@ -19,7 +19,10 @@ import { pageStyle } from './style.js';
 
 const verdictMarks = { broken: '✗', survived: '✓', 'passed-up': '↑', untested: '?' };
 
-/** `CommandLine` describes the last three parameters. */
+/**
+ * Writes the HTML report to `path`. `command`, `options` and `variables` say how the search was started. They are
+ * used to print the commands that reproduce each finding.
+ */
 export function writeFindingsPage(
   path: string,
   result: Findings,

@@ -15,13 +15,13 @@ export type Entry = {
   readonly id?: string;
   readonly text: string;
   readonly response: string;
-  /** The letter of the client. */
+  /** The letter that identifies the client in the diagram, such as `A`. */
   readonly client?: string | undefined;
   readonly arrows: Arrows;
-  /** Says why the entry matters, such as `retry`. */
+  /** A note that highlights the entry, such as `retry`. */
   readonly label?: string | undefined;
   readonly isFaulted: boolean;
-  /** Whether the request changes nothing. How often programs read, watch and renew depends on timing. */
+  /** Whether the request is a read, a watch or a lease renewal. The number of these varies with timing. */
   readonly isRoutine: boolean;
 };
 
@@ -53,7 +53,7 @@ function listRequestEntries(run: TestRun, proof: readonly Proof[]): readonly Ent
     label: labels.get(request) ?? (request === followUp ? followUpLabel : undefined),
   }));
   if (!isOvertaken) return entries;
-  // The delayed request reaches the store after the one that overtook it.
+  // Add an entry for the moment when the delayed request reaches the store, after the request that overtook it.
   const { failure: _, ...delayed } = faulted;
   const predecessor = followUp ?? faulted;
   const release: Entry = {
