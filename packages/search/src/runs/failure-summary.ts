@@ -8,7 +8,7 @@ const messageLinesMax = 10;
 export type FailureSummary = {
   /** The ID of the test. For a whole command, the names of the failed tests in its output. */
   readonly tests: readonly string[];
-  /** Empty if the run passed. */
+  /** The lines of the failure message. Empty if the run passed. */
   readonly message: readonly string[];
   readonly file?: string | undefined;
   readonly line?: number | undefined;

@@ -1,7 +1,7 @@
 // Fault IDs, which users copy from a report to `--only`.
 import type { RequestFault, RequestFaultKind } from '@corral/witness';
 
-/** Follows the kind if the fault is also injected into the next matching request. */
+/** The suffix of a fault that also hits the next matching request, as in `refused-twice`. */
 const twiceSuffix = '-twice';
 
 /** Returns an ID such as `Delete queue/0#1=answer-lost`. */
@@ -9,7 +9,7 @@ export function formatFaultId(fault: RequestFault): string {
   return `${formatRequestId(fault)}=${fault.kind}${fault.times === 2 ? twiceSuffix : ''}`;
 }
 
-/** Returns undefined unless `text` is the ID of a fault of one of these kinds. */
+/** Parses a fault ID. Returns undefined if `text` is malformed, or if its kind is not in `kinds`. */
 export function parseFaultId(
   text: string,
   kinds: readonly RequestFaultKind[],

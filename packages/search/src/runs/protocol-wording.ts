@@ -3,22 +3,22 @@ import type { RecordedRequest, RequestFaultKind } from '@corral/witness';
 import type { TestRun } from './test-run.js';
 
 export type FaultWording = {
-  /** A few words for traces. */
+  /** A short name for the fault in traces, such as `response lost`. */
   readonly label: string;
-  /** A sentence that precedes the name of the request. */
+  /** A sentence that explains the fault. The report prints the name of the request after it. */
   readonly description: string;
   readonly advice: string;
-  /** Whether the advice is to retry. It is then omitted for an application that has retried. */
+  /** Whether `advice` recommends a retry. Such advice is omitted if the application has already retried. */
   readonly advisesRetry?: boolean;
   /** How the diagram of a request with this fault differs from that of an ordinary request. */
   readonly arrows?: Arrows;
 };
 
 export type Arrows = {
-  /** `late` is the second half of a request that was `held`. */
+  /** How to draw the request's arrow. A delayed request has two: `held` when it is sent, `late` when it arrives. */
   readonly request?: 'whole' | 'broken' | 'held' | 'late';
   readonly response?: 'whole' | 'broken';
-  /** The side whose process was killed, or had not started yet. */
+  /** Where to draw a cross: at the side whose process was killed or had not started yet. */
   readonly cross?: 'client' | 'store';
 };
 
@@ -32,13 +32,19 @@ export interface ProtocolWording {
   readonly testRequestHint?: string;
   /** Whether `cluster.failNext` of the test library supports this protocol. */
   readonly hasTestLibrary: boolean;
-  /** Fits the wording to `request`, the faulted request. Returns undefined for another protocol's fault. */
+  /**
+   * Returns the texts for a kind of fault, adapted to the faulted `request` if that is given. Returns undefined if
+   * the fault belongs to another protocol.
+   */
   describeFault(kind: RequestFaultKind, request?: RecordedRequest): FaultWording | undefined;
-  /** Says why the run failed, but only if its trace proves that. */
+  /** Returns sentences that explain why the run failed. Returns none if its requests do not show the reason. */
   explainTrace(run: TestRun): readonly string[];
-  /** Replaces the parts of a request name that a fix is likely to change with `*`, unless that makes it ambiguous. */
+  /**
+   * Turns a request name into a pattern for a regression test. Parts that a bug fix is likely to change become
+   * `*`, unless the pattern would then match other requests.
+   */
   toNamePattern(name: string, run: TestRun): string;
-  /** A trace only shows routine requests if it has room left. */
+  /** Whether the request is routine. A trace only shows such requests if it has room left. */
   isRoutine?(request: RecordedRequest): boolean;
   /** Returns the events of a fault that targets no request. The first one is the fault itself. */
   listFaultEvents(run: TestRun): readonly TraceEvent[];

@@ -2,7 +2,10 @@
 import { ClusterError, nearestName } from '@corral/kit';
 import type { Test } from '../runners/runner.js';
 
-/** Returns the test with this ID, or the one that may have it as a subtest. Throws ClusterError E_USAGE. */
+/**
+ * Returns the test with this ID. For the ID of a subtest, returns the test that may contain it. Throws
+ * ClusterError E_USAGE if there is no match.
+ */
 export function selectTest(id: string, tests: readonly Test[]): Test {
   const withParents = [...tests, ...tests.flatMap(({ parent }) => parent ?? [])];
   const match =

@@ -9,12 +9,13 @@ export interface TestEnvironment {
   run(options: RunOptions): Promise<RunResult>;
   /** Greater than 0 once the current run has contacted the server, directly or through the proxy. */
   requestsSoFar?(): number;
+  /** The port that clients use by default, such as 2379 for etcd. */
   readonly usualPort?: DefaultPort | undefined;
 }
 
 export type RunResult = Omit<TestRun, 'protocol'> &
   Partial<Pick<TestRun, 'protocol'>> & {
-    /** Whether the run is invalid, because it started before the cluster listened on the default port. */
+    /** Whether the run must be repeated, because it started before the cluster listened on the default port. */
     readonly isToRepeat?: boolean;
   };
 
@@ -28,7 +29,7 @@ export interface DefaultPort {
    * use, or if the user has specified an address.
    */
   take(): Promise<boolean>;
-  /** Undoes `take`, unless a client has connected to the port. Returns whether it did. */
+  /** Stops listening on the port, unless a client has connected to it. Returns whether the port was released. */
   releaseIfUnused(): boolean;
 }
 
@@ -41,12 +42,13 @@ export type RunOptions = {
   /** The fault to inject. */
   readonly failure?: RequestFault | undefined;
   readonly vocabulary?: KeyVocabulary | undefined;
+  /** Identifies the test's own requests, which get no faults. */
   readonly spares?: TestRequestFilter | undefined;
   readonly pause?: Pause | undefined;
   readonly hold?: Hold | undefined;
   /** The timeout. A slower run is killed and reported as hung. */
   readonly limitMs?: number;
-  /** Aborting it kills the command. Default: the signal of `corral try` itself. */
+  /** Kills the command when aborted. The default is the signal that interrupts `corral try` itself. */
   readonly signal?: AbortSignal;
 };
 
@@ -54,15 +56,15 @@ export type RunOptions = {
 export type TestRequestFilter = (request: object) => boolean;
 
 /**
- * Keeps a test from finishing, so that its etcd client has time to recover from a fault. From the
- * moment of the fault, the environment delays `request` and all requests to the direct endpoint,
- * and runner plug-ins delay the test's cleanup (see `holdFileVariable`).
+ * Keeps a test from finishing, so that its etcd client has time to recover from a fault. The hold starts with the
+ * fault. While it lasts, the environment delays `request` and all requests that bypass the fault proxy. Runner
+ * plug-ins also delay the test's cleanup (see `holdFileVariable`).
  */
 export type Hold = {
-  /** A request that the test sends after the fault, identified as in a fault. */
+  /** The request to delay, which the test sends after the fault. It is identified by its name and occurrence. */
   readonly request?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /** The hold ends this long after the fault at the latest. */
   readonly maxMs: number;
-  /** Polled with the trace so far. The hold ends as soon as it returns true. */
+  /** Called repeatedly with the requests so far. The hold ends as soon as it returns true. */
   readonly until: (requests: readonly RecordedRequest[]) => boolean;
 };

@@ -4,12 +4,12 @@ import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/witnes
 import type { ObjectChange, Pause } from '@corral/witness/kubernetes';
 import type { TestResult } from '../runners/runner.js';
 
-/** `at` is a wall time in milliseconds. The text has no color codes. */
+/** One line of a run's output, without color codes. `at` is its wall-clock time in milliseconds. */
 export type OutputLine = { readonly at: number; readonly text: string };
 
 /** A key in etcd. Keys of the v2 API start with `/v2/keys/`, as in recorded requests. */
 export type StoredKey = {
-  /** One character per byte, as in a `KeyRange`. */
+  /** The key's bytes as a string with one character per byte, as in a `KeyRange`. */
   readonly key: string;
   /** A hash of the value. */
   readonly digest: string;
@@ -19,9 +19,9 @@ export type StoredKey = {
 
 export type TestRun = {
   readonly protocol: ProtocolName;
-  /** The fault that was planned for this run. Undefined for a baseline run. */
+  /** The fault to inject in this run (not a test failure). Undefined for a baseline run, which has no fault. */
   readonly failure: RequestFault | undefined;
-  /** The wall time of the run's start, in milliseconds. */
+  /** The start time of the run, as a wall-clock time in milliseconds. */
   readonly from: number;
   /** The exit code. */
   readonly code: number;
@@ -29,11 +29,11 @@ export type TestRun = {
   readonly isHung: boolean;
   readonly lengthMs: number;
   readonly output: readonly OutputLine[];
-  /** The trace: every request that passed through the fault proxy, in order of arrival. */
+  /** Every request that passed through the fault proxy, in order of arrival. This is also called the trace. */
   readonly seen: readonly RecordedRequest[];
   /** Whether the test sent requests to the direct endpoint, where no faults are injected. */
   readonly usesDirect?: boolean;
-  /** Whether the test started a server, at an address that a parallel run might connect to by mistake. */
+  /** Whether the test started its own server. A parallel run might connect to that server by mistake. */
   readonly hasOwnServer?: boolean;
   /** Whether the test asked for a new server and was given one that earlier runs had used. */
   readonly hasReusedServer?: boolean;
@@ -43,9 +43,9 @@ export type TestRun = {
   readonly changes?: readonly ObjectChange[] | undefined;
   /** The ports that the test's process listened on, and that a parallel run would also need. */
   readonly fixedPorts?: readonly number[];
-  /** Set if the test was made to wait for its operator. */
+  /** How Corral paused the test to give its Kubernetes operator time to recover. Undefined if it did not. */
   readonly pause?: Pause | undefined;
-  /** Whether the test was made to wait for its etcd client. See `Hold`. */
+  /** Whether Corral delayed the end of the test to give its etcd client time to recover. See `Hold`. */
   readonly isHeld?: boolean;
   /** When a `late-start` fault rejected the first connection, in milliseconds since the run's start. */
   readonly outage?: { readonly from: number };
@@ -53,7 +53,10 @@ export type TestRun = {
   readonly test?: string | undefined;
   /** The result according to the test runner. */
   readonly result?: TestResult | undefined;
-  /** A passing baseline run of the same test, whose requests are named like this run's. */
+  /**
+   * A passing run of the same test without a fault. Its requests are named by the same rules, so they can be
+   * compared.
+   */
   readonly baseline?: TestRun | undefined;
 };
 
@@ -80,13 +83,14 @@ export function isFaultFree({ seen: requests, outage }: TestRun): boolean {
   return outage === undefined && requests.every(isUnaffected);
 }
 
-/** Returns the next identical request from the same client, unless it is part of the test's cleanup. */
+/** Returns the retry of a request: the next identical one from the same client. The test's cleanup does not count. */
 export function findRetry(
   original: RecordedRequest,
   { seen: requests, baseline }: TestRun,
 ): RecordedRequest | undefined {
   const later = requests.filter(({ at }) => at > original.at);
-  // A script retries by starting another process with the same command line, which is a new client.
+  // If the client has exited, match by command line instead. A script retries by starting a new process, which
+  // counts as a different client.
   const hasClientExited =
     original.process !== undefined && later.every(({ client }) => client !== original.client);
   const retry = later.find(
@@ -98,7 +102,10 @@ export function findRetry(
   return isCleanup(retry, original, requests, baseline.seen) ? undefined : retry;
 }
 
-/** Whether the run ends like its baseline from `request` on, and has not sent `request` more often. */
+/**
+ * Whether `request` is part of the test's cleanup, and not a retry of `original`. It is if the run sends the same
+ * requests as the end of its baseline run from there on, and has not sent `request` more often.
+ */
 function isCleanup(
   request: RecordedRequest,
   original: RecordedRequest,
@@ -112,7 +119,7 @@ function isCleanup(
     countOccurrences(requests) <= countOccurrences(baselineRequests) &&
     tail.every(({ name, answer }, i) => {
       const expected = baselineRequests.at(i - tail.length);
-      // A different response suggests a retry that has run into the write of its first attempt.
+      // If the response differs from the baseline's, this is probably a retry that found its first attempt applied.
       const isUsualResponse = i > 0 || answer === expected?.answer || !original.wrote?.length;
       return name === expected?.name && isUsualResponse;
     })
