@@ -4,19 +4,25 @@ import type { PlannedFault, RunSpec } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
 
-/** Clients back off after a fault: npm's `etcd3` for 5 s, and Python's gRPC for 10 s. */
+/**
+ * The extra time that a run gets before it times out, because clients back off after a fault. npm's `etcd3` waits
+ * for 5 s, and Python's gRPC for 10 s.
+ */
 const recoveryAllowanceMs = 20_000;
-/** A pause may last this much longer than its quiet time. */
+/** How much longer than its `quietMs` a pause may last. It is added to the timeout of a paused run. */
 const pauseOverrunMs = 6_000;
-/** In a suite, a test that hangs without a fault must not use up the search. */
+/**
+ * The timeout of a run without a fault: `fraction` of the search's time limit, but at least `minMs`. It keeps one
+ * hanging test from using up the time of the whole suite.
+ */
 const baselineTimeout = { minMs: 60_000, fraction: 1 / 5 };
-/** Once this many tests have needed a new server, the others get one without trying a reused one. */
+/** After this many tests have failed on a reused server, all further tests get a new server right away. */
 const newServerTestsMin = 2;
 
 export function createBaselineSpec(search: SearchState, state: TestState): RunSpec {
   const { tests, settings } = search;
   const isFirstRun = state.baselines.length === 0;
-  // The first run of a whole command may have to compile.
+  // Do not apply the user's timeout to the first run of a whole command, which may have to compile.
   const fixedTimeoutMs = isFirstRun && state.test === undefined ? undefined : settings.runTimeoutMs;
   const suiteTimeoutMs = Math.max(
     baselineTimeout.minMs,
@@ -32,7 +38,10 @@ export function createBaselineSpec(search: SearchState, state: TestState): RunSp
   };
 }
 
-/** Unlike for a baseline run, the duration is known, so a collision cannot block the search for long. */
+/**
+ * Creates the run that checks whether a test can run in parallel with itself. Its timeout is based on the test's
+ * known duration, so a run that hangs on a collision cannot block the search for long.
+ */
 export function createParallelCheckSpec(search: SearchState, state: TestState): RunSpec {
   return { ...createCommonFields(search, state), purpose: 'baseline' };
 }
@@ -52,7 +61,8 @@ export function createFollowUpSpec(
   followUp: FollowUp,
 ): RunSpec {
   const common = createCommonFields(search, state);
-  // Confirmations run alone, so that another job's load or ports are not blamed on the fault.
+  // Runs that confirm a finding run alone. Otherwise, a failure from another job's load or ports could be blamed
+  // on the fault.
   const spec = {
     ...common,
     planned,

@@ -13,12 +13,22 @@ import type { Trial } from '../state/trials.js';
 import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
 import { minBy, selectFault } from './select-fault.js';
 
-/** Baseline runs have this head start, to reveal the shared requests and the cheapest tests. */
+/**
+ * How long the search makes only baseline runs (runs without a fault) at its start: `ms`, or `fraction` of the
+ * time limit if that is less. These runs show which requests the tests share, and which tests are fastest.
+ */
 const baselineHeadStart = { ms: 10_000, fraction: 1 / 10 };
-/** While tests await their baselines, confirmations get this fraction of the time, and the last part. */
+/**
+ * The time budget for the runs that confirm findings, while some tests have not run yet. Confirmations have
+ * priority until they have used `fraction` of the time limit. They get priority again during the last
+ * `finalFraction` of the time limit.
+ */
 const confirmationTime = { fraction: 1 / 4, finalFraction: 1 / 6 };
 
-/** Returns undefined if nothing can start now. With no run in progress, the search is then complete. */
+/**
+ * Returns the run to start next, or undefined if none can start now. If none is running either, the search is
+ * complete.
+ */
 export function scheduleRun(
   search: SearchState,
   running: readonly RunSpec[],
@@ -57,14 +67,17 @@ export function scheduleRun(
     fault(isPrimary) ??
     fault(({ planned }) => planned.priority === 'primary') ??
     followUp(() => true) ??
-    // A user who has a bug to fix should get the report now.
+    // Skip the low-priority faults once there is a new finding, so that the user gets the report sooner.
     (hasNewFinding
       ? undefined
       : (fault(({ planned }) => planned.priority === 'similar') ?? fault(() => true)))
   );
 }
 
-/** Faults of one test may run in parallel, once no further run can change their names. */
+/**
+ * Whether the fault can start while `running` is in progress. Faults of the same test only run in parallel once
+ * the test has had enough baseline runs. Before that, another run could still change the names of its requests.
+ */
 function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): boolean {
   const allowsParallelFaults =
     state.baselines.length >= baselinesForStableNames && !state.needsExclusiveRuns;
@@ -78,7 +91,10 @@ function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): b
   );
 }
 
-/** Confirms one trial for each cause, and prefers a shape of fault that has no confirmed trial yet. */
+/**
+ * Returns the next run that helps to classify a fault that was already tried. Faults with the same cause as a
+ * confirmed finding are skipped. Faults that are unlike all confirmed ones come first.
+ */
 function selectFollowUp(
   search: SearchState,
   idleTests: readonly TestState[],
@@ -89,7 +105,8 @@ function selectFollowUp(
     if (search.settings.only.length > 0) return false;
     if (next?.isUrgent !== true)
       return confirmed.some((other) => haveSameCause(other.outcome, outcome));
-    // Holding a passing run takes seconds, and could only show a reported cause once more.
+    // Skip an undecided run whose suspected cause is already confirmed. Deciding it takes seconds of waiting, and
+    // could only report the same bug again.
     const { rank: category, cause } = outcome.classification;
     return (
       category === 'undecided' &&
@@ -113,7 +130,7 @@ function listConfirmed(tests: readonly TestState[]): readonly Trial[] {
   );
 }
 
-/** Visits every group of tests before it returns to one. */
+/** Picks a test that has not run yet, from the group with the fewest started tests. This covers all groups early. */
 function selectNewTest(
   tests: readonly TestState[],
   idleTests: readonly TestState[],
@@ -126,7 +143,10 @@ function selectNewTest(
   return minBy([...waiting], ({ test }) => visits(test?.group));
 }
 
-/** After their head start, baseline runs get a fraction of the time, so that a large suite gets faults too. */
+/**
+ * Whether the runs without a fault have used more than their share of the time so far. The scheduler then prefers
+ * faults to new tests. Otherwise, a large suite could use up the time before any fault is tried.
+ */
 function areBaselinesAhead(search: SearchState): boolean {
   const { timeMs, protocol } = search.settings;
   const headStartMs = Math.min(baselineHeadStart.ms, timeMs * baselineHeadStart.fraction);

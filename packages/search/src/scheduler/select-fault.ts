@@ -3,7 +3,11 @@ import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
 import type { TestState } from '../state/test-state.js';
 
-/** How many tiers a fault drops each time that one of these counts doubles. */
+/**
+ * Weights that lower a fault's priority when similar faults have been tried. The search counts the tried faults of
+ * the same kind at similar requests, in the same test, and with the same error and operation. Each time a count
+ * doubles, its weight is added to the fault's tier.
+ */
 const penalties = { triesOfShape: 1.5, triesInTest: 1, triesOfOperation: 1 };
 
 export function selectFault(
@@ -25,7 +29,7 @@ export function selectFault(
   if (best === undefined || trials.some(({ planned }) => planned.key === best.planned.key)) {
     return best;
   }
-  // Try a new request in the cheapest test that sends it.
+  // No test has had this fault yet. Of the tests that send the same request, pick the fastest.
   const equivalents = candidates.filter(
     ({ planned }) => planned.key === best.planned.key && planned.tier === best.planned.tier,
   );
