@@ -15,7 +15,10 @@ import type { NamingContext, PlannedFault } from './run-log.js';
 import type { SearchSettings } from './settings.js';
 import type { GeneralizedTrace } from './shared-requests.js';
 
-/** Keeps the faults of `--only` in the given order, whatever the scheduler would prefer. */
+/**
+ * The difference in priority between consecutive faults of `--only`. It is large enough that the scheduler always
+ * tries them in the given order.
+ */
 const selectedFaultTierStep = 100;
 
 export type FaultPlan = {
@@ -24,7 +27,7 @@ export type FaultPlan = {
   readonly trace: GeneralizedTrace;
 };
 
-/** Returns undefined until a baseline run has passed. */
+/** Plans the faults to try in a test. Returns undefined until the test has passed once without a fault. */
 export function planFaults(
   test: Test | undefined,
   baselines: readonly TestRun[],
@@ -70,7 +73,7 @@ export function planFaults(
     name: generalizeName(request.name, test?.id),
   }));
   if (only.length > 0) {
-    // The ID of a race does not say how long to wait for the competing request.
+    // A fault ID omits how long an `overtaken` fault waits for the competing request. Take that from the planned fault.
     const withDelay = (fault: RequestFault): RequestFault =>
       selection.races.find((race) => formatFaultId(race) === formatFaultId(fault)) ?? fault;
     return { faults: plan(only.map(withDelay), 'primary'), selection, trace };
@@ -84,7 +87,10 @@ export function planFaults(
   return { faults: faults.filter(isWanted), selection, trace };
 }
 
-/** The search that reported the faults of `--only` may have named them from fewer baseline runs. */
+/**
+ * Returns the vocabulary, which decides which parts of keys appear in request names. With `--only`, it prefers one
+ * that produces the given names. The search that reported them may have used fewer baseline runs.
+ */
 function chooseVocabulary(
   baselines: readonly TestRun[],
   only: readonly RequestFault[],

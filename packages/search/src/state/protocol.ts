@@ -13,35 +13,40 @@ export interface Protocol {
   choose(baselines: readonly TestRun[], vocabulary: KeyVocabulary): FaultSelection;
   /** Creates the error for a command that passed, but sent no request that a fault applies to. */
   unasked(baselines: readonly TestRun[]): Error;
-  /** The advice to give if no request arrives at all. Without it, `unasked` covers that case. */
+  /**
+   * The advice to print if no request arrives at all: a message (`said`) and remedies. If it is undefined, the
+   * error from `unasked` is used.
+   */
   readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
   /** How long tests may run without a request before the search assumes that they connect elsewhere. */
   readonly silenceMs?: number;
-  /** The fraction of the time that the first runs of further tests may take. Default: 1/2. */
+  /** The fraction of the time to spend on running new tests without a fault. Default: 1/2. */
   readonly baselineTimeFraction?: number;
   /** Explains how to stop tests from listening on a well-known fixed port. */
   adviceOnPort?(port: number): string | undefined;
-  /** Returns a text that is equal for similar requests of all tests. Default: `getRequestShape`. */
+  /** Returns a key that groups similar requests across tests. Default: `getRequestShape`. */
   shapeOf?(request: RecordedRequest): string;
 }
 
 export type FaultSelection = {
   /** One fault for each class of similar requests, the most promising first. */
   readonly cases: readonly RequestFault[];
-  /** The faults for the other requests of each class. They are tried if time is left. */
+  /** The faults for the requests that are similar to one in `cases`. They are only tried if time is left. */
   readonly similar: readonly RequestFault[];
-  /** All `overtaken` faults. A flaky test gets only these. */
+  /** All faults that reorder concurrent requests (`overtaken`). A flaky test gets only these. */
   readonly races: readonly RequestFault[];
-  /** Notes to print before the first fault. */
+  /** Messages to print for the user before the first fault. */
   readonly said?: readonly string[];
+  /** Identifies the test's own requests, which get no faults. */
   readonly spares?: TestRequestFilter;
-  /** Rates a fault from 0 (finds the most bugs) to about 10. Default: its index in `cases`. */
+  /** Returns a fault's priority, from 0 (most likely to find a bug) to about 10. Default: its index in `cases`. */
   readonly tierOf?: (fault: RequestFault, request: RecordedRequest | undefined) => number;
   /** The rules, in order of precedence. A failed run that no rule explains is a finding. */
   readonly rules?: readonly Rule[];
   /**
-   * Returns a text that is equal for faults that a client handles with the same code, given similar
-   * requests. Once two of them have been propagated, the rest are skipped. Default: none are.
+   * Returns a key that groups the faults whose errors a client handles with the same code, given similar requests.
+   * Once two faults of a group have merely passed their error on to the test, the rest are skipped. By default, no
+   * faults are skipped.
    */
   readonly getErrorClass?: (
     fault: RequestFault,

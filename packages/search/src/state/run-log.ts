@@ -17,9 +17,9 @@ export type LogEntry = {
 
 /** A run that the scheduler has decided on. */
 export type RunSpec = {
-  /** Undefined for the whole command. */
+  /** The test to run. Undefined means the whole command. */
   readonly test: Test | undefined;
-  /** `fault` is the first run with a planned fault. The follow-ups help to classify it. */
+  /** Why the run is made. `fault` is the first run with a planned fault. See `FollowUp` for the later ones. */
   readonly purpose: 'baseline' | 'fault' | FollowUp['purpose'];
   /** The planned fault that this run is for. Undefined for a baseline run. */
   readonly planned?: PlannedFault;
@@ -36,24 +36,32 @@ export type RunSpec = {
 export type PlannedFault = {
   readonly fault: RequestFault;
   /**
-   * `primary`: the first of its class of requests in this test. `similar`: another of that class.
-   * `twice`: also fails the retry.
+   * Which round of the search the fault belongs to.
+   * - `primary`: it targets the first of a group of similar requests in this test.
+   * - `similar`: it targets another request of that group.
+   * - `twice`: it targets a request and also its retry.
    */
   readonly priority: 'primary' | 'similar' | 'twice';
-  /** Lower tiers find more bugs. */
+  /** The fault's rank within its priority. Lower tiers are tried first, because they find more bugs. */
   readonly tier: number;
   /** The targeted request in the baseline run. Undefined for a fault that targets none. */
   readonly request: RecordedRequest | undefined;
-  /** Equal for this fault at the same request in all tests. */
+  /** Identifies the fault across tests. It is equal for the same kind of fault at the same request. */
   readonly key: string;
-  /** Equal for this kind of fault at similar requests in all tests. */
+  /** A coarser version of `key`. It is equal for the same kind of fault at similar requests, in any test. */
   readonly shape: string;
-  /** The fault's error class (see `FaultSelection`), with the request's shape and with its operation. */
+  /**
+   * Keys that group faults with the same kind of error (see `FaultSelection.getErrorClass`). `byShape` also
+   * requires similar requests, and `byOperation` only the same operation.
+   */
   readonly errorClass: { readonly byShape: string; readonly byOperation: string } | undefined;
   readonly context: NamingContext;
 };
 
-/** What gives the name of a fault its meaning. More baseline runs may change it for later faults. */
+/**
+ * The data that was used to name a fault's request. It is stored with the fault, because further baseline runs may
+ * change how requests are named.
+ */
 export type NamingContext = {
   readonly vocabulary: KeyVocabulary;
   /** A passing baseline run, with its requests named by `vocabulary`. */

@@ -14,20 +14,20 @@ import type { TestState } from './test-state.js';
 export type SearchState = Backlog & {
   readonly settings: SearchSettings;
   readonly log: RunLog;
-  /** The tests in the runner's order. Subtests replace their parent once it has revealed them. */
+  /** The tests in the runner's order. Once a run has shown that a test has subtests, they replace it. */
   readonly tests: readonly TestState[];
   /** Whether a test has used a fixed address, so that runs must not overlap. */
   readonly isSerial: boolean;
 };
 
-/** A test, and the test to fall back on if it only passes together with its siblings. */
+/** A test and its parent. The parent is run instead if the test only passes together with its siblings. */
 type Unit = { readonly test: Test | undefined; readonly parent: Test | undefined };
 
 const emptyHistory = readHistory([]);
 const cachedHistory = createCache<TestHistory>();
 const cachedTestState = createCache<TestState>();
 
-/** Throws ClusterError E_USAGE if the log shows that `--test` names a subtest that does not exist. */
+/** Computes the state of a search. Throws ClusterError E_USAGE if `--test` names a subtest that does not exist. */
 export function deriveState(settings: SearchSettings, log: RunLog): SearchState {
   const entriesByTest = new Map<string | undefined, LogEntry[]>();
   for (const entry of log) {
@@ -73,7 +73,10 @@ function expandSubtests(
   );
 }
 
-/** Adds the parent of each test that fails alone, so that the test is searched as part of it. */
+/**
+ * Returns the states of the tests, and adds the parent of each test that fails when run alone. Such a test then
+ * gets its faults in runs of the parent.
+ */
 function restoreParents(
   units: readonly Unit[],
   getState: (test: Test | undefined) => TestState,
@@ -84,8 +87,8 @@ function restoreParents(
     if (parent === undefined || state.exclusion?.reason !== 'fails-alone') continue;
     failureCounts.set(parent, (failureCounts.get(parent) ?? 0) + 1);
   }
-  // The runner names a parent for tests that are known to depend on each other. Once two of them
-  // have failed alone, the rest would fail too, perhaps only after a long timeout.
+  // Once two tests with the same parent have failed alone, drop their siblings that have not run yet. These tests
+  // are known to depend on each other, so the rest would fail too, perhaps only after a long timeout.
   const remaining = states.filter(
     ({ test, state }) => state.baselines.length > 0 || (failureCounts.get(test?.parent) ?? 0) < 2,
   );

@@ -12,7 +12,7 @@ export type SearchSettings = Workload & {
   /** Whether every failed test is a finding. */
   readonly isStrict: boolean;
   readonly timeMs: number;
-  /** The timeout of each run. Undefined: derived from the test's baseline runs. */
+  /** The timeout of each run. If undefined, it is derived from the test's runs without a fault. */
   readonly runTimeoutMs: number | undefined;
   readonly accepted: ReadonlySet<string>;
 };

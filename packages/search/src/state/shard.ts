@@ -4,13 +4,13 @@ import type { RequestFault } from '@corral/witness';
 import type { Test } from '../runners/runner.js';
 import { maskIds } from '../runs/request-shapes.js';
 
-/** `index` starts at 1. */
+/** One of the `count` parts of a search. `index` starts at 1. */
 export type Shard = { readonly index: number; readonly count: number };
 
 export type Workload = {
-  /** Undefined stands for the whole command. */
+  /** The tests that this shard runs. An undefined entry stands for the whole command. */
   readonly tests: readonly (Test | undefined)[];
-  /** Set if all shards run all tests, and split the faults instead. */
+  /** Whether this shard tries the fault. It is only set if the shards split the faults instead of the tests. */
   readonly ownsFault?: (test: Test | undefined, fault: RequestFault) => boolean;
 };
 
@@ -19,7 +19,7 @@ export function selectWorkload(tests: Workload['tests'], shard: Shard | undefine
   if (shard === undefined || shard.count === 1) return { tests };
   const isOwned = (index: number): boolean => index % shard.count === shard.index - 1;
   if (tests.length >= 2 * shard.count) {
-    // A runner may list the tests in a random order.
+    // Sort the IDs so that all shards agree on them. A runner may list the tests in a random order.
     const ids = tests.map((test) => test?.id).sort();
     const ownedIds = new Set(ids.filter((_, i) => isOwned(i)));
     return { tests: tests.filter((test) => ownedIds.has(test?.id)) };

@@ -10,7 +10,7 @@ export type GeneralizedTrace = readonly {
   readonly name: string;
 }[];
 
-/** Returns the requests at the start and the end of each trace that nearly all traces contain. */
+/** Returns the shared setup and cleanup: the requests at the start and end of a test that nearly all tests send. */
 export function findSharedRequests(
   allTraces: readonly GeneralizedTrace[],
 ): ReadonlySet<RecordedRequest> {
@@ -23,7 +23,7 @@ export function findSharedRequests(
   const threshold = Math.max(sharingTestsMin, sharingFractionMin * traces.length);
   const isSpecific = ({ name }: GeneralizedTrace[number]): boolean =>
     (testCounts.get(name) ?? 0) < threshold;
-  // If most tests send nothing else, the common requests are what the tests are about.
+  // If most tests send only the common requests, these are what is being tested, so do not treat them as setup.
   if (traces.filter((trace) => trace.some(isSpecific)).length < traces.length / 3) return new Set();
   return new Set(
     traces.flatMap((trace) => {

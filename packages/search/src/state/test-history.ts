@@ -5,19 +5,25 @@ import { isFaultFree } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
 import type { LogEntry, RunLog } from './run-log.js';
 
-/** A part of a key that is the same in this many runs is assumed not to be random. */
+/**
+ * The number of runs after which request names are final. A part of a key that is the same in this many runs is
+ * assumed not to be random.
+ */
 export const baselinesForStableNames = 3;
 
 export type TestHistory = {
-  /** The runs that faults are planned from, whether they passed or not. */
+  /** The runs without a fault, whether they passed or not. Faults are planned from them. */
   readonly baselines: readonly TestRun[];
-  /** The valid runs with a planned fault, and their follow-ups. */
+  /** The valid runs with a planned fault, and the further runs that were made to classify those faults. */
   readonly faultEntries: RunLog;
   /** Whether the test has failed without a fault while another run was in progress. */
   readonly needsExclusiveRuns: boolean;
   /** Whether the test only passes on a server that no earlier run has used. */
   readonly needsNewServer: boolean;
-  /** The server that the next baseline run must use, to find out whether reuse makes the test fail. */
+  /**
+   * Which kind of server the next baseline run must use. It is set while Corral checks whether the test fails
+   * because its server was reused.
+   */
   readonly serverToCheck: 'reused' | 'new' | undefined;
 };
 
@@ -33,8 +39,8 @@ export function readHistory(entries: RunLog): TestHistory {
   const faultEntries: LogEntry[] = [];
   for (const entry of undisturbed.filter(({ spec }) => spec.needsNewServer === needsNewServer)) {
     const { spec, run } = entry;
-    // A run that never sent the targeted request is another baseline. If it shows that a key is
-    // random, the fault had a wrong name, and is planned again.
+    // If the targeted request was never sent, the run had no fault and counts as another baseline run. It may show
+    // that a key is random, which changes the request's name. The fault is then planned again under the new name.
     const isExtraBaseline =
       spec.purpose === 'fault' &&
       baselines.length < baselinesForStableNames &&
@@ -59,7 +65,10 @@ export function hasPassed({ code, result }: TestRun): boolean {
   return code === 0 && (result?.status ?? 'passed') === 'passed';
 }
 
-/** A paused run does not count, because the pause itself may fail the test. */
+/**
+ * Whether the run failed although no fault was injected. A paused run does not count, as the pause may be the
+ * cause.
+ */
 export function failedWithoutFault(run: TestRun): boolean {
   return run.code !== 0 && run.pause === undefined && isFaultFree(run);
 }
@@ -69,7 +78,10 @@ export function usesFixedAddress({ hasOwnServer = false, fixedPorts = [] }: Test
   return hasOwnServer || fixedPorts.length > 0;
 }
 
-/** A single failure may be flakiness, so the test must fail twice on a reused server, or hang. */
+/**
+ * Chooses the server for the next run of a test that has failed on a reused server. A single failure may be
+ * flakiness, so a reused server is tried once more. After a second failure or a hang, a new server is tried.
+ */
 function chooseServerToCheck(baselines: readonly TestRun[]): TestHistory['serverToCheck'] {
   const firstFailure = baselines.findIndex(({ code }) => code !== 0);
   const runs = firstFailure === -1 ? [] : baselines.slice(firstFailure);

@@ -15,20 +15,26 @@ import type { TestHistory } from './test-history.js';
 import { collectTrials, hidesFailure, planSecondFault } from './trials.js';
 import type { Trial } from './trials.js';
 
-/** A test that fails half of the time passes at least once in five runs, with 97% probability. */
+/**
+ * How often to run a test without a fault before concluding that it always fails. A test that fails half of the
+ * time passes at least once in five runs, with 97% probability.
+ */
 const failingBaselinesMax = 5;
-/** Extra baseline runs may take this long, and at most this fraction of the test's share of the time. */
+/**
+ * Limits the time for repeating one test without a fault. The runs may take `ms` in total. They may also take no
+ * more than `fraction` of the time per test, which is the time limit divided by the number of tests.
+ */
 const extraBaselineBudget = { ms: 20_000, fraction: 1 / 4 };
-/** A test that has failed this often before its fault was injected is flaky. */
+/** A test counts as flaky once this many of its runs have failed before their fault was injected. */
 const earlyFailuresMax = 3;
 
 export type TestState = TestHistory & {
-  /** Undefined for the whole command. */
+  /** The test. Undefined means the whole command. */
   readonly test: Test | undefined;
   readonly needsBaseline: boolean;
   /** Why the test gets no further faults. */
   readonly exclusion?: Exclusion | undefined;
-  /** Undefined while the test needs baseline runs, and if none has passed. */
+  /** The faults that are planned for the test. Undefined while it needs more baseline runs, or if none has passed. */
   readonly plan?: FaultPlan | undefined;
   readonly trials: readonly Trial[];
   /** The planned faults that have not been tried. */
@@ -41,7 +47,7 @@ export type TestState = TestHistory & {
 
 const cachedPlan = createCache<FaultPlan | undefined>();
 
-/** `testCount` is the number of tests that share the time of the search. */
+/** Computes the state of one test. `testCount` is the number of tests that share the search's time limit. */
 export function deriveTestState(
   test: Test | undefined,
   history: TestHistory,
@@ -49,7 +55,7 @@ export function deriveTestState(
   settings: SearchSettings,
 ): TestState {
   const { baselines, serverToCheck } = history;
-  // The first run may have included compilation.
+  // Ignore the duration of the first run if there are others, because it may include compilation.
   const timed = baselines.length > 1 ? baselines.slice(1) : baselines;
   const durationMs = Math.max(0, ...timed.map(({ lengthMs }) => lengthMs));
   const base = { ...history, test, durationMs, trials: [], pending: [], testFaults: [] };
@@ -99,12 +105,12 @@ function needsAnotherBaseline(
   if (passed.length === 0) {
     if (baselines.length < 2) return true;
     if (baselines.length >= failingBaselinesMax || (!isCheap && testCount > 1)) return false;
-    // Only a race could make the test pass in a later run.
+    // The test has always failed so far. Only try again if it has concurrent requests, whose order could change that.
     return protocol.choose(baselines.slice(-1), inferVocabulary(baselines)).races.length > 0;
   }
   const sendsRequests = passed.some(({ seen }) => seen.length > 0);
   if (baselines.length >= baselinesForStableNames || !sendsRequests) return false;
-  // With `--only` and with sharded faults, requests must have the same names on every machine.
+  // `--only` and shards always get the extra runs, because they need the same request names on every machine.
   return isCheap || only.length > 0 || ownsFault !== undefined;
 }
 
@@ -122,7 +128,8 @@ function findFlakiness(
   if (failedBaseline !== undefined) {
     return plan.faults.length === 0 ? { reason: 'flaky', shown: failedBaseline } : undefined;
   }
-  // A single test keeps its faults after a failed control run: the statistics allow for that.
+  // In a suite, a test counts as flaky if it fails in a later run without a fault. If it is the only test, the
+  // search continues with it, and the statistics account for such failures.
   const failedControl = faultEntries.findLast(
     ({ spec, run }) => testCount > 1 && spec.purpose === 'control' && failedWithoutFault(run),
   );

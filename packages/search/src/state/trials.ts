@@ -13,14 +13,23 @@ import type { SearchSettings } from './settings.js';
 import { failedWithoutFault } from './test-history.js';
 import type { TestHistory } from './test-history.js';
 
-/** A flaky test orders its requests differently each time, so a later run may send the targeted one. */
+/**
+ * How often to try a fault in a flaky test until it is injected. Such a test orders its requests differently each
+ * time, so a later run may send the targeted request.
+ */
 const flakyTestAttemptsMax = 3;
-/** Each further baseline run makes all trials of the test be classified again. */
+/**
+ * The maximum number of passing baseline runs to compare with. The limit saves time, because each additional run
+ * causes all faults of the test to be classified again.
+ */
 const comparedBaselinesMax = 8;
-/** How many follow-ups may be of no use, because they missed their fault or failed without one. */
+/**
+ * How many useless runs to tolerate before giving up on classifying a fault. A run is useless if its fault was not
+ * injected, or if it failed without a fault.
+ */
 const wastedRunsMax = { urgentOrPaused: 4, other: 12 };
 
-/** One fault in one test. */
+/** The result of trying one fault in one test. */
 export type Trial = Assessment & {
   readonly planned: PlannedFault;
   /** The first run with the fault. */
@@ -65,7 +74,8 @@ export function collectTrials(
     };
     const tallies = { all: tally, controls: countFailures(selectRuns(entries, 'control')) };
     const classifyTrial = (): Assessment => classify(planned.fault, evidence, rules, tallies);
-    // Other faults matter only as probes, so they invalidate only an assessment that waits for one.
+    // The cache ignores runs with other faults, because they normally do not affect this result. The exception is
+    // a rule that has requested such a run (a `probe`). In that case, classify again in case the run now exists.
     const inputs = [settings, ...entries, ...baselines, ...controls];
     const cached = cachedAssessment(first, inputs, classifyTrial);
     const { outcome, next } = cached.next?.purpose === 'probe' ? classifyTrial() : cached;
@@ -81,13 +91,16 @@ export function hidesFailure({ code, result }: TestRun): boolean {
   return code === 0 && result?.isRetried === true;
 }
 
-/** A paused run that failed is left out, because the pause itself may be the cause. */
+/** Counts the runs and their failures. A paused run that failed is left out, because the pause may be the cause. */
 export function countFailures(runs: readonly TestRun[]): Tally {
   const counted = runs.filter(({ code, pause }) => code === 0 || pause === undefined);
   return { total: counted.length, failed: counted.filter(({ code }) => code !== 0).length };
 }
 
-/** If the application survived a fault by retrying a write, returns the fault that fails the retry too. */
+/**
+ * Plans a harder version of a fault that the application survived by retrying a write. The new fault hits both the
+ * write and its retry. Returns an empty list for any other trial.
+ */
 export function planSecondFault({ planned, run, outcome }: Trial): readonly PlannedFault[] {
   const { fault, key } = planned;
   const request = findFaultedRequest(run);
