@@ -2,20 +2,26 @@
 import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
 
 const projectFileBytesMax = 64 * 1024 * 1024;
-/** Maven's debug log of a large build has tens of megabytes. */
+/** The size limit for a runner's output. It is high because Maven's debug log can have tens of megabytes. */
 export const outputBytesMax = 256 * 1024 * 1024;
 
-/** Reads a manifest, a source file or a class file. Throws ClusterError E_FAILED above the limit, or the system's error. */
+/**
+ * Reads a manifest, a source file or a class file. Throws ClusterError E_FAILED if the file is too large. Other
+ * file system errors are thrown unchanged.
+ */
 export function readProjectFile(path: string): Buffer {
   return read(path, projectFileBytesMax);
 }
 
-/** Reads a runner's stdout or report. Throws as `readProjectFile` does. */
+/** Reads a file with a runner's stdout or report. Throws the same errors as `readProjectFile`. */
 export function readOutput(path: string): string {
   return read(path, outputBytesMax).toString();
 }
 
-/** Keeps a `catch` that tolerates a missing or incomplete file from hiding an oversized one. */
+/**
+ * Rethrows the error if it is about a file that is too large. Call this in a `catch` that ignores other read
+ * errors.
+ */
 export function rethrowIfTooLarge(error: unknown): void {
   if (error instanceof ClusterError && error.cause instanceof TooLargeError) throw error;
 }

@@ -74,7 +74,7 @@ export function hasCrashedOutsideTest(lines: readonly string[]): boolean {
   );
 }
 
-/** Node.js prints an uncaught error, its stack, and then its own version. */
+/** Finds an uncaught error of Node.js. It is recognized by the version line that Node.js prints after the stack. */
 function findNodeError(lines: readonly string[]): readonly string[] | undefined {
   if (!/^Node\.js v\d/.test(lines.at(-1) ?? '')) return undefined;
   const start = lines.findLastIndex((line) => /^[\w$.[]*(?:Error|Exception)\b/.test(line));
@@ -89,8 +89,11 @@ function findGinkgoMessage(lines: readonly string[]): readonly string[] | undefi
 }
 
 /**
- * Without the source, only testify's entries are known to be failures. Otherwise this takes a panic,
- * or the last entry from a test file: loggers write from their own files.
+ * Finds the failure in the output of a Go test. `t.Error` and `t.Log` look the same, so it takes the first of:
+ * - an entry from testify, which is certainly a failure
+ * - a panic
+ * - the last entry from a test file, since entries from other files usually come from loggers
+ * - the last entry
  */
 function findGoFailure(lines: readonly string[]): GoFailure | undefined {
   const log = findGoTestLog(lines);
@@ -111,7 +114,7 @@ function findGoFailure(lines: readonly string[]): GoFailure | undefined {
   return entries.findLast(({ location }) => location && isInTestFile(location)) ?? entries.at(-1);
 }
 
-/** Returns the log of the first failed test. It follows `--- FAIL`, or `=== RUN` with -v. */
+/** Returns the log of the first failed test. Go prints it after `--- FAIL`, or with -v, after `=== RUN`. */
 function findGoTestLog(lines: readonly string[]): readonly string[] {
   for (const [index, line] of lines.entries()) {
     const name = goFailureLine.exec(line)?.[1];
@@ -128,7 +131,7 @@ function findGoTestLog(lines: readonly string[]): readonly string[] {
   return [];
 }
 
-/** Python prints the frames before the error, and unittest draws a rule after its comparison. */
+/** Finds the error of the last Python traceback. It starts after the stack frames, and ends at unittest's separator. */
 function findPythonError(lines: readonly string[]): readonly string[] | undefined {
   const traceback = lines.findLastIndex((line) => line.startsWith('Traceback (most recent call'));
   if (traceback === -1) return undefined;
@@ -137,7 +140,7 @@ function findPythonError(lines: readonly string[]): readonly string[] | undefine
   return takeWhile(message, (line) => !/^[-=]{10}/.test(line));
 }
 
-/** TAP, which `node --test` prints, has the message in the YAML field `error`. */
+/** Finds the failure message in TAP output, which `node --test` prints. The message is in the YAML field `error`. */
 function findTapError(lines: readonly string[]): readonly string[] | undefined {
   const failure = lines.findIndex((line) => /^\s*not ok \d+ - /.test(line));
   const field = lines.findIndex((line, i) => i > failure && /^\s+error: /.test(line));

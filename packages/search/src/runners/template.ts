@@ -1,4 +1,5 @@
-// Supports any other test runner: the user's --list command prints the tests, and each name replaces a placeholder.
+// Supports any other test runner. The user's --list command prints the test names. To run a test, Corral
+// substitutes its name for `{test}` in the test command.
 import { mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { errorMessage, readLimited } from '@corral/kit';
@@ -11,10 +12,16 @@ const testPlaceholder = '{test}';
 
 const testVariable = 'CORRAL_TEST';
 const shellName = /^(ba|da|a|k|mk|z)?sh$/;
-/** After these constructs, the shell could parse a name as code, or quoting follows other rules. */
+/**
+ * Matches the shell constructs after which a test name cannot be substituted safely. The shell could run the name
+ * as code there, or use different quoting rules.
+ */
 const indirection = /\b(eval|ssh|su|trap)\b|sh(\s+-\S+)*\s+-\w*c|\$[('[]|\(\(|`|<<|(^|\s)#/;
 
-/** Recognizes every command, because a command without a placeholder can read the name from $CORRAL_TEST. */
+/**
+ * Creates the runner for `--list`. It accepts any command, because a command without `{test}` can still read the
+ * test's name from $CORRAL_TEST.
+ */
 export function templateRunner(listCommand: string): Runner {
   return {
     name: '--list',
@@ -56,7 +63,7 @@ async function listNames(listCommand: string, context: RunnerContext): Promise<r
 function createTest(name: string, command: readonly string[]): Test {
   return {
     id: name,
-    // `module::test`, `Class#test`, `Class.test`, `Test/subtest`
+    // The group is the name without its last part, as in `module::test`, `Class#test`, `Class.test` or `Test/subtest`.
     group: name.replace(/(::|[#./])[^:#./]*$/, ''),
     start: () => ({
       invocation: { words: command, env: { [testVariable]: name } },
@@ -65,14 +72,17 @@ function createTest(name: string, command: readonly string[]): Test {
   };
 }
 
-/** Throws TestListingError if a placeholder cannot be quoted safely. */
+/**
+ * Returns a function that builds the command for one test. Throws TestListingError if `{test}` cannot be quoted
+ * safely.
+ */
 function compileTemplate(command: readonly string[]): (name: string) => readonly string[] {
   const parts = command.map((arg, index) => {
     if (!arg.includes(testPlaceholder) || !isScript(command, index)) {
       return (name: string) => arg.split(testPlaceholder).join(name);
     }
     const script = replaceWithVariable(arg);
-    // The shell may be started by a program that drops the environment, such as `sudo`.
+    // Set the variable in the script itself, because a program such as `sudo` may drop the environment.
     return (name: string) => `${testVariable}='${name.replaceAll("'", `'\\''`)}'; ${script}`;
   });
   return (name) => parts.map((part) => part(name));
@@ -91,7 +101,7 @@ function isScript(command: readonly string[], index: number): boolean {
   return false;
 }
 
-/** Replaces each placeholder with a quoted reference to the variable, whose value a shell does not parse. */
+/** Replaces each `{test}` with a quoted reference to $CORRAL_TEST. The shell then never parses the name as code. */
 function replaceWithVariable(script: string): string {
   if (indirection.test(script.slice(0, script.lastIndexOf(testPlaceholder)))) {
     throw new TestListingError(

@@ -7,13 +7,13 @@ export type SourceLocation = { readonly file?: string; readonly line?: number };
 
 const linesAtEachEnd = 15;
 
-/** Throws TestListingError with the step's output, such as a compiler's errors. */
+/** Throws TestListingError if the step failed. The error includes the step's output, such as compiler errors. */
 export function requireSuccess(step: string, exit: Exit): void {
   if (exit.code !== 0) throw new TestListingError(formatFailedStep(step, exit));
 }
 
 export function formatFailedStep(step: string, { code, lines }: Exit): string {
-  // Some programs print the reason first, and others print it last.
+  // Keep both ends of a long output, because some programs print the reason first and others print it last.
   const excerpt =
     lines.length <= 2 * linesAtEachEnd
       ? lines

@@ -1,6 +1,6 @@
-// Builds the test binaries with one call of the user's own `cargo test`.
-// A script acts as the target's runner, and records how Cargo would start each binary. That way, a test gets
-// exactly the variables that Cargo sets, including those of build scripts and of `[env]` in its configuration.
+// Builds the test binaries with one call of the user's own `cargo test`. Cargo is told to start each binary
+// through a script, which only records the arguments and the environment. Corral can then run a test with exactly
+// the variables that Cargo sets, including those from build scripts and from `[env]` in its configuration.
 import { existsSync, mkdtempSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { readOutput, readProjectFile } from '../files.js';
@@ -14,7 +14,7 @@ export type TestBinary = {
   readonly name: string;
   readonly path: string;
   readonly args: readonly string[];
-  /** The workspace root, to which the paths in panics are relative. */
+  /** The root directory of the workspace. Paths in panic messages are relative to it. */
   readonly workspace: string;
   readonly start: Omit<Invocation, 'words'>;
 };
@@ -31,7 +31,8 @@ type Artifact = {
 };
 
 const recordEnvironment = 'env -0 >"$CORRAL_CARGO_STARTS/before"; exec "$@"';
-// Cargo starts the binaries sequentially, so the numbering has no race.
+// This script records each start of a binary in numbered files. Cargo starts one binary at a time, so two scripts
+// never pick the same number.
 const recordStart = [
   'set -e; n=0',
   'while [ -e "$CORRAL_CARGO_STARTS/$n.env" ]; do n=$((n + 1)); done',
@@ -51,7 +52,7 @@ export async function buildBinaries(
     '--message-format=json-render-diagnostics',
     `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStart])}`,
     ...command.options,
-    // A runner that the user has configured takes precedence. `--list` keeps it from running the tests.
+    // If the user has configured a Cargo runner, it replaces the script. `--list` then keeps the tests from running.
     '--',
     '--list',
     ...command.harnessArgs,
@@ -106,7 +107,10 @@ function readStart(
   return { name, path, args, workspace: findWorkspaceRoot(root), start: { cwd, env, prepend } };
 }
 
-/** A custom harness may ignore `--list` and run all tests. Cargo's messages do not show the harness. */
+/**
+ * Whether the target sets `harness = false`. Such a binary may ignore `--list` and run all tests. This reads the
+ * manifest, because Cargo's messages do not include the setting.
+ */
 function hasCustomHarness({ manifest_path, target }: Artifact): boolean {
   const kind = target.kind.find((name) => ['bin', 'test', 'bench', 'example'].includes(name));
   const describesTarget = (table: string): boolean =>
@@ -120,7 +124,7 @@ function hasCustomHarness({ manifest_path, target }: Artifact): boolean {
     .some((table) => describesTarget(table) && /^[ \t]*harness\s*=\s*false/m.test(table));
 }
 
-/** The lock file is at the root of the workspace. */
+/** Returns the root of the workspace, which is the nearest directory that contains Cargo.lock. */
 function findWorkspaceRoot(root: string): string {
   for (let directory = root; directory !== dirname(directory); directory = dirname(directory)) {
     if (existsSync(join(directory, 'Cargo.lock'))) return directory;

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 export type Command = {
   /** The arguments up to and including `test`. */
   readonly head: readonly string[];
-  /** Cargo's options and the filter. They exclude doctests, and set no message format. */
+  /** Cargo's options and the test filter, adjusted to exclude doctests and without `--message-format`. */
   readonly options: readonly string[];
   readonly harnessArgs: readonly string[];
 };
@@ -29,7 +29,7 @@ export function parseCommand(command: readonly string[]): Command | undefined {
     .filter(
       (arg, i, all) => !arg.startsWith('--message-format') && all[i - 1] !== '--message-format',
     );
-  // `--tests` is the default selection without the doctests.
+  // `--tests` selects the same targets as the default, except for doctests.
   const targets = options.some((arg) => selectsTargets.test(arg)) ? [] : ['--tests'];
   return { head: command.slice(0, verb + 1), options: [...targets, ...options], harnessArgs };
 }
@@ -43,10 +43,10 @@ const flagsWithValue = [
   '--shuffle-seed',
   '-Z',
 ];
-/** These flags change the output that the runner parses, or write a file that parallel runs would share. */
+/** The flags to remove. They change the output that Corral parses, or write a file that parallel runs would share. */
 const droppedFlags = ['--format', '--quiet', '-q', '--logfile', '--list'];
 
-/** `filters` apply only to the listing. `forwarded` also applies to the run of one test. */
+/** Splits the harness's arguments. `filters` are only used to list the tests. `forwarded` are also used to run one. */
 export function parseHarnessArgs(args: readonly string[]): {
   filters: string[];
   forwarded: string[];

@@ -27,7 +27,7 @@ export const cargoRunner: Runner = {
 async function listTests(binary: TestBinary, context: RunnerContext): Promise<Test[]> {
   const { filters, forwarded } = parseHarnessArgs(binary.args);
   const names = await listNames(binary, [...forwarded, ...filters], context);
-  // The listing includes ignored tests, even if they would not run.
+  // List the ignored tests separately to remove them, because `--list` includes them even if they would not run.
   const runsIgnored = forwarded.includes('--ignored') || forwarded.includes('--include-ignored');
   const ignored = new Set(
     runsIgnored || names.length === 0 ? [] : await listNames(binary, ['--ignored'], context),

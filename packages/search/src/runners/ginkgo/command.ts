@@ -5,13 +5,13 @@ import { TestListingError } from '../runner.js';
 export type Command = {
   /** The `go` program to build with. */
   readonly go: string;
-  /** Directories, patterns that end with `/...`, and precompiled binaries. */
+  /** What to test: directories, patterns that end with `/...`, and precompiled binaries. */
   readonly targets: readonly string[];
   readonly isRecursive: boolean;
   /** A suite is skipped if its path contains one of these strings. */
   readonly skippedPackages: readonly string[];
   readonly buildFlags: readonly string[];
-  /** Only binaries that use Ginkgo get these arguments. */
+  /** The arguments for the test binaries. They are only passed to binaries that use Ginkgo. */
   readonly suiteArgs: readonly string[];
 };
 
@@ -40,7 +40,7 @@ const flags = new Map([
     'race asan msan trimpath a buildvcs linkshared modcacherw',
     'tags vet mod gcflags ldflags asmflags gccgoflags buildmode compiler installsuffix',
   ),
-  // Parallelism, order, repeats, reports and profiles do not apply to a run of one spec.
+  // These flags control parallelism, order, repeats, reports and profiles. A run of one spec does not need them.
   ...defineFlags(
     'ignored',
     `p randomize-all randomizeAllSpecs randomize-suites randomizeSuites keep-going keepGoing until-it-fails untilItFails
@@ -60,7 +60,7 @@ export function isGinkgoRun(command: readonly string[]): boolean {
 }
 
 function findGinkgoArgs([program = '', ...rest]: readonly string[]): readonly string[] | undefined {
-  // Makefiles often install it under a name such as bin/ginkgo-v2.28.1.
+  // Accept a version suffix, because Makefiles often install Ginkgo under a name such as bin/ginkgo-v2.28.1.
   if (/^ginkgo(?:-v?\d[\d.]*)?$/.test(basename(program))) return rest;
   const [verb] = rest;
   if (basename(program) !== 'go' || (verb !== 'run' && verb !== 'tool')) return undefined;

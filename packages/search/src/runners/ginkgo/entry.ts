@@ -3,14 +3,17 @@ import { createReadStream } from 'node:fs';
 import type { TestBinary } from '../go/build.js';
 import { readTestSources } from './packages.js';
 
-/** Go keeps the names of functions for stack traces, even in a stripped binary. Ginkgo 1 has no `/v2`. */
+/**
+ * A binary that contains this function name uses Ginkgo 2. Go keeps function names for stack traces, even in a
+ * stripped binary. The name in Ginkgo 1 has no `/v2`.
+ */
 const runSpecsSymbol = 'github.com/onsi/ginkgo/v2.RunSpecs';
 const typicalEntryName = /Suite|Ginkgo|Specs|Controllers?$|APIs?$|E2[Ee]/;
 
 export type Candidates = {
-  /** The most likely test comes first. */
+  /** The Go tests that may call RunSpecs, the most likely one first. */
   readonly names: readonly string[];
-  /** Whether the source shows the call, so that no other test has to be tried. */
+  /** Whether the call of RunSpecs was found in the source of these tests. Otherwise, the names are guesses. */
   readonly isFromSource: boolean;
 };
 

@@ -28,7 +28,7 @@ export function toReportedFailure(
   };
 }
 
-/** Returns undefined if the output shows no failure. */
+/** Finds the failure in Ginkgo's output. Returns undefined if the output shows none. */
 export function findPrintedFailure(
   lines: readonly string[],
   roots: SourceRoots,
@@ -64,7 +64,7 @@ function findCause(state: string, failure: Failure, roots: SourceRoots): TestFai
     state === 'timedout'
       ? Message
       : formatInterruption(failure.FailureNodeType, ProgressReport?.CurrentStepText);
-  // After a heading, this message says what an Eventually with the spec's context was waiting for.
+  // If an `Eventually` was interrupted, the additional failure says what it was waiting for. Skip its heading line.
   const [, ...expectation] = AdditionalFailure?.Failure.Message.split('\n') ?? [];
   return {
     kind: 'timeout',
@@ -73,7 +73,7 @@ function findCause(state: string, failure: Failure, roots: SourceRoots): TestFai
   };
 }
 
-/** Ginkgo prints the message of a failure only after the spec's cleanup. */
+/** Finds a failure that was printed with its message. Ginkgo prints that only after the spec's cleanup. */
 function findCompletedFailure(
   lines: readonly string[],
   roots: SourceRoots,
@@ -97,7 +97,7 @@ function findCompletedFailure(
   };
 }
 
-/** Before the spec's cleanup, Ginkgo prints only the location of a failure. */
+/** Finds a failure of which only the location was printed. This happens if the process exits during the cleanup. */
 function findAnnouncedFailure(
   lines: readonly string[],
   roots: SourceRoots,
@@ -134,14 +134,14 @@ function findInterruption(lines: readonly string[], roots: SourceRoots): TestFai
 function findCrash(lines: readonly string[], roots: SourceRoots): TestFailure | undefined {
   const panic = parsePanics(lines).findLast(({ frames }) => frames.length > 0);
   if (panic === undefined) return undefined;
-  // Ginkgo's own panic lacks the assertion's message, but quotes its source line if it can. In some
-  // versions, the heading is on the line after `panic:`.
+  // Ginkgo panics when an assertion fails in a goroutine without GinkgoRecover. The panic lacks the assertion's
+  // message, but may quote its source line. In some versions, the heading is on the line after `panic:`.
   const [heading, nextLine = ''] =
     /^panic:\s*Your Test Panicked.*\n?(.*)/.exec(panic.message) ?? [];
   if (heading === undefined) return toPanicFailure(panic, roots);
   const quote = /\.go:\d+$|^$/.test(nextLine) ? [] : [nextLine.trim()];
   const panicIndex = lines.findLastIndex((line) => line.startsWith('panic:'));
-  // The cause of the failed assertion may have been logged.
+  // Include the last logged errors, because they may show why the assertion failed.
   const loggedErrors = lines
     .slice(0, panicIndex)
     .filter((line) => /\bERROR\b|"level":"error"|level=error|^\s*E\d{4} /.test(line))
@@ -159,7 +159,10 @@ function formatInterruption(nodeType = 'It', step = ''): string {
   return `still waiting in [${nodeType}] when the run was stopped${step && `, at the step "${step}"`}`;
 }
 
-/** `stack` leads from a helper back to the spec, which may have discarded an error too. */
+/**
+ * Returns the source location of a failure, and whether the test may have ignored an error before it. The callers
+ * in `stack` are checked too, because the failure may be in a helper.
+ */
 function describeLocation(
   location: PrintedLocation | undefined,
   roots: SourceRoots,
@@ -177,7 +180,10 @@ function toHookPhase(nodeType = 'It', position = onlySpec): Pick<TestFailure, 'p
   return phase === 'body' ? {} : { phase };
 }
 
-/** Removes the fields that Gomega dumps below an error's text, and addresses, which vary by run. */
+/**
+ * Shortens a Gomega message. Removes the struct dump below an error's text, and memory addresses, which vary by
+ * run.
+ */
 function simplifyMessage(message: string): string {
   return message
     .replace(/^( +)<[^\n]+>: ?\n((?:\1[^\n]*\n)+?)\1\{(?:[^\n]*\}$|\n[^]*?\n\1\}$)\n?/gm, '$2')

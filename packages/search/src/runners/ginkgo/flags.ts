@@ -1,15 +1,18 @@
-// Splits Ginkgo's flags of a test binary into those for the listing and those that a run of one test keeps.
+// Splits the Ginkgo flags of a test binary into those that only apply to the listing, and those for running a test.
 import { TestListingError } from '../runner.js';
 
 export type SuiteFlags = {
-  /** Ginkgo runs the specs that match any of these flags, so a run of one test has to replace them. */
+  /**
+   * The user's focus flags. They are only used for the listing. Ginkgo runs the specs that match any focus flag,
+   * so they would add specs to a run of one test.
+   */
   readonly focus: readonly string[];
   readonly seed: string;
   readonly forwarded: readonly string[];
 };
 
 const focusFlags = ['focus', 'focus-file'];
-/** These flags enable retries, unused output, or files that every run would overwrite. */
+/** Matches the flags to remove. They enable retries, unused output, or files that every run would overwrite. */
 const droppedWithValue =
   /^(?:flake-attempts|flakeAttempts|poll-progress-\w+|\w+-report|reportFile|parallel\.\w+)$/;
 const droppedSwitch =

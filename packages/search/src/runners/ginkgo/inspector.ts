@@ -8,19 +8,25 @@ import type { Progress } from './progress.js';
 import { formatLocation } from './specs.js';
 import type { Spec } from './specs.js';
 
-/** The timeout is short because the proxy holds a request meanwhile. A report takes a few milliseconds. */
+/**
+ * How long to wait for a progress report, which normally takes a few milliseconds. The timeout is short because
+ * the proxy delays a request in the meantime.
+ */
 const reportTimeoutMs = 500;
 const missesMax = 3;
 
 const heading = "You've requested a progress report:";
-/** GinkgoWriter indents log lines by two spaces. This pattern matches the report's lines, including those with that indentation. */
+/**
+ * Matches the lines of a progress report, to tell them from the test's log lines. Log lines are indented by two
+ * spaces, so the report's lines with the same indentation are matched by their text.
+ */
 const reportLine =
   /^(?: {4}|$| {2}(?:Goroutines of Interest$|goroutine \d+ \[|> |(?:Begin|<< End) (?:Additional|Captured) ))|\((?:Spec|Node) Runtime: /;
 
-/** The calls of `look` that share one report. */
+/** A pending request for a progress report. Several calls of `look` can share one. */
 type Probe = {
   readonly activity: Promise<Activity | undefined>;
-  /** Returns false if the probe was already settled. */
+  /** Resolves `activity`. Returns false if it was already resolved. */
   settle(activity?: Activity): boolean;
 };
 
@@ -39,7 +45,10 @@ export class ProgressInspector implements Inspector {
   #hasFailed = false;
   #phase: Phase = 'set-up';
   #misses = 0;
-  /** Stays set until its report arrives, however late. With two signals in flight, a report could belong to either. */
+  /**
+   * The request whose signal has been sent. It stays set until its report arrives, even after a timeout. Only one
+   * signal is outstanding at a time, so that each report can be matched to its request.
+   */
   #sentProbe: Probe | undefined;
   #nextProbe: Probe | undefined;
   #report: string[] | undefined;
@@ -85,14 +94,14 @@ export class ProgressInspector implements Inspector {
   }
 
   #consumeReportLine(report: string[], line: string): boolean {
-    // GinkgoWriter writes the indentation of a log line separately, so it may precede the report's delimiter.
+    // The delimiter may have extra indentation, because GinkgoWriter writes a log line's indentation separately.
     if (line === delimiter || line === `  ${delimiter}`) {
       this.#finish(this.#toActivity(parseProgress(report)));
       return true;
     }
     const isReportLine = reportLine.test(line);
     if (isReportLine) report.push(line);
-    // The delimiter between two specs has replaced the report's closing delimiter.
+    // Ginkgo omits the report's closing delimiter right after the delimiter between two specs. End the report here.
     if (!isReportLine && this.#isAfterSpecDelimiter)
       this.#finish({ phase: this.#phase, stacks: [] });
     else if (line !== '') this.#isAfterSpecDelimiter = line === delimiter.trim();

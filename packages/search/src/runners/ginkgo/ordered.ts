@@ -1,15 +1,22 @@
-// Finds the Ordered containers of a suite. Ginkgo's report does not name them and the source may be elsewhere, but
-// they are the only ones whose specs stay together and in order when -ginkgo.randomize-all shuffles the suite.
+// Finds the Ordered containers of a suite. Ginkgo's report does not mark them, and the source may be unavailable.
+// Corral therefore shuffles the suite with -ginkgo.randomize-all: only the specs of an Ordered container stay
+// together and in order.
 import { toSpecKey } from './specs.js';
 import type { Node, Spec } from './specs.js';
 
-/** Specs that can certainly run alone: a spec, or the specs of an outermost Ordered container. */
+/** A group of specs that can run on its own: either a single spec, or all specs of an outermost Ordered container. */
 export type Unit = { readonly path: readonly Node[]; readonly specs: readonly Spec[] };
 
-/** The accepted probability that a container stays in order by chance. That only costs a useless run if one of its specs fails alone. */
+/**
+ * The accepted probability of mistaking a container for Ordered because it stayed in order by chance. The mistake
+ * is cheap: it costs one useless run, and only if one of the container's specs fails alone.
+ */
 const chanceMax = 0.001;
 
-/** `shuffle` lists the suite again with a seed. It is called at least once. */
+/**
+ * Groups the specs into units that can run alone. `shuffle` lists the suite in the random order of a seed, and is
+ * called at least once.
+ */
 export async function findUnits(
   specs: readonly Spec[],
   shuffle: (seed: number) => Promise<readonly Spec[]>,
@@ -24,7 +31,7 @@ export async function findUnits(
   }
 }
 
-/** The position of each key. */
+/** Maps the key of each spec to its position in one shuffled listing. */
 type Order = ReadonlyMap<string, number>;
 
 function toOrder(specs: readonly Spec[]): Order {
@@ -35,7 +42,7 @@ function splitIntoUnits(specs: readonly Spec[], depth: number, orders: readonly 
   return groupByChild(specs, depth).flatMap((childSpecs) => {
     const path = childSpecs[0]?.path.slice(0, depth + 1) ?? [];
     const isLeaf = childSpecs.some((spec) => spec.path.length === path.length);
-    // A container with a single child is represented by that child, whose text is more specific.
+    // If a container has a single child, use the child as the unit, because its text is more specific.
     const isUnit =
       isLeaf ||
       (groupByChild(childSpecs, depth + 1).length > 1 && staysInOrder(childSpecs, orders));
@@ -57,7 +64,8 @@ function groupByChild(specs: readonly Spec[], depth: number): Spec[][] {
 function staysInOrder(specs: readonly Spec[], orders: readonly Order[]): boolean {
   const keys = [...new Set(specs.map(({ key }) => key))];
   return orders.every((order) => {
-    // A text with a random part is missing from other listings, but still occupies a position.
+    // Skip specs that are missing from this listing. A spec whose text has a random part gets a different key each
+    // time, but still occupies its position.
     const offsets = keys.flatMap((key, i) => {
       const position = order.get(key);
       return position === undefined ? [] : [position - i];

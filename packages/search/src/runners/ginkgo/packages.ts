@@ -45,7 +45,7 @@ export function readTestSources(directory: string): string[] {
   return listTestFiles(directory).map((file) => readProjectFile(file).toString());
 }
 
-/** Returns undefined outside a module. */
+/** Returns the nearest directory that contains go.mod, or undefined outside a module. */
 export function findModuleRoot(directory: string): string | undefined {
   if (existsSync(join(directory, 'go.mod'))) return directory;
   return directory === dirname(directory) ? undefined : findModuleRoot(dirname(directory));

@@ -1,12 +1,15 @@
 // Maps a Ginkgo node to the phase of the test.
 import type { Phase } from '../runner.js';
 
-/** The position of a node's spec among the specs of a test. A suite node, such as BeforeSuite, is both first and last. */
+/** Whether a spec is the first or the last one in its test. A suite node, such as BeforeSuite, counts as both. */
 export type Position = { readonly isFirst: boolean; readonly isLast: boolean };
 
 export const onlySpec: Position = { isFirst: true, isLast: true };
 
-/** The hooks between the specs of an Ordered container are part of its body. */
+/**
+ * Returns the phase that a Ginkgo node belongs to. Only hooks before the first spec are setup, and only hooks
+ * after the last spec are cleanup. In a test with several specs, the hooks between them count as the body.
+ */
 export function toPhase(nodeType: string, { isFirst, isLast }: Position): Phase {
   if (nodeType === 'It') return 'body';
   if (nodeType.includes('Before')) return isFirst ? 'set-up' : 'body';

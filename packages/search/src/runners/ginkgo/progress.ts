@@ -5,7 +5,7 @@ import type { Frame } from '../go/panic.js';
 export type Goroutine = {
   readonly id: string;
   readonly isSpec: boolean;
-  /** Innermost first, without the frame that created the goroutine. */
+  /** The stack frames, innermost first. The frame that created the goroutine is not included. */
   readonly frames: Frame[];
   parent?: string | undefined;
 };
@@ -52,11 +52,14 @@ function parseHeading(progress: Progress, previous: string, text: string): void 
   if (step !== undefined) progress.step = step;
 }
 
-/** A frame is a call on one line, and its location on the next. */
+/**
+ * Parses one stack frame and adds it to the goroutine. Ginkgo prints the call on one line and its location on the
+ * next.
+ */
 function parseFrame(goroutine: Goroutine, call: string, location: string): void {
   const [, file, line] = /^(.+):(\d+)$/.exec(location) ?? [];
   if (file === undefined) return;
-  // Ginkgo drops the words "created by", but only that line has no arguments.
+  // A call ends with its arguments. A line without them is the "created by" line, from which Ginkgo drops those words.
   if (call.endsWith(')')) {
     const name = call.slice(call.startsWith('> ') ? 2 : 0, call.lastIndexOf('('));
     goroutine.frames.push({ name, file, line: Number(line) });
@@ -65,7 +68,7 @@ function parseFrame(goroutine: Goroutine, call: string, location: string): void 
   }
 }
 
-/** Matches the loops of controllers and servers, which a test often starts from its own function. */
+/** Matches the main loops of controllers and servers. A test often starts them, but they are not test code. */
 const backgroundLoop = new RegExp(
   [
     String.raw`sigs\.k8s\.io/controller-runtime/pkg/(?:internal/)?(?:manager|controller|source|cache)[./]`,
@@ -75,7 +78,10 @@ const backgroundLoop = new RegExp(
   ].join('|'),
 );
 
-/** Ginkgo marks only the first such goroutine, which may belong to the previous node and be about to exit. */
+/**
+ * Whether the goroutine runs a Ginkgo node. `isSpec` is not enough, because Ginkgo sets it only on the first such
+ * goroutine. That one may belong to the previous node and be about to exit.
+ */
 function runsNode({ isSpec, frames }: Goroutine): boolean {
   return isSpec || frames.some(({ name }) => name.includes('internal.(*Suite).runNode.func'));
 }
@@ -83,12 +89,13 @@ function runsNode({ isSpec, frames }: Goroutine): boolean {
 /** Returns the spec's goroutine, and the goroutines that the test has started to run its own code. */
 export function findTestGoroutines({ goroutines }: Progress): Goroutine[] {
   const testGoroutines = goroutines.filter(runsNode);
-  // Between nodes no code of the test runs.
+  // If no node is running, no test code is running either.
   if (testGoroutines.length === 0) return [];
   for (const goroutine of goroutines) {
     const { frames, parent } = goroutine;
     if (runsNode(goroutine) || frames.some(({ name }) => backgroundLoop.test(name))) continue;
-    // With a helper such as errgroup, the outermost frame is the helper's, not the test's.
+    // If the test started this goroutine, check all its frames for test code. With a helper such as errgroup, the
+    // outermost frame belongs to the helper.
     const candidates = testGoroutines.some(({ id }) => id === parent) ? frames : frames.slice(-1);
     if (candidates.some(isInTestFile)) testGoroutines.push(goroutine);
   }

@@ -51,7 +51,10 @@ export type Report = {
   readonly SpecReports: readonly SpecReport[];
 };
 
-/** Also removes the file, which holds the stacks of every probe. Returns undefined if it is missing or incomplete. */
+/**
+ * Reads a report and deletes its file, which can be large because it includes every progress report. Returns
+ * undefined if the file is missing or incomplete.
+ */
 export function takeReport(file: string): Report | undefined {
   try {
     const [report] = JSON.parse(readOutput(file)) as Partial<Report>[];
@@ -67,6 +70,6 @@ export function takeReport(file: string): Report | undefined {
 
 export function parseTime(location: TimelineLocation | undefined): number | undefined {
   const time = Date.parse(location?.Time ?? '');
-  // Go's zero time is in the year 1.
+  // Go writes an unset time as the year 1, which is negative here.
   return time > 0 ? time : undefined;
 }

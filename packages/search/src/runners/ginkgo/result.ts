@@ -30,7 +30,7 @@ export function toSuiteResult(
   const keys = new Set(selection.specs.map(({ key }) => key));
   const isSelected = (node: SpecReport): boolean => keys.has(toSpec(node).key);
   const specs = report.SpecReports.filter(isSpec);
-  // The suite has overridden the selection, so the run says nothing about this test.
+  // If other specs ran, the suite has overridden Corral's selection, and the run says nothing about this test.
   if (specs.some((node) => hasRun(node) && !isSelected(node))) return { status: 'not-run' };
 
   const selected = specs.filter(isSelected);
@@ -60,7 +60,7 @@ export function toSuiteResult(
       ...details,
     };
   }
-  // Skip() leaves a message, unlike a filter.
+  // A spec that calls Skip() has a `Failure` with its message. A spec that was filtered out has none.
   const skipsItself = (node: SpecReport): boolean => node.Failure !== undefined;
   const isSuiteSkipped = report.SpecReports.some((node) => !isSpec(node) && skipsItself(node));
   const reached = new Set(
@@ -84,7 +84,10 @@ function findPhases(
   return starts.filter(({ phase }, i) => phase !== starts[i - 1]?.phase);
 }
 
-/** No node failed, so either the suite was stopped between two nodes, or the Go test or TestMain failed. */
+/**
+ * Finds the failure when no Ginkgo node failed. Either the suite was stopped between two nodes, or the surrounding
+ * Go test or TestMain failed.
+ */
 function findFailureOutsideNodes(
   report: Report,
   exit: Exit,
@@ -100,7 +103,7 @@ function toResultWithoutReport(exit: Exit, selection: SpecSelection): TestResult
   const failure = exit.code === 0 ? undefined : findPrintedFailure(exit.lines, selection.roots);
   if (failure !== undefined) return { status: 'failed', failure };
   const result = toEntryResult(exit, selection);
-  // Only the report shows that the right spec has run.
+  // Without a report, do not count the test as passed. Nothing shows that the selected spec has run.
   return result.status === 'passed' ? { status: 'not-run' } : result;
 }
 

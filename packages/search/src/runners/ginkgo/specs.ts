@@ -6,11 +6,11 @@ import type { Report, SpecReport } from './report.js';
 export type Node = { readonly text: string; readonly file: string; readonly line: number };
 
 export type Spec = {
-  /** From the outermost container to the It. */
+  /** The nodes from the outermost container down to the spec's `It`. */
   readonly path: readonly Node[];
-  /** Specs with the same key differ in nothing that a flag could select, so they run together. */
+  /** Identifies the spec. Ginkgo's flags cannot tell specs with the same key apart, so those always run together. */
   readonly key: string;
-  /** Ginkgo matches -ginkgo.focus against the suite's description followed by this text. */
+  /** The spec's full text. Ginkgo matches -ginkgo.focus against the suite's description followed by this text. */
   readonly text: string;
   readonly state: string;
 };
@@ -44,7 +44,10 @@ export function listSpecs(report: Report): Spec[] {
   return report.SpecReports.filter(isSpec).map(toSpec);
 }
 
-/** Selects by text, since table entries and specs from a loop share a line. Other specs with the same text are skipped by line. */
+/**
+ * Returns the flags that make Ginkgo run only the selected specs. They select by text, because table entries and
+ * specs from a loop share a source line. Other specs with the same text are then skipped by their line.
+ */
 export function toSelectionFlags(
   selected: readonly Spec[],
   all: readonly Spec[],
@@ -64,7 +67,10 @@ export function toSelectionFlags(
   ];
 }
 
-/** A colon would end the file name in a filter, and an argument cannot contain a NUL. */
+/**
+ * Escapes a text for a Ginkgo filter. Colons are escaped because they would end the file name. Control characters
+ * are escaped because an argument cannot contain a NUL.
+ */
 function escapePattern(text: string): string {
   return escapeRegExp(text).replace(
     /[:\p{Cc}]/gu,

@@ -21,7 +21,7 @@ import { toSelectionFlags, listSpecs, joinTexts } from './specs.js';
 export type SuiteOptions = {
   readonly binary: TestBinary;
   readonly filter: Filter;
-  /** The user's arguments that a run of one Go test keeps. */
+  /** The user's arguments that are passed on when a single Go test is run. */
   readonly args: readonly string[];
   /** The prefix of every test ID and group. */
   readonly prefix: string;
@@ -33,13 +33,13 @@ export type Suite = {
   readonly tests: readonly Test[];
 };
 
-/** The suite cannot be listed, but the Go test that runs it can still be run as a whole. */
+/** Thrown if the specs of a suite cannot be listed. The Go test that runs the suite can still be run as a whole. */
 export class SuiteListingError extends TestListingError {}
 
 /** A focus pattern that matches no spec. */
 const matchNothing = '^$';
 
-/** Returns undefined if none of the selected Go tests runs a suite. */
+/** Finds the binary's Ginkgo suite and lists its specs. Returns undefined if no selected Go test runs a suite. */
 export async function findSuite(
   options: SuiteOptions,
   context: RunnerContext,
@@ -76,7 +76,8 @@ async function listTests(
     return listSpecs(shuffled);
   });
 
-  // Ginkgo's progress reports race with its own bookkeeping, for which the race detector would fail the test.
+  // Do not request progress reports if the race detector is on. They cause a data race inside Ginkgo, which would
+  // fail the test.
   const isInspectable = !(await hasRaceDetector(options.binary.path));
   const ids = new Set<string>();
   const createTest = ({ path, specs: listed }: Unit): Test | undefined => {
@@ -86,7 +87,7 @@ async function listTests(
     if (specs.length === 0) return undefined;
     return {
       id: `${options.prefix}${id}`,
-      // Many suites have a single top-level container.
+      // Group by the full container path, because many suites have only one top-level container.
       group: `${options.prefix}${toSingleLine(joinTexts(path.slice(0, -1))) || id}`,
       start() {
         const { invocation, file } = launcher.prepare(
@@ -104,7 +105,8 @@ async function listTests(
     const parent = createTest(unit);
     const parts = splitBySpec(unit);
     if (parts.length === 1) return parent ?? [];
-    // Many containers are Ordered only for a BeforeAll, and their specs pass alone.
+    // Try each spec of an Ordered container as its own test, with the container as a fallback. Many containers are
+    // Ordered only to use BeforeAll, and their specs pass alone.
     return parts.flatMap((part) => createTest(part) ?? []).map((test) => ({ ...test, parent }));
   });
 }
@@ -147,13 +149,13 @@ class Launcher {
       '-ginkgo.v',
       '-ginkgo.no-color',
       `-ginkgo.seed=${this.flags.seed}`,
-      // Also overrides FlakeAttempts decorators: a retry would hide the failure that a fault has caused.
+      // Disable retries, including FlakeAttempts decorators. A retry would hide the failure that a fault has caused.
       '-ginkgo.flake-attempts=1',
       `-ginkgo.json-report=${file}`,
       ...flags,
       ...this.flags.forwarded,
     ];
-    // Without it, a suite with an FIt exits with 197 although it has passed.
+    // Without this variable, a suite with a focused spec (`FIt`) exits with 197 even if it passes.
     const env = { ...binary.start.env, GINKGO_EDITOR_INTEGRATION: 'true' };
     return { invocation: { ...binary.start, words, env }, file };
   }
@@ -168,7 +170,7 @@ class Launcher {
 function toListingError(entry: string, exit: Exit): TestListingError {
   if (exit.code !== 0) {
     const message = formatFailedStep(`Ginkgo's dry run of ${entry}`, exit);
-    // A mistake on the command line fails every suite, however it is run.
+    // An invalid label filter would fail every suite, so do not fall back to running the suite as a whole.
     const isUsage = exit.lines.some((line) => line.includes('Syntax Error Parsing Label Filter'));
     return isUsage ? new TestListingError(message) : new SuiteListingError(message);
   }
@@ -177,7 +179,10 @@ function toListingError(entry: string, exit: Exit): TestListingError {
   );
 }
 
-/** Ginkgo shuffles the top-level containers, and keeps the order within each. */
+/**
+ * Orders units by the source location of their top-level container. Ginkgo shuffles only those containers, so this
+ * gives a stable order.
+ */
 function compareBySource({ path: [a] }: Unit, { path: [b] }: Unit): number {
   if (a === undefined || b === undefined) return 0;
   if (a.file !== b.file) return a.file < b.file ? -1 : 1;

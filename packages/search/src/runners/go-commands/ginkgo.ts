@@ -1,4 +1,5 @@
-// The runner for the `ginkgo` command. Ginkgo only builds and starts test binaries, so this runner does that itself.
+// The runner for the `ginkgo` command. That command only builds and starts test binaries, so this runner does the
+// same without calling it.
 import { mkdtempSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { readOutput } from '../files.js';
@@ -25,7 +26,7 @@ export const ginkgoRunner: Runner = {
   async list(commandLine, context) {
     const command = parseCommand(commandLine);
     const binaries: TestBinary[] = [];
-    // One call of `go` builds only within one module.
+    // Group the packages by module, because one call of `go` can only build within one module.
     const modules = new Map<string, string[]>();
     for (const { directory, binary } of findPackages(command, context.cwd)) {
       if (binary !== undefined) {
@@ -64,7 +65,8 @@ async function build(
   context: RunnerContext,
 ): Promise<TestBinary[]> {
   const moduleContext = withDirectory(root, context);
-  // Ginkgo skips a package whose files the build tags exclude. `go test` would fail.
+  // Leave out the packages whose test files are all excluded by build tags. Ginkgo skips them, but `go test` would
+  // fail.
   const stdoutFile = join(mkdtempSync(join(context.scratch, 'ginkgo-')), 'packages');
   const words = [
     go,

@@ -36,8 +36,8 @@ export async function listAllTests(
 }
 
 /**
- * The specs of a Ginkgo suite replace the Go test that runs them. If they cannot be listed, that Go test is
- * used instead, unless the command runs nothing else.
+ * Lists the tests of one binary. A Go test that runs a Ginkgo suite is replaced with the suite's specs. If the
+ * specs cannot be listed, the Go test is kept. If it is also the command's only test, the error is thrown instead.
  */
 async function listTests(
   binary: TestBinary,

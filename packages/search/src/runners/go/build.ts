@@ -1,6 +1,6 @@
-// Builds the test binaries of all packages with one call of the user's own `go test`.
-// `-exec` runs a script instead of each binary, which saves the binary and its arguments. That way, Go
-// itself interprets the flags, GOFLAGS and package patterns, and none of the user's code runs.
+// Builds the test binaries of all packages with one call of the user's own `go test`. With `-exec`, Go runs a
+// script instead of each binary. The script saves the binary and its arguments. That way, Go itself interprets the
+// flags, GOFLAGS and package patterns, and none of the user's code runs.
 import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { readOutput, readProjectFile } from '../files.js';
@@ -20,7 +20,7 @@ export type TestBinary = {
   readonly tests: readonly { readonly name: string; readonly file?: string | undefined }[];
 };
 
-// The generated main file is next to the binary, and contains the table of its tests.
+// This script saves a test binary and its arguments. It also saves _testmain.go, the generated list of its tests.
 const saveBinaryScript = [
   'set -e',
   'saved=$(mktemp -d "$CORRAL_GO_BINARIES/XXXXXX")',
@@ -48,13 +48,13 @@ export async function buildBinaries(
       ...parts.head,
       '-count=1',
       `-exec=/bin/sh -c '${saveBinaryScript}'`,
-      // With -json, compile errors would be printed as JSON.
+      // Remove -json, which would make Go print compile errors as JSON.
       ...parts.goArgs.filter((arg) => !/^--?json(?:=|$)/.test(arg)),
       ...parts.binaryArgs,
     ],
     env: { CORRAL_GO_BINARIES: saved },
   });
-  // Go prints "ok" for each package that it has built, although no test has run.
+  // Drop the "ok" lines from the error output. Go prints one for each package that it built, although no test ran.
   requireSuccess('go test', {
     ...exit,
     lines: exit.lines.filter((line) => !/^(?:ok|\?) /.test(line)),
@@ -64,7 +64,10 @@ export async function buildBinaries(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** `-C DIRECTORY` has to stay the first flag, before or after `test`. */
+/**
+ * Splits a `go test` command, so that flags can be added after `head`. `head` includes any `-C DIRECTORY`, which
+ * Go requires to be the first flag.
+ */
 function splitCommand(
   command: readonly string[],
 ): Record<'head' | 'goArgs' | 'binaryArgs', readonly string[]> | undefined {
@@ -91,7 +94,7 @@ function readSavedBinary(saved: string, cwd: string): TestBinary {
   const tests = [...main.matchAll(/^\s*\{"((?:Test|Fuzz|Example)[^"]*)", _x?test\./gm)].map(
     ([, name = '']) => ({ name, file: files.get(name) }),
   );
-  // Go puts its own programs first in PATH, for tests that build something.
+  // Keep the directory that `go test` adds to the front of PATH. Tests that build something need its programs.
   const isGoRoot = existsSync(join(firstInPath, '../src/testing/testing.go'));
   return {
     name: /testdeps\.ImportPath = "(.+)"/.exec(main)?.[1] ?? relative(cwd, directory),

@@ -1,4 +1,5 @@
-// Implements Go's -run and -skip. A filter has alternatives, each with a pattern for each level of a test's name.
+// Implements Go's -run and -skip flags. A filter such as `TestA/x|TestB` consists of alternatives, separated by
+// `|`. Each alternative has one pattern for each level of a test's name, separated by `/`.
 import { TestListingError } from '../runner.js';
 
 export type Filter = {
@@ -18,7 +19,7 @@ export function parseFilter({ run, skip }: { run: string; skip: string }): Filte
       parts.every((part, i) => levels[i]?.pattern.test(part) ?? true),
     );
   return {
-    // Go skips the whole test only if the first matching alternative of -skip has a single level.
+    // A -skip pattern with several levels, such as `TestA/x`, only skips subtests. As in Go, the first match decides.
     selects: (name) =>
       findMatching(included, [name]).length > 0 && findMatching(skipped, [name])[0]?.length !== 1,
     patternFor(name) {
@@ -37,7 +38,7 @@ export function parseFilter({ run, skip }: { run: string; skip: string }): Filte
 
 export const escapeRegExp = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
-/** `|` and `/` split only outside of brackets and parentheses, as in Go's package testing. */
+/** Splits a filter at `|` and then at `/`. As in Go, separators inside brackets or parentheses are ignored. */
 function parseAlternatives(filter: string): Level[][] {
   const alternatives: Level[][] = [];
   let levels: Level[] = [];
@@ -63,7 +64,7 @@ function parseAlternatives(filter: string): Level[][] {
   return [...alternatives, [...levels, parseLevel(source)]];
 }
 
-/** Rejects syntax that JavaScript would interpret differently. */
+/** Converts a Go regular expression to JavaScript. Throws if it has syntax that JavaScript would read differently. */
 function parseLevel(source: string): Level {
   const error = new TestListingError(
     `the filter ${source} is invalid, or uses Go-specific regular expression syntax`,
@@ -72,7 +73,7 @@ function parseLevel(source: string): Level {
   const translated = source
     .replace(/^\(\?i\)/, '')
     .replace(/\\./g, (escape) => ({ '\\A': '^', '\\z': '$' })[escape] ?? escape)
-    // Go replaces whitespace in both names and filters.
+    // Go replaces whitespace with underscores, in both test names and filters.
     .replace(/\s/g, '_');
   try {
     return { source, pattern: new RegExp(translated, source.startsWith('(?i)') ? 'i' : '') };

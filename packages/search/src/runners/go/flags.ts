@@ -1,4 +1,4 @@
-// Splits the arguments of a test binary into filters and the arguments that a run of one test keeps.
+// Splits the arguments of a test binary into its test filters, and the arguments to pass on when running one test.
 import { TestListingError } from '../runner.js';
 
 export type Flags = {
@@ -8,7 +8,7 @@ export type Flags = {
 };
 
 const otherModes = ['bench', 'fuzz', 'list'];
-/** These flags repeat tests, or name files that parallel runs would share. */
+/** The flags to remove. They repeat tests, or name files that parallel runs would share. */
 const droppedFlags = [
   'count',
   'coverprofile',
@@ -36,7 +36,7 @@ export function parseFlags(args: readonly string[]): Flags {
   if (mode !== undefined)
     throw new TestListingError(`with -${mode}, the command is not a plain test run`);
   const skip = values.get('skip') ?? '';
-  // Each value of -cpu is another run of every test.
+  // Keep only the first value of -cpu, because Go runs every test once for each value.
   const [cpu = ''] = (values.get('cpu') ?? '').split(',');
   return {
     run: values.get('run') ?? '',

@@ -24,8 +24,9 @@ const harmlessCalls = [
 ];
 
 /**
- * Checks the top-level function around each location, up to that line. If no location is in the
- * function `testName`, the test failed in a helper, and all of that function is checked as well.
+ * Whether the test may have discarded an error before it failed. For each location, this checks the enclosing
+ * top-level function up to that line. If no location is in the function `testName`, the test failed in a helper.
+ * In that case, the whole test function is checked as well.
  */
 export function mayIgnoreErrors(
   locations: readonly PrintedLocation[],
@@ -62,13 +63,13 @@ function discardsResultBefore({ code, index: failingIndex }: SourceLine): boolea
       index = end;
       continue;
     }
-    // An argument or an element on its own line looks like a statement.
+    // A call on its own line is not a statement if it is an argument or a list element. Its result is then used.
     const isOperand = /[,(.+|&=]$/.test(code[index - 1] ?? '') || code[end]?.endsWith(',') === true;
     const discards = line.split(/; |\{ /).some((statement, position) => {
       const assigned = blankAssignment.exec(statement)?.[1];
       if (assigned !== undefined) return !isHarmless(assigned);
       const call = position === 0 && isOperand ? undefined : bareCall.exec(statement)?.[1];
-      // The condition in `if x := f(); g(x) {` ends with a space or a brace, unlike a call.
+      // In `if x := f(); g(x) {`, `g(x)` is a condition and its result is used. It is recognized by what follows it.
       if (call === undefined || (position > 0 && /\)(?: [!=<>].*)? \{?$/.test(call))) return false;
       return !isHarmless(call) && !usesTesting.test(call);
     });

@@ -3,11 +3,11 @@
 export type Outcome = {
   readonly name: string;
   readonly verdict: string;
-  /** 0 for a top-level test. The name does not show the depth, as a subtest's may contain slashes. */
+  /** The nesting depth, 0 for a top-level test. It cannot be derived from the name, which may contain slashes. */
   readonly depth: number;
 };
 
-/** The output of one call of `t.Log` or `t.Error`, which Go prints alike. */
+/** The output of one call of `t.Log` or `t.Error`. Go prints both in the same format. */
 export type LogEntry = {
   readonly test: string;
   readonly file: string;
@@ -18,7 +18,7 @@ export type LogEntry = {
 export type Output = {
   readonly topLevelTest: string;
   readonly started: ReadonlySet<string>;
-  /** A parent comes before its subtests. */
+  /** The results of the test and its subtests. A parent comes before its subtests. */
   readonly outcomes: readonly Outcome[];
   readonly entries: readonly LogEntry[];
   /** The lines that package `testing` did not write. */

@@ -9,7 +9,7 @@ export type Frame = {
 
 export type Panic = {
   readonly message: string;
-  /** Package `testing` enforces -timeout with a panic. */
+  /** Whether the panic is the one with which Go's `testing` package enforces -timeout. */
   readonly isTimeout: boolean;
   /** The stack of the goroutine that panicked, or of the test that hung. Innermost first. */
   readonly frames: readonly Frame[];
@@ -30,11 +30,11 @@ const standardRoots = new Set(
 const testFramework =
   /github\.com\/(?:stretchr|onsi|smarty(?:streets)?|jtolds|frankban|matryer\/is|\w+\/check)\b|gopkg\.in\/check|gotest\.tools\/|\/gomock\./;
 
-/** The output of a whole command can contain one panic for each process. */
+/** Returns the panics in the output. There can be several, because a command may run several processes. */
 export function parsePanics(lines: readonly string[]): Panic[] {
   const [, ...blocks] = splitBefore(panicHeader, lines);
   const panics = blocks.map(parsePanic);
-  // The runtime repeats the header if several goroutines fail at once, but prints one trace.
+  // Prefer panics with a stack trace. If several goroutines fail at once, Go prints several headers but one trace.
   const traced = panics.filter(({ frames }) => frames.length > 0);
   return traced.length > 0 ? traced : panics;
 }
@@ -45,7 +45,7 @@ export function toPanic(message: string, trace: readonly string[]): Panic {
   // A deferred function may panic again. The original panic is the outermost one.
   const frames = allFrames.slice(allFrames.findLastIndex(({ name }) => name === 'panic') + 1);
   const culprit = frames.find(isProjectFrame);
-  // Using a `testing.T` after its test has ended is the test's mistake, whoever makes the call.
+  // Blame the test if a `testing.T` was used after the test ended, even if application code made the call.
   const isInTest =
     /^panic: \w+ in goroutine after /.test(message) ||
     (culprit !== undefined && isTestFrame(culprit));
@@ -65,7 +65,7 @@ export function findReportedFrame({ frames }: Panic): Frame | undefined {
 export const isInTestFile = ({ file }: { readonly file: string }): boolean =>
   file.endsWith('_test.go');
 
-/** Go prints each frame on two lines: the call, then its location. */
+/** Parses the frames of a stack trace. Go prints each frame on two lines: the call, then its location. */
 export function parseFrames(trace: readonly string[]): Frame[] {
   return trace.flatMap((text, i) => {
     const [, file, line] = frameLocation.exec(text) ?? [];
@@ -78,7 +78,7 @@ export function parseFrames(trace: readonly string[]): Frame[] {
 
 function parsePanic(lines: readonly string[]): Panic {
   const [head = [], ...goroutines] = splitBefore(goroutineHeader, lines);
-  // Package `testing` recovers and panics again, which repeats the message.
+  // Cut off the repeated message. Go's `testing` package recovers and panics again, which prints it twice.
   const end = head.findIndex((line) => /^(?:\tpanic: |\[signal |runtime stack:)/.test(line));
   const message = head
     .slice(0, end === -1 ? undefined : end)
@@ -89,12 +89,12 @@ function parsePanic(lines: readonly string[]): Panic {
   }
   const calls = (trace: readonly string[], name: string): boolean =>
     trace.some((line) => line.startsWith(`testing.${name}(`));
-  // A goroutine in `T.Run` only waits for the subtest that hangs.
+  // Find the test that hangs. Skip goroutines in `T.Run`, which are only waiting for a subtest.
   const hanging = goroutines.find((trace) => calls(trace, 'tRunner') && !calls(trace, '(*T).Run'));
   return toPanic(head[0] ?? '', hanging ?? []);
 }
 
-/** The first block holds the lines before the first header. */
+/** Splits the lines into blocks that each start with a header. The first block holds the lines before any header. */
 function splitBefore(header: RegExp, lines: readonly string[]): string[][] {
   const blocks: string[][] = [[]];
   for (const line of lines) {
@@ -105,8 +105,8 @@ function splitBefore(header: RegExp, lines: readonly string[]): string[][] {
 }
 
 /**
- * Excludes the standard library and test frameworks. The function name decides, because file paths
- * depend on -trimpath and GOPATH.
+ * Whether a frame is outside the standard library and the test frameworks. This checks the function name, because
+ * file paths depend on -trimpath and GOPATH.
  */
 function isProjectFrame({ name, file }: Frame): boolean {
   if (name === '') return !/(?:^|\/src\/)(?:runtime|testing)\//.test(file);
@@ -115,9 +115,9 @@ function isProjectFrame({ name, file }: Frame): boolean {
   return !standardRoots.has(root) && !testFramework.test(name) && !file.endsWith('_testmain.go');
 }
 
-/** Test helpers that several packages share cannot be in `_test.go` files. */
+/** Whether a frame is in test code: a `_test.go` file, or a package such as `testutil` that holds shared helpers. */
 function isTestFrame(frame: Frame): boolean {
-  // The first two elements of an import path are the host and the owner.
+  // Skip the host and the owner, which are the first two elements of an import path.
   const directories = frame.name.split('/').slice(2);
   return isInTestFile(frame) || directories.some((name) => /^test(?:s|utils?)?(?:\.|$)/.test(name));
 }

@@ -7,7 +7,7 @@ import { requireSuccess } from '../toolchain.js';
 import type { TestBinary } from './build.js';
 import { parseFlags } from './flags.js';
 
-/** The magic numbers of ELF and Mach-O. The name is not enough, because `py.test` is a script. */
+/** The first bytes of ELF and Mach-O executables. The suffix `.test` alone would also match the script `py.test`. */
 const executableMagics = ['7f454c46', 'cffaedfe'];
 
 export function isTestBinary([program = '']: readonly string[], cwd: string): boolean {
@@ -36,7 +36,7 @@ export async function listBinary(
   const exit = await context.exec({ words, stdoutFile });
   const lines = exit.code === 127 ? [] : readOutput(stdoutFile).split('\n').filter(Boolean);
   requireSuccess(`${program} -test.list`, { ...exit, lines: [...lines, ...exit.lines] });
-  // TestMain may print other lines.
+  // Keep only test names, because TestMain may print other lines.
   const names = lines.filter((line) =>
     /^(?:Test|Fuzz|Example)(?!\p{Ll})[\p{L}\p{N}_]*$/u.test(line),
   );

@@ -6,10 +6,10 @@ import type { Outcome, Output } from './output.js';
 import { parsePanics } from './panic.js';
 import type { SourceRoots } from './source.js';
 
-/** An `Exit` with this many lines may have lost the start of the output. */
+/** The maximum number of output lines that an `Exit` keeps. With this many, the start may have been cut off. */
 const exitLinesMax = 2000;
 const reasonLinesMax = 5;
-/** Higher exit codes mean that a signal killed the process. */
+/** The highest exit code that a process sets itself. Higher codes mean that a signal killed it. */
 const ownExitCodeMax = 128;
 
 export function toGoResult(
@@ -38,7 +38,8 @@ export function toGoResult(
   const hasStarted = hasEnded || output.started.has(name) || mayBeTruncated;
   if (!hasStarted && output.started.size === 0 && panic === undefined) return { status: 'not-run' };
 
-  // A subtest also fails if its parent does, because the parent sets it up and may check its work.
+  // Prefer a failure in this test or its subtests. Otherwise, use its parent's failure, because the parent sets up
+  // the subtest and may check its work.
   const failedTest =
     failedTests.find((test) => `${test}/`.startsWith(`${name}/`)) ?? failedTests[0];
   const reason = exit.code > ownExitCodeMax ? [] : findExitReason(output.printed, reasonLinesMax);

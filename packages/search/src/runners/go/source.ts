@@ -18,9 +18,9 @@ export type PrintedLocation = { readonly file: string; readonly line: number };
 export type SourceLine = {
   /** All lines of the file. */
   readonly text: readonly string[];
-  /** The same lines without comments, and with empty string literals. */
+  /** The lines of `text`, with comments removed and string literals emptied. */
   readonly code: readonly string[];
-  /** Zero-based. */
+  /** The zero-based index of this line in `text` and `code`. */
   readonly index: number;
 };
 
@@ -37,7 +37,7 @@ export function resolveLocation(
   return toSourceLocation(file, location.line, roots.cwd);
 }
 
-/** Returns undefined if the file cannot be read or has no such line. */
+/** Reads the source file at a location. Returns undefined if the file cannot be read or has no such line. */
 export function readSourceLine(
   { file, line }: PrintedLocation,
   roots: SourceRoots,
@@ -79,11 +79,14 @@ export function findStatementEnd(code: readonly string[], start: number): number
   return code.length - 1;
 }
 
-/** Log entries have only the file name, and with -trimpath, frames have the import path. */
+/**
+ * Finds the source file for a path that Go printed. The path is often incomplete: log entries have only the file
+ * name, and with -trimpath, stack frames have the import path.
+ */
 function resolveFile(file: string, { directory }: SourceRoots): string | undefined {
   const path = isAbsolute(file) ? file : join(directory, basename(file));
   if (existsSync(path)) return path;
-  // A conformance suite that several packages share is in another package of the module.
+  // Search the rest of the module. The file may be in another package, such as a shared conformance suite.
   const root = isAbsolute(file) ? undefined : findModuleRoot(directory);
   const matches =
     root === undefined
@@ -121,7 +124,7 @@ function tryRead(path: string): string | undefined {
   try {
     return readProjectFile(path).toString();
   } catch {
-    // The source only refines a result, so an unreadable file must not end the search.
+    // Ignore an unreadable file. The source only adds detail to a result, so this must not end the search.
     return undefined;
   }
 }

@@ -38,7 +38,10 @@ export type ProgramCommand = {
   readonly args: readonly string[];
 };
 
-/** Returns undefined unless the program's file name, without its extension, matches `namePattern`. */
+/**
+ * Splits a command into its program and arguments. Returns undefined unless the program's file name, without its
+ * extension, matches `namePattern`.
+ */
 export function parseProgramCommand(
   command: readonly string[],
   namePattern: RegExp,
@@ -46,13 +49,13 @@ export function parseProgramCommand(
   const node = parseNodeCommand(command);
   const [path = '', ...args] = node?.operands ?? command;
   if (!namePattern.test(basename(path).replace(/\.[cm]?js$/, ''))) return undefined;
-  // A script of the user's may happen to have the same name as the runner.
+  // Only accept a script in node_modules or a bin directory. The user's own script may have a runner's name.
   const isScript = node !== undefined || /\.[cm]?js$/.test(path);
   if (isScript && !/(^|\/)(node_modules|\.?bin)\//.test(path)) return undefined;
   return { program: command.slice(0, command.length - args.length), args };
 }
 
-/** Removes the forms `--flag` and `--flag=value`, and for `valueFlags` also `--flag value`. */
+/** Removes the given flags, as `--flag` or `--flag=value`. For `valueFlags`, `--flag value` is removed too. */
 export function removeFlags(
   args: readonly string[],
   booleanFlags: readonly string[],

@@ -1,6 +1,6 @@
-// Recognizes nyc, c8 and istanbul in front of a runner. Corral omits them, because they are slow,
-// runs would share their files, and a single test misses any coverage threshold. The modules that
-// nyc would preload must still be loaded.
+// Recognizes the coverage tools nyc, c8 and istanbul in front of a test runner. Corral runs the tests without
+// them, for three reasons: they are slow, parallel runs would share their files, and a single test fails any
+// coverage threshold. Corral still has to load the modules that nyc would preload.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readProjectFile } from '../files.js';
@@ -12,7 +12,7 @@ export function isCoverageTool(command: readonly string[]): boolean {
   return parseProgramCommand(command, /^(nyc|c8|istanbul)$/) !== undefined;
 }
 
-/** `command` is the coverage tool with its own arguments, without the command that it wraps. */
+/** Returns the modules that nyc would preload. `command` is nyc with its own arguments, without the test command. */
 export function findNycPreloads(command: readonly string[], cwd: string): readonly string[] {
   const args = parseProgramCommand(command, /^nyc$/)?.args.flatMap((arg) => arg.split(/=(.*)/, 2));
   if (args === undefined) return [];

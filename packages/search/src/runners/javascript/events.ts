@@ -13,11 +13,11 @@ export type PluginOptions = {
   /** The path of the project's jest-circus. */
   readonly circusPath?: string;
   readonly jestMajor?: number;
-  /** Makes `node --test` ignore the hold file. */
+  /** Keeps the plug-in for `node --test` from delaying the test's cleanup (see `holdFileVariable`). */
   readonly isHoldDisabled?: boolean;
 };
 
-/** `path` is the file that receives the events. */
+/** The instructions for a plug-in. `path` is the file to which it appends its events. */
 export type PluginRequest = PluginOptions & { readonly path: string };
 
 export type ListedTest = {
@@ -25,8 +25,8 @@ export type ListedTest = {
   /** An absolute path. */
   readonly file: string;
   /**
-   * The titles of the enclosing suites, then the test's title, which is numbered if it repeats.
-   * Empty if the whole file is one unit.
+   * The titles of the enclosing suites, followed by the test's title. A duplicate title gets a number. The list is
+   * empty if the whole file counts as one test.
    */
   readonly titles: readonly string[];
   readonly project?: string | undefined;
@@ -56,7 +56,7 @@ export type PluginEvent =
       readonly reporters?: readonly string[];
     }
   | { readonly type: 'running'; readonly phase?: TestFailure['phase'] }
-  /** The hold is over, and the test's cleanup starts. */
+  /** The plug-in has stopped delaying the test (see `Hold`), and the test's cleanup starts. */
   | { readonly type: 'cleanup'; readonly at: number }
   /** The process in which `node --test` ran the file is exiting. */
   | { readonly type: 'exited' }
@@ -67,7 +67,7 @@ export type Channel = {
   events(): readonly PluginEvent[];
 };
 
-/** Each run needs its own channel. */
+/** Creates the channel for one run. Channels must not be shared between runs. */
 export function openChannel(context: RunnerContext, options: PluginOptions = {}): Channel {
   const path = join(context.scratch, `events-${randomUUID()}.jsonl`);
   const request: PluginRequest = { path, ...options };

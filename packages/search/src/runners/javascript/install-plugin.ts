@@ -6,7 +6,7 @@ import type { RunnerContext } from '../runner.js';
 
 const sharedModules = ['events.cjs', 'failures.cjs', 'hold.cjs'];
 
-/** Also installs the modules that all plug-ins share. Returns the path of the plug-in. */
+/** Copies a plug-in and the modules that all plug-ins share. Returns the path of the copied plug-in. */
 export function installPlugin(context: RunnerContext, fileName: string): string {
   const dir = join(context.scratch, 'corral-plugins');
   mkdirSync(dir, { recursive: true });

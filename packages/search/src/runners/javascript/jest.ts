@@ -1,4 +1,4 @@
-// The runner for jest with its default test runner, jest-circus. A file that fails to load is one unit.
+// The runner for jest with its default test runner, jest-circus. A file that fails to load counts as one test.
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { readOutput, readProjectFile, rethrowIfTooLarge } from '../files.js';
@@ -19,11 +19,13 @@ type JestConfig = { version: string; configs: { testRunner: string }[] };
 
 const programPattern = /^jest$/;
 /**
- * These override the user's flags and configuration. A single test misses any coverage threshold,
- * and the hook that closes a connection may not run.
+ * Flags that override the user's flags and configuration.
+ * - Watch mode is off, because it never exits.
+ * - Coverage is off, because a single test would fail any coverage threshold.
+ * - `--forceExit` is on, because the hook that closes a connection may not run when only one test is selected.
  */
 const forcedFlags = ['--watch=false', '--watchAll=false', '--coverage=false', '--forceExit'];
-/** These are removed from the user's command, because jest accepts each flag only once. */
+/** The flags to remove from the user's command. They conflict with `forcedFlags`, as jest accepts each flag once. */
 const overriddenFlags = [
   '--watch',
   '--watchAll',
@@ -49,7 +51,7 @@ export const jest: Runner = {
       `--testRunner=${installPlugin(context, 'jest.cjs')}`,
     ]);
 
-    // A broken file must not end the listing.
+    // Turn off `--bail`, so that a broken file does not end the listing.
     const listingArgs = addFlags(removeFlags(args, ['--bail', '-b']), ['--bail=0']);
     const { events, exit } = await runListing([...program, ...listingArgs], context, pluginOptions);
     if (events.length === 0 && exit.code !== 0) throw createListingError('jest', exit);

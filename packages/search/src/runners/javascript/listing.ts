@@ -12,7 +12,10 @@ export type Listing = { readonly events: readonly PluginEvent[]; readonly exit: 
 export type RunConfig = {
   buildCommand(test: ListedTest): readonly string[];
   readonly pluginOptions?: PluginOptions;
-  /** See `PreparedRun.hasFinished`. Omitted for a runner that always exits by itself. */
+  /**
+   * Tells from the events whether the run is over (see `PreparedRun.hasFinished`). It is omitted for a runner that
+   * always exits by itself.
+   */
   readonly hasFinished?: ((events: readonly PluginEvent[]) => boolean) | undefined;
   /** Adds events that the plug-in cannot emit, because only its parent process knows of them. */
   readonly amendEvents?:
@@ -40,7 +43,7 @@ export function findListedTests(events: readonly PluginEvent[]): readonly Listed
   return events.filter((event) => event.type === 'test');
 }
 
-/** Gives a stable order to the tests of a runner that loads its files in parallel. */
+/** Sorts tests by file. A runner that loads its files in parallel lists them in a different order each time. */
 export function sortByFile(tests: readonly ListedTest[]): readonly ListedTest[] {
   const toKey = ({ file, project = '' }: ListedTest): string => `${file}\0${project}`;
   return tests.toSorted((a, b) => Number(toKey(a) > toKey(b)) - Number(toKey(a) < toKey(b)));

@@ -34,8 +34,8 @@ export const mocha: Runner = {
     if (flags.length > 0) listing = await runListing(buildCommand(flags), context);
     if (listing.events.at(-1)?.type !== 'ended') throw createListingError('mocha', listing.exit);
 
-    // Force the exit, because the hook that closes a connection may belong to a suite that does not
-    // run. mocha 3 does so by default.
+    // Force mocha to exit, because the hook that closes a connection may belong to a suite that does not run.
+    // mocha 3 exits by default.
     if (major >= 4) flags.push('--exit');
     return createTests(findListedTests(listing.events), context, {
       buildCommand: () => buildCommand(flags),

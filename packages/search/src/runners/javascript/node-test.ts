@@ -1,6 +1,6 @@
-// The runner for `node --test`. The unit is a test at the top level of a file or of a `describe`,
-// because the subtests of `t.test` run inside their parent's body and share its state. A file that
-// defines no test, or fails to load, is one unit.
+// The runner for `node --test`. It runs one test at a time, from the top level of a file or of a `describe`.
+// Subtests created with `t.test` are not run alone, because they share their parent's state. A file that defines
+// no test, or fails to load, counts as one test.
 import { TestListingError } from '../runner.js';
 import type { Exit, Runner } from '../runner.js';
 import { parseNodeCommand } from './command-line.js';
@@ -16,8 +16,10 @@ import {
 import { toRelativePath } from './paths.js';
 
 /**
- * Watch mode never ends, a single test misses any coverage threshold, and the saved state of
- * `--test-rerun-failures` would skip tests.
+ * Matches the flags to remove from the user's command.
+ * - `--watch` never exits.
+ * - Coverage flags would make a single test fail any coverage threshold.
+ * - `--test-rerun-failures` saves state that would make later runs skip tests.
  */
 const removedFlagPattern =
   /^--(watch|experimental-test-coverage|test-coverage-|test-rerun-failures)/;
@@ -52,30 +54,30 @@ export const nodeTest: Runner = {
     return createTests(sortByFile(findListedTests(events)), context, {
       buildCommand({ file }) {
         const path = toRelativePath(file, context.cwd).replace(/^-/, './-');
-        // Node 21 and later treat the path as a glob, which has no escapes. If a wildcard matches
-        // other files too, the plug-in runs none of their tests.
+        // Node 21 and later treat the path as a glob, in which special characters cannot be escaped. Replace them
+        // with `?`. If that matches other files too, the plug-in skips their tests.
         return [node, ...runFlags, runner.major < 21 ? path : path.replace(/[*[\]{}()]/g, '?')];
       },
-      // The file's timeout would include the hold.
+      // Do not delay the test's cleanup if the file has a timeout, because the delay would count against it.
       pluginOptions: { isHoldDisabled: hasFileTimeout },
       amendEvents: hasFileTimeout ? addFileTimeout : undefined,
-      // The parent process runs the global teardown, and emits no event for it.
+      // With a global setup, wait for the process to exit. No event reports the end of the global teardown.
       hasFinished: hasFlag('--test-global-setup') ? undefined : hasFileExited,
     });
   },
 };
 
 /**
- * The plug-in ends the process of the test file, but the parent process still waits for any process
- * that the test has left behind with the same stdout.
+ * Whether the process of the test file has exited. Corral does not wait for the parent process, which stays alive
+ * as long as any process that the test left behind has its stdout open.
  */
 function hasFileExited(events: readonly PluginEvent[]): boolean {
   return events.some((event) => event.type === 'exited');
 }
 
 /**
- * Before Node 24, `--test-timeout` applies to the whole file. The parent process kills the file's
- * process, and reports the timeout only in its output.
+ * Adds a failure event if the test file timed out. Before Node 24, `--test-timeout` applies to the whole file. The
+ * parent process kills the file's process, and reports the timeout only in its output.
  */
 function addFileTimeout(events: readonly PluginEvent[], exit: Exit): readonly PluginEvent[] {
   if (events.some((event) => event.type === 'ended')) return events;

@@ -66,7 +66,7 @@ export function parseManagerCall(words: readonly string[], cwd: string): Manager
   if (manager === 'npm' && !isRun && !isTest) return undefined;
   const name = isTest ? 'test' : (words[index] ?? '');
   const npmPackage = findPackage(directory);
-  // yarn and pnpm also accept the name of a program.
+  // If there is no such script, yarn and pnpm run the program with that name.
   if (npmPackage?.scripts[name] === undefined)
     return manager === 'npm' ? undefined : toProgramCall();
   index++;

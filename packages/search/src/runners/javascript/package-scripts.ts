@@ -31,7 +31,7 @@ export function createPackageScriptRunner(runners: readonly Runner[]): Runner {
       try {
         return resolveCommand(command, location).some((step) => step.isRunner);
       } catch (error) {
-        // The script is not supported, and `list` will report why.
+        // The script is not supported. Recognize it anyway, so that `list` reports the reason.
         if (error instanceof TestListingError) return true;
         throw error;
       }
@@ -69,7 +69,7 @@ function findRunnerStep(steps: readonly Step[], context: RunnerContext): Step {
       `the script changes the state of its shell with "${step.untrackedCommand}" before the tests`,
     );
   }
-  // Arguments are expanded once, but the variables of the cluster differ from run to run.
+  // Reject arguments that use variables. Corral expands them only once, but the cluster's variables differ in each run.
   const variable = step.words
     .flatMap(findVariables)
     .find((name) => !/^(npm_\w+|INIT_CWD|PWD|HOME)$/.test(name));
@@ -104,7 +104,10 @@ async function runBuildStep(
   throw new TestListingError([reason, ...lines.slice(-8)].join('\n'));
 }
 
-/** Must run after the build steps, because a glob may match their output. */
+/**
+ * Expands the globs and variables in a step's arguments. Call it after the build steps, whose output a glob may
+ * match.
+ */
 async function expandWords(step: Step, context: RunnerContext): Promise<readonly string[]> {
   if (!step.words.some(needsShell)) return step.words.map(unquote);
   const file = join(context.scratch, `words-${randomUUID()}`);
@@ -154,7 +157,7 @@ function wrapTest(step: Step, test: Test, cwd: string): Test {
 
 /** Gives the invocation the directory and the environment that the step has in the script. */
 function applyStep(step: Step, invocation: Invocation): Invocation {
-  // A value such as `$ETCD_ENDPOINTS` is known only when the run starts.
+  // Let a shell expand the assignments in each run, because a value such as `$ETCD_ENDPOINTS` is not known earlier.
   const deferredAssignments = step.assignments.some(needsShell) ? [...step.assignments] : [];
   const preloads = (step.preloads ?? []).map((name) => ` --require ${JSON.stringify(name)}`);
   if (preloads.length > 0)

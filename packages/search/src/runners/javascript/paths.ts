@@ -13,7 +13,7 @@ export function toDisplayPath(file: string, cwd: string): string {
   return path.startsWith('../') ? resolve(cwd, file) : path;
 }
 
-/** The list starts with `dir` itself. */
+/** Returns `dir` and all its parent directories, innermost first. */
 export function listAncestors(dir: string): readonly string[] {
   const parent = dirname(dir);
   return parent === dir ? [dir] : [dir, ...listAncestors(parent)];

@@ -32,7 +32,10 @@ export type RunnerPredicate = (words: readonly string[], cwd: string) => boolean
 
 const assignmentPattern = /^[A-Za-z_]\w*=/;
 
-/** Only commands that lead to a runner are resolved, and the shell runs the others. Throws TestListingError. */
+/**
+ * Resolves a command to the steps that it runs. A command that does not start a test runner stays a single step,
+ * for the shell to run. Throws TestListingError if a script is not supported.
+ */
 export function resolveSteps(
   words: readonly string[],
   state: ShellState,
@@ -57,7 +60,8 @@ function resolveLauncher(
 ): Step[] {
   const unquotedWords = words.map(unquote);
   if (/^(cross-env(\.js)?|env|exec)$/.test(basename(unquotedWords[0] ?? ''))) {
-    // These launchers also accept `"NAME=a b"`, which a shell does not treat as an assignment.
+    // Rewrite `"NAME=a b"` as `NAME="a b"`. These launchers accept both, but a shell only treats the second as an
+    // assignment.
     const rest = words.slice(1).map((word) => word.replace(/^(['"])([A-Za-z_]\w*=)/, '$2$1'));
     const count = rest.findIndex((word) => !assignmentPattern.test(word));
     if (count < 0) return [];
@@ -88,7 +92,7 @@ function resolveCoverageTool(
   state: ShellState,
   isRunner: RunnerPredicate,
 ): Step[] {
-  // Only the tool knows which of its flags take a value, so try each word as the start of the command.
+  // Try each word as the start of the wrapped command, because Corral does not know which flags take a value.
   for (let index = 1; index < words.length; index++) {
     if (isCoverageTool(words.slice(index).map(unquote))) continue;
     const steps = resolveSteps(removeSeparator(words.slice(index)), state, isRunner);
@@ -99,7 +103,7 @@ function resolveCoverageTool(
   return [];
 }
 
-/** `npm exec mocha -- -b` and `istanbul cover _mocha -- -b` both run `mocha -b`. */
+/** Removes the `--` that a launcher consumes. For example, `npm exec mocha -- -b` runs `mocha -b`. */
 function removeSeparator(words: readonly string[]): readonly string[] {
   const isManager = /^(npm|yarn|pnpm)$/.test(words[0] ?? '');
   return isManager || !words.includes('--') ? words : words.toSpliced(words.indexOf('--'), 1);

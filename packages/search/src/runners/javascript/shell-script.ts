@@ -19,7 +19,10 @@ const descriptionByOperator: Readonly<Record<string, string>> = {
   '(': 'a subshell',
 };
 
-/** Throws TestListingError, whose message starts with `scriptLabel`. */
+/**
+ * Splits a script into commands, each a list of words. Throws TestListingError for unsupported syntax.
+ * `scriptLabel` names the script in that error.
+ */
 export function splitScript(script: string, scriptLabel: string): readonly (readonly string[])[] {
   const commands: string[][] = [[]];
   for (const [, , andOperator, text, unsupported] of script.trim().matchAll(tokenPattern)) {
@@ -44,7 +47,7 @@ export function unquote(text: string): string {
   });
 }
 
-/** Whether the shell would do more to the word than remove its quotes. */
+/** Whether the word contains something that a shell would expand, such as a variable or a glob. */
 export function needsShell(text: string): boolean {
   return (
     /[$`]/.test(removeLiteralParts(text)) ||

@@ -1,4 +1,4 @@
-// The runner for vitest 2.1 and later. A file that fails to load is one unit.
+// The runner for vitest 2.1 and later. A file that fails to load counts as one test.
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
@@ -12,7 +12,10 @@ import {
 } from './listing.js';
 
 const programPattern = /^vitest$/;
-/** These override the user's flags and configuration. A single test misses any coverage threshold. */
+/**
+ * Flags that override the user's flags and configuration. `--run` turns off watch mode. Coverage is off, because a
+ * single test would fail any coverage threshold.
+ */
 const forcedFlags = ['--run', '--coverage.enabled=false'];
 const overriddenFlags = ['--watch', '-w', '--run', '--ui', '--coverage', '--coverage.enabled'];
 
@@ -43,7 +46,8 @@ export const vitest: Runner = {
     const tests = sortByFile(findListedTests(events));
     if (tests.length === 0 && exit.code !== 0) throw createListingError('vitest', exit);
 
-    // Repeat the configured reporters, because any `--reporter` flag, such as the plug-in's, replaces them.
+    // Pass the reporters from the user's configuration as flags. The plug-in's `--reporter` flag would otherwise
+    // replace them.
     const hasReporterFlag = userArgs.some((arg) => /^--reporter(=|$)/.test(arg));
     const reporters = hasReporterFlag ? [] : (runner?.reporters ?? []);
     const runArgs = addFlags(

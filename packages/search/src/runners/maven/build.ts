@@ -1,5 +1,5 @@
-// Compiles with the user's own command, and reads Surefire's configuration from Maven's debug log.
-// That is the configuration in effect, after parents, profiles and properties.
+// Compiles the tests with the user's own command, and reads Surefire's configuration from Maven's debug log. The
+// log shows the effective configuration, with parent POMs, profiles and properties applied.
 import { existsSync, mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -28,7 +28,7 @@ export type Execution = {
 export type Build = {
   readonly executions: readonly Execution[];
   readonly hasModules: boolean;
-  /** Returns a name that is unique even among concurrent searches in the same project. */
+  /** Returns a new name for a run. It is unique even among concurrent searches in the same project. */
   nextRunName(): string;
 };
 
@@ -47,7 +47,7 @@ export async function build(command: Command, context: RunnerContext): Promise<B
   const directory = mkdtempSync(join(context.scratch, 'corral-'));
   const name = basename(directory);
   const stdoutFile = join(directory, 'log');
-  // `skipTests` would not work, because many POMs set it themselves.
+  // Compile the tests without running them. `skipTests` would not work, because many POMs set it themselves.
   const properties = { 'maven.test.skip.exec': 'true', 'surefire.reportNameSuffix': name };
   const words = [...toCommandLine(command, properties), '-X', ...command.phases];
   const exit = await context.compile({ words, stdoutFile });

@@ -14,13 +14,19 @@ const optionsWithValue = new Set(
     '-gt --global-toolchains -pl --projects -rf --resume-from -T --threads -b --builder -l --log-file --color',
   ].flatMap((names) => names.split(' ')),
 );
-/** The runner parses Maven's log, which therefore has to be complete, uncolored and in order. */
+/**
+ * Matches the options that change Maven's log. They are removed, because Corral needs a complete, plain, ordered
+ * log.
+ */
 const changesLog = /^(?:-q$|--quiet$|-l$|--log-file|--color|-T|--threads|-D ?style\.color=)/;
 const printsOnly = /^(?:-h|--help|-v|--version)$/;
 const selectsModules = /^(?:-pl|--projects|-rf|--resume-from|-N$|--non-recursive)/;
 const updates = /^(?:-U|--update-snapshots)$/;
 
-/** Phases after `test` may run integration tests, which a list of Surefire's tests would miss. */
+/**
+ * Parses a `mvn test` command, and returns undefined for any other. Phases after `test` are not supported, because
+ * they may run integration tests that Surefire does not list.
+ */
 export function parseCommand([program = '', ...args]: readonly string[]): Command | undefined {
   if (!/^mvnw?$/.test(basename(program))) return undefined;
   const phases: string[] = [];
@@ -70,7 +76,8 @@ export function toSingleTestCommandLine(
     { ...command, options },
     {
       test: selector,
-      // No property moves the reports, so concurrent runs need different file names.
+      // Give each run's reports their own file names. Concurrent runs share the directory, which no property can
+      // change.
       'surefire.reportNameSuffix': runName,
       tempDir: runName,
       'surefire.rerunFailingTestsCount': '0',
@@ -82,9 +89,10 @@ export function toSingleTestCommandLine(
     },
   );
   const goal = `surefire:test@${execution.id}`;
-  // Plugins such as JaCoCo set properties for Surefire in the phase `initialize`.
+  // Run the `initialize` phase first, because plugins such as JaCoCo set properties for Surefire in it.
   if (!hasModules) return [...commandLine, 'initialize', goal];
-  // A module finds the classes of another module only after that one has passed the `compile` phase, even as a no-op.
+  // With several modules, run the `compile` phase too, although it compiles nothing. Maven only finds the classes
+  // of another module after that module has passed this phase.
   const modules = options.some(matchesOption(selectsModules))
     ? []
     : ['-pl', `:${execution.module}`, '-am'];

@@ -14,7 +14,10 @@ type Pattern = { readonly classes: RegExp; readonly methods: readonly string[] }
 const defaultIncludes = ['Test*', '*Test', '*Tests', '*TestCase'];
 const defaultExcludes = ['*$*'];
 
-/** `scanned` is the class that Surefire has to find: for a @Nested class, the outermost one. */
+/**
+ * Returns which methods of a class Surefire's patterns select. `scanned` is the class that Surefire looks for:
+ * `className` itself, or the outermost class if `className` is a @Nested class.
+ */
 export function selectTests(execution: Execution, className: string, scanned: string): Selection {
   const { included, excluded } = parsePatterns(execution);
   const matches = (name: string) => (pattern: Pattern) =>
@@ -40,7 +43,7 @@ export function selectTests(execution: Execution, className: string, scanned: st
   };
 }
 
-/** -Dtest replaces both includes and excludes. */
+/** Returns the patterns that are in effect. If -Dtest is given, it replaces both includes and excludes. */
 function parsePatterns({
   test,
   includes,

@@ -11,7 +11,7 @@ export type Problem = {
 
 export type TestCase = {
   readonly className: string;
-  /** Undefined if the report is about the class itself, such as a failure of @BeforeAll. */
+  /** The test method. Undefined if the entry is about the class itself, such as a failure of @BeforeAll. */
   readonly method: string | undefined;
   readonly isSkipped: boolean;
   readonly isRetried: boolean;
@@ -51,14 +51,14 @@ export function takeReports(directory: string, runName: string): TestCase[] {
 }
 
 function parseTestCases(xml: string): TestCase[] {
-  // From here on, every `<` starts a tag.
+  // Escape the contents of CDATA sections, so that every remaining `<` starts a tag.
   const escaped = xml.replace(/<!\[CDATA\[([^]*?)\]\]>/g, (_, text: string) =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'),
   );
   return findElements(escaped, 'testcase').map(({ attribute, content }) => {
     const [problem] = findElements(content, 'failure|error');
     const className = attribute('classname');
-    // Parameters follow the name in one of several kinds of brackets.
+    // Strip the parameters from the method name. They follow it in `()`, `[]` or `{}`.
     const method = /^[\p{L}\p{N}_$]+(?=$|[[({])/u.exec(attribute('name'))?.[0];
     return {
       className,

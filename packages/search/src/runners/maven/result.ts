@@ -43,7 +43,7 @@ export function toMavenResult(
 
 function findForkFailure({ lines }: Exit): TestFailure | undefined {
   const find = (pattern: RegExp): string | undefined => pattern.exec(lines.join('\n'))?.[0];
-  // A JVM that could not start has run no test.
+  // If no test class started, the JVM failed to start. That is not a failure of the test.
   if (find(/^(?:\[INFO\] )?Running \S+/m) === undefined) return undefined;
   const timeout = find(/There was a timeout (?:or other error )?in the fork/);
   if (timeout !== undefined) return { kind: 'timeout', message: timeout };
@@ -56,7 +56,7 @@ function findForkFailure({ lines }: Exit): TestFailure | undefined {
 }
 
 function toFailure({ isAssertion, type, trace }: Problem, source: TestSource): TestFailure {
-  // Surefire 2 loses the line breaks of a trace that has `]]>`.
+  // Also split before each frame, because Surefire 2 drops the line breaks of a trace that contains `]]>`.
   const lines = trace.split(/\r?\n|(?=\tat )/);
   const message = lines.filter((line) => !stackOrBlankLine.test(line)).join('\n');
   const isTimeout =
@@ -74,7 +74,10 @@ function toFailure({ isAssertion, type, trace }: Problem, source: TestSource): T
   };
 }
 
-/** Judges by the root cause, because `Future.get()` in the test wraps the application's exception. */
+/**
+ * Returns whether the test or the application threw the exception. This looks at the root cause, because
+ * `Future.get()` in a test wraps the application's exception.
+ */
 function findOrigin(lines: readonly string[], { classes }: TestSource): TestFailure['origin'] {
   const rootCause = lines.findLastIndex((line) => line.startsWith('Caused by: '));
   const className = [...lines.slice(Math.max(0, rootCause)), ...lines]
@@ -84,7 +87,10 @@ function findOrigin(lines: readonly string[], { classes }: TestSource): TestFail
   return classes.has(className) ? 'test' : 'application';
 }
 
-/** Judges by the method that JUnit called, because newer versions of JUnit remove their own frames. */
+/**
+ * Returns whether the failure happened in setup or cleanup, based on the annotations of the method that JUnit
+ * called. JUnit's own frames cannot be used, because newer versions remove them.
+ */
 function findPhase(lines: readonly string[], source: TestSource): TestFailure['phase'] {
   const end = lines.findIndex((line) => /^\s*(?:Caused by|Suppressed): /.test(line));
   const called = parseTestFrames(lines.slice(0, end === -1 ? undefined : end), source).at(-1);
@@ -111,7 +117,7 @@ function findLocation(lines: readonly string[], source: TestSource): SourceLocat
   return toSourceLocation(existsSync(file) ? file : inPackage, frame.line, source.cwd);
 }
 
-/** Returns only the frames in test classes. */
+/** Parses a stack trace, and returns only the frames in test classes. */
 function parseTestFrames(lines: readonly string[], { classes }: TestSource): Frame[] {
   return lines.flatMap((text) => {
     const [, className = '', method = '', file = '', line] = framePattern.exec(text) ?? [];

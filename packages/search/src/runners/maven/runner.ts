@@ -1,4 +1,5 @@
-// The runner for `mvn test` with Surefire. Each test method is one run of Surefire's goal, on classes that were compiled once.
+// The runner for `mvn test` with Surefire. The classes are compiled once. Each test method is then run with a
+// separate call of Surefire's goal.
 import { TestListingError } from '../runner.js';
 import type { Runner, Test, RunnerContext } from '../runner.js';
 import { build } from './build.js';
@@ -37,7 +38,7 @@ function listTests(
   context: RunnerContext,
 ): Test[] {
   const classes = readClassFiles(execution.testClassesDirectory);
-  // Maven's own JVM lives for seconds, too short for the optimizing compiler to pay off.
+  // Turn off the optimizing JIT compiler in Maven's own JVM. The JVM only lives for seconds, so it would not pay off.
   const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${context.env['MAVEN_OPTS'] ?? ''}`.trim() };
 
   const createTest = (className: string, method: string | undefined, selector: string): Test => ({
@@ -72,7 +73,7 @@ function listTests(
       };
     },
   });
-  // JUnit 4 appends the name of the parameter set to the method name.
+  // The selector also matches `method[*]`, because JUnit 4 appends the parameter set to the method name.
   const createMethodTest = (className: string, method: string): Test =>
     createTest(className, method, `${className}#${method}+${method}[*]`);
 

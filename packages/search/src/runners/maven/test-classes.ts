@@ -5,7 +5,7 @@ import { selectTests } from './patterns.js';
 
 export type TestClass = {
   readonly name: string;
-  /** Undefined if only a run of the class can reveal the methods. */
+  /** The names of the test methods. Undefined if they can only be found by running the class. */
   readonly methods: readonly string[] | undefined;
   readonly selector: string;
 };
@@ -14,7 +14,10 @@ const testAnnotation =
   /^org\.junit\.(?:.*\.)?(?:Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)$/;
 const disablingAnnotation = /^org\.junit\.(?:Ignore|jupiter\.api\.Disabled)$/;
 const nestedAnnotation = 'org.junit.jupiter.api.Nested';
-/** Any other annotation may mark a test, and any other superclass may declare tests. */
+/**
+ * Matches the annotations and superclasses that Corral understands. With any other, a class may have tests that
+ * its class file does not show.
+ */
 const knownName = /^(?:java|kotlin|org\.junit(?!\.runner\.RunWith|\.platform\.suite))\./;
 
 export function findTestClasses(execution: Execution, classes: Classes): TestClass[] {
@@ -24,7 +27,7 @@ export function findTestClasses(execution: Execution, classes: Classes): TestCla
     const selection = selectTests(execution, classFile.name, outermost.name);
     if (outermost.isAbstract || enclosing.some(isDisabled) || !selection.hasClass()) return [];
     const { methods, isComplete } = findTestMethods(classFile, classes);
-    // Only Surefire can evaluate group filters.
+    // With group filters, the class must be run to find its tests, because only Surefire can evaluate them.
     const needsRun = !isComplete || (execution.hasGroups && methods.length > 0);
     const selected = needsRun ? undefined : methods.filter((method) => selection.hasMethod(method));
     return [{ name: classFile.name, methods: selected, selector: selection.selector }];
@@ -34,7 +37,7 @@ export function findTestClasses(execution: Execution, classes: Classes): TestCla
 const isDisabled = ({ annotations }: Member): boolean =>
   annotations.some((name) => disablingAnnotation.test(name));
 
-/** A @Nested class runs as a part of the class around it. */
+/** Returns the class and, if it is @Nested, the classes around it. JUnit runs a nested class as part of those. */
 function listEnclosingClasses(classFile: ClassFile, classes: Classes): ClassFile[] {
   const outer =
     classFile.annotations.includes(nestedAnnotation) &&
@@ -56,14 +59,14 @@ function findTestMethods(
   const tests = members.filter(({ annotations }) =>
     annotations.some((name) => testAnnotation.test(name)),
   );
-  // An overriding method takes precedence, and comes first in `tests`.
+  // Drop disabled methods. If a method is overridden, the override decides, and it comes first in `tests`.
   const methods = [...new Set(tests.map(({ name }) => name))].filter(
     (name) => !isDisabled(tests.find((test) => test.name === name) ?? classFile),
   );
   const externalNames = [
     ...[...lineage].flatMap(({ parents }) => parents.filter((name) => !classes.has(name))),
     ...members.flatMap(({ annotations }) => annotations),
-    // Frameworks annotate classes in many ways. Only JUnit's and TestNG's annotations can add tests.
+    // Of the annotations on classes, only check those from JUnit and TestNG. Other frameworks' cannot add tests.
     ...[...lineage].flatMap(({ annotations }) =>
       annotations.filter((name) => /^org\.(?:junit|testng)\./.test(name)),
     ),

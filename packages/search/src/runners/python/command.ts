@@ -18,12 +18,13 @@ const flagGroupPattern = /^-([bBdEIOPqRsSuv]*)(?:([WXm])(.*))?$/;
 /** Returns the index of the program that a launcher such as `uv run` starts, or 0 without a launcher. */
 export function findProgramIndex(command: readonly string[]): number {
   if (!launcherPattern.test(basename(command[0] ?? '')) || command[1] !== 'run') return 0;
-  // Any other option may have a value that looks like the program: `uv run --with pytest tox`.
+  // Only skip the options that are known to have no separate value. Another option's value could be mistaken for
+  // the program, as in `uv run --with pytest tox`.
   const optionPattern = /^--([\w-]+=.*|frozen|locked|no-sync|offline|all-extras|all-groups|dev|)$/;
   return command.findIndex((arg, index) => index > 1 && !optionPattern.test(arg));
 }
 
-/** Returns undefined unless the command is `python [FLAGS] -m MODULE`. */
+/** Parses a command of the form `python [FLAGS] -m MODULE`. Returns undefined for any other command. */
 export function parseModuleCommand(command: readonly string[]): ModuleCommand | undefined {
   const start = findProgramIndex(command);
   if (!interpreterPattern.test(basename(command[start] ?? ''))) return undefined;

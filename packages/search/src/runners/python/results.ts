@@ -24,7 +24,10 @@ export function toTestResult(events: readonly PluginEvent[], exit: Exit, cwd: st
   return { status: 'failed', ...details, ...(failure && { failure: relativize(failure, cwd) }) };
 }
 
-/** Returns undefined unless the hold worked, because the search infers that from the phases. */
+/**
+ * Returns the start times of the test's phases, but only if the plug-in was able to delay the cleanup (see
+ * `Hold`). The search takes the presence of phases to mean that it was.
+ */
 function listPhases(startedAt: number, attempt: readonly PluginEvent[]): TestResult['phases'] {
   const changes = attempt.filter((entry) => entry.event === 'phase');
   const cleanUp = changes.find(({ isAfterHold }) => isAfterHold);

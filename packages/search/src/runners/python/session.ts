@@ -15,17 +15,17 @@ export type ListedTest = {
 export type PluginEvent =
   | { readonly event: 'listed'; readonly tests: readonly ListedTest[] }
   | { readonly event: 'listing-error'; readonly reason: string }
-  /** An attempt of the test has started with its set-up. */
+  /** An attempt to run the test has started, beginning with its setup. */
   | { readonly event: 'start'; readonly at: number }
   | {
       readonly event: 'phase';
       /** `unknown` means that a TestCase is running, and has not reported a phase of its own. */
       readonly phase: Phase | 'unknown';
       readonly at: number;
-      /** True if the plug-in has honored the hold file just before this phase. */
+      /** Whether the plug-in waited for the hold file just before this phase (see `holdFileVariable`). */
       readonly isAfterHold: boolean;
     }
-  /** A failure may be reported several times, and may turn out to be an expected one. */
+  /** The test has reported a failure. This event may repeat, and the failure may turn out to be an expected one. */
   | { readonly event: 'failure'; readonly failure: TestFailure }
   /** A thread has died with an uncaught exception. */
   | { readonly event: 'thread-error'; readonly failure: TestFailure }
@@ -39,7 +39,7 @@ export type Session = {
   readEvents(): readonly PluginEvent[];
 };
 
-/** Without a selector, the process lists the tests. */
+/** Prepares one process of a runner. It runs the test that `selector` identifies, or lists the tests without one. */
 export function createSession(scratch: string, selector?: unknown): Session {
   const directory = mkdtempSync(join(scratch, 'python-'));
   const request = join(directory, 'request.json');

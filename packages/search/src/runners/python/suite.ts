@@ -6,7 +6,7 @@ import { toTestResult } from './results.js';
 import { createSession } from './session.js';
 import type { ListedTest, PluginEvent } from './session.js';
 
-/** Throws TestListingError. */
+/** Runs the command once to list its tests. Throws TestListingError if that fails. */
 export async function listTests(
   invocation: Omit<Invocation, 'env'>,
   context: RunnerContext,
@@ -48,8 +48,8 @@ function parseListing(
 }
 
 /**
- * Removes the project's path from the IDs, where parameters may have put it, and numbers the tests
- * that share an ID.
+ * Makes the test IDs unique and independent of the machine. The project's path, which a test parameter may
+ * contain, is replaced with `.`. Tests that share an ID are numbered.
  */
 function assignStableIds(tests: readonly ListedTest[], cwd: string): readonly ListedTest[] {
   const usedIds = new Set<string>();
@@ -62,7 +62,10 @@ function assignStableIds(tests: readonly ListedTest[], cwd: string): readonly Li
   });
 }
 
-/** Matches only at the start of a path: `/app` is not in `tests/app/test_a.py` or `/apple`. */
+/**
+ * Returns a pattern for `path` as the start of a path. For `/app`, it matches neither `tests/app/a.py` nor
+ * `/apple`.
+ */
 function createPathPattern(path: string): RegExp {
   return new RegExp(`(?<![\\w./])${path.replace(/[^\w/]/g, '\\$&')}(?!\\w)`, 'g');
 }

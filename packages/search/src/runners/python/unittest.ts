@@ -11,8 +11,8 @@ export const unittest: Runner = {
   async list(command, context) {
     const parsed = parseModuleCommand(command);
     if (parsed === undefined) throw new TestListingError('the command is not `python -m unittest`');
-    // The script must be called `unittest`, because clients are named after their script, and
-    // `--kill` recognizes test runners by name to spare them.
+    // Install the driver under the name `unittest`. Corral names each client after its script, and `--kill` relies
+    // on that name to avoid killing the test runner.
     const driver = installPlugin(context.scratch, 'unittest_driver.py', 'unittest');
     const words = [...parsed.interpreter, driver, ...parsed.args];
     return await listTests({ words }, context, 'unittest');
