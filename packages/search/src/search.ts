@@ -15,7 +15,7 @@ import type { SearchSettings } from './state/settings.js';
 import { selectWorkload } from './state/shard.js';
 import type { TestState } from './state/test-state.js';
 
-/** Throws ClusterError if no test can get a fault. */
+/** Runs a search and returns its findings. Throws ClusterError if there is no test to inject a fault into. */
 export async function runSearch(options: SearchOptions): Promise<Findings> {
   const deadline = new Deadline(options.timeMs, options.signal);
   const scratchDir = mkdtempSync(join(tmpdir(), 'corral-try-'));
@@ -71,7 +71,10 @@ function createSettings(options: SearchOptions, { tests }: TestList): SearchSett
   };
 }
 
-/** For a flaky or retried test this is false, because the whole command would only hide the problem. */
+/**
+ * Whether the test may only work as part of the whole command, for example because it fails when run alone. Flaky
+ * and retried tests do not count, because running the whole command would only hide their problem.
+ */
 function mayNeedOtherTests({ test, exclusion, plan }: TestState): boolean {
   if (test === undefined) return false;
   if (exclusion === undefined) return plan?.trace.length === 0;
