@@ -98,7 +98,10 @@ function formatMessage(error) {
   if (typeof error === 'string') return error;
   const message = readField(error, 'message');
   if (typeof message !== 'string') return inspect(error);
-  return message || String(readField(error, 'code') || readField(error, 'name'));
+  const name = readString(error, 'name');
+  // The `crashed` rule recognizes programming errors by these names.
+  if (name === 'TypeError' || name === 'ReferenceError') return `${name}: ${message}`;
+  return message || String(readField(error, 'code') || name);
 }
 
 /**

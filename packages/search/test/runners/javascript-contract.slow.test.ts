@@ -98,6 +98,22 @@ describe.each(runnerCases)('$runner.name', (runnerCase) => {
     });
   });
 
+  it('starts the message of a programming error with its name', async () => {
+    const project = createProject({
+      'app.js': `exports.read = (reply) => reply.value; exports.call = async () => missing();`,
+      'a.test.js': `${prelude}${imports}
+        it('TypeError', () => app.read());
+        it('ReferenceError', () => app.call());`,
+    });
+
+    const results = await runEachTest(runner, command, project);
+
+    for (const name of ['TypeError', 'ReferenceError']) {
+      expect(results[name]?.failure?.origin).toBe('application');
+      expect(results[name]?.failure?.message).toMatch(new RegExp(`^${name}: (?!${name})`));
+    }
+  });
+
   if (runner === jest || runner === vitest) {
     it('classifies the failures of `expect`', async () => {
       const project = createSuite(`
