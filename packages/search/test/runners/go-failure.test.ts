@@ -245,6 +245,27 @@ describe('mayIgnoreErrors', () => {
     expect(failure).toMatchObject({ message: 'gone', mayIgnoreErrors: expected });
   });
 
+  it.each([
+    [true, 'err != nil || v != "x"', 't.Fatalf("got %q", v)', 'got ""'],
+    [true, 'v, err := get(); v != "x" || err != nil', 't.Fatal("wrong")', 'wrong'],
+    [false, 'err != nil || v != "x"', 't.Fatalf("got %q, %v", v, err)', 'got "", <nil>'],
+    [false, 'v == "" || v == "y"', 't.Fatal("wrong")', 'wrong'],
+  ])('is %s for if %s { %s }', (expected, condition, statement, message) => {
+    const failure = readFailure(`if ${condition} {\n\t${statement}\n}`, [
+      entry(3, message),
+      failLine,
+    ]);
+
+    expect(failure).toMatchObject({ kind: 'assertion', mayIgnoreErrors: expected });
+  });
+
+  it('is true if a later check reports an error', () => {
+    const output = [entry(2, 'wrong'), entry(3, 'EOF'), failLine];
+
+    expect(readFailure('t.Errorf("wrong")\nt.Fatal(err)', output)?.mayIgnoreErrors).toBe(true);
+    expect(readFailure('t.Errorf("wrong")\nt.Log(err)', output)?.mayIgnoreErrors).toBe(false);
+  });
+
   it('covers the test function if the failing line is in a helper', () => {
     const output = [entry(14, 'empty a', 'b_test.go'), failLine];
 

@@ -23,10 +23,13 @@ const errorArgument = new RegExp(
   String.raw`[(,+]\s*(?:${errorValue})(?:\.Error\(\))?\s*(?=[,)])(,?\s*\)[\s}]*$)?`,
 );
 const errorCondition = new RegExp(
-  String.raw`\b(?:if|case) (?:.*[; ])?(?:${errorValue}) ([!=])= nil(?: && [^|{]*)? ?[{:]`,
+  String.raw`\b(?:if|case) (?:.*[; ])?(?<!\|\| )(?:${errorValue}) ([!=])= nil(?: && [^|{]*)? ?[{:]`,
 );
 /** Matches code that reports the end of the test's own context. */
 const expiredContext = /(?:ctx|context)\w*(?:\(\))?\.(?:Err\(\)(?! == nil)|Done\(\):)/i;
+const errorAlternative = new RegExp(
+  String.raw`\b(?:${errorValue}) != nil \|\||\|\| (?:${errorValue}) != nil`,
+);
 const expectsNoError =
   /\bExpect\(.*\.(?:(?:NotTo|ToNot|ShouldNot)\((?:\w+\.)?HaveOccurred|(?:To|Should)\((?:\w+\.)?Succeed)\(/;
 /** The messages of testify and Gomega for an unexpected error. */
@@ -63,6 +66,13 @@ export function classifyCheck(
       ? expectsNoError.test(line?.code[line.index] ?? '')
       : isErrorReport(line, message, roots);
   return isError ? { kind: 'error', origin: 'application' } : { kind: 'assertion' };
+}
+
+/** Whether a check fails on an error as well as on a value, and does not print the error. */
+export function mayHideError(location: PrintedLocation, roots: SourceRoots): boolean {
+  const line = readSourceLine(location, roots);
+  if (line === undefined || !errorAlternative.test(readCheck(line))) return false;
+  return !errorArgument.test(line.code[line.index] ?? '');
 }
 
 function isErrorReport(line: SourceLine | undefined, message: string, roots: SourceRoots): boolean {

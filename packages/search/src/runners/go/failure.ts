@@ -1,6 +1,6 @@
 // Finds the first failure of a Go test: a failed check, or else a panic.
 import type { TestFailure } from '../runner.js';
-import { classifyCheck, findRole } from './checks.js';
+import { classifyCheck, findRole, mayHideError } from './checks.js';
 import type { Role } from './checks.js';
 import { mayIgnoreErrors } from './ignored-errors.js';
 import type { LogEntry, Output } from './output.js';
@@ -29,7 +29,9 @@ export function findFailure(
     ...classifyCheck(location, message, roots),
     message,
     ...resolveLocation(location, roots),
-    mayIgnoreErrors: mayIgnoreErrors(location ? [location] : [], roots, output.topLevelTest),
+    mayIgnoreErrors:
+      (location !== undefined && mayHideError(location, roots)) ||
+      mayIgnoreErrors(location ? [location] : [], roots, output.topLevelTest),
   });
   const fromEntry = (entry: LogEntry): TestFailure => {
     const message = formatEntry(entry);
@@ -46,8 +48,14 @@ export function findFailure(
   const findEntryRole = createRoleFinder(roots);
   const entries = output.entries.filter(({ test }) => !passedTests.has(test));
   // A later failure, panic or hang is often a consequence of the first failure.
-  const first = entries.find((entry) => findEntryRole(entry) === 'failure');
-  if (first !== undefined) return fromEntry(first);
+  const [first, ...later] = entries.filter((entry) => findEntryRole(entry) === 'failure');
+  if (first !== undefined) {
+    // The test may have checked a value before the error that came with it.
+    const hasLaterError = later.some(
+      (entry) => classifyCheck(entry, formatEntry(entry), roots).kind === 'error',
+    );
+    return { ...fromEntry(first), ...(hasLaterError && { mayIgnoreErrors: true }) };
+  }
   if (panic !== undefined) return toPanicFailure(panic, roots, output.topLevelTest);
   if (failedTest === undefined) return undefined;
 
