@@ -101,7 +101,7 @@ function formatMessage(error) {
   const name = readString(error, 'name');
   // The `crashed` rule recognizes programming errors by these names.
   if (name === 'TypeError' || name === 'ReferenceError') return `${name}: ${message}`;
-  return message || String(readField(error, 'code') || name);
+  return message || String(readField(error, 'code') || readField(error, 'name'));
 }
 
 /**
