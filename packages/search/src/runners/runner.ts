@@ -114,7 +114,7 @@ export type TestFailure = {
   readonly message: string;
   /**
    * Whose code raised the error or panicked, judged by the innermost stack frame that belongs to
-   * neither the test framework nor an assertion library. A returned error that the test reports
+   * neither the test framework, an assertion library nor the standard library. A returned error that the test reports
    * comes from the `application`. Undefined for assertions, and if the runner cannot tell.
    */
   readonly origin?: 'test' | 'application';
@@ -123,7 +123,11 @@ export type TestFailure = {
    * can ignore an error by accident.
    */
   readonly mayIgnoreErrors?: boolean;
-  /** The file of the assertion, or of the innermost frame in the test. Relative if inside the user's directory. */
+  /**
+   * For JavaScript and Python, the test's own file, even if a helper failed. Python falls back to
+   * the file of a failed fixture. Otherwise, the file of the failed check or of the panic or
+   * exception. Relative if inside the user's directory.
+   */
   readonly file?: string;
   readonly line?: number;
   /** Set if the runner reports that a hook or fixture failed, rather than the test's body. */
