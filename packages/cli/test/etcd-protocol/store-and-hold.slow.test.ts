@@ -121,14 +121,14 @@ describe('a hold', () => {
     'has its file from a $kind fault until the command ends',
     async (failure) => {
       const script = `echo $${holdFileVariable}; ${printHoldState}; ${put('a')}; ${printHoldState}`;
-      const { output, isHeld } = await environment.run({
+      const { output } = await environment.run({
         ...shell(script),
         failure,
         hold: endlessHold,
       });
 
       const [file = '', ...states] = output.map(({ text }) => text);
-      expect([states, isHeld, existsSync(file)]).toEqual([['free', 'held'], true, false]);
+      expect([states, existsSync(file)]).toEqual([['free', 'held'], false]);
     },
   );
 

@@ -138,7 +138,6 @@ export class EtcdTestEnvironment implements TestEnvironment {
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
-      ...(hold?.hasStarted === true && { isHeld: true }),
       store,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
