@@ -118,7 +118,10 @@ describe('leaked-lock', () => {
 
   it.each([
     ['the acquisition is retried', { probe: { trace: `${acquire} !refused\n${leak.baseline}` } }],
-    ['the failure has no line number', { failure: { ...injectedError, line: undefined } }],
+    [
+      'the failure has no line number',
+      { failure: { kind: 'error', message: injectedError.message } as const },
+    ],
   ])('asks for a review if it cannot tell who held the lock, because %s', (_, overrides) => {
     expect(judge({ ...leak, ...overrides }).verdict).toBe('to-review leaked-lock');
   });
