@@ -105,7 +105,7 @@ function isScript(command: readonly string[], index: number): boolean {
 function replaceWithVariable(script: string): string {
   if (indirection.test(script.slice(0, script.lastIndexOf(testPlaceholder)))) {
     throw new TestListingError(
-      `${testPlaceholder} cannot be substitute safely in this shell script: write "$${testVariable}" instead`,
+      `${testPlaceholder} cannot be substituted safely in this shell script: write "$${testVariable}" instead`,
     );
   }
   const reference = `\${${testVariable}}`;
