@@ -1,5 +1,5 @@
 // Finds which tests failed, why and where, in the output of a command that no runner recognizes.
-import { findReportedFrame, isInTestFile, parsePanics } from './go/panic.js';
+import { findReportedFrame, isInTestFile, parsePanics } from './go-panic.js';
 
 type Location = { readonly file: string; readonly line: number };
 type GoFailure = { readonly lines: readonly string[]; readonly location: Location | undefined };

@@ -2,7 +2,7 @@
 import { classifyCheck } from '../go/checks.js';
 import { toPanicFailure } from '../go/failure.js';
 import { mayIgnoreErrors } from '../go/ignored-errors.js';
-import { isInTestFile, parseFrames, parsePanics, toPanic } from '../go/panic.js';
+import { isInTestFile, parseFrames, parsePanics, toPanic } from '../go-panic.js';
 import { resolveLocation } from '../go/source.js';
 import type { PrintedLocation, SourceRoots } from '../go/source.js';
 import type { TestFailure } from '../runner.js';

@@ -1,6 +1,6 @@
 // Parses a progress report as Ginkgo prints it: the running node, and the stacks of goroutines.
-import { isInTestFile } from '../go/panic.js';
-import type { Frame } from '../go/panic.js';
+import { isInTestFile } from '../go-panic.js';
+import type { Frame } from '../go-panic.js';
 
 export type Goroutine = {
   readonly id: string;

@@ -1,7 +1,7 @@
 // Judges the statement that printed a message: whether it fails the test, and whether it reports an
 // error that the test got back. Go prints `t.Log` and `t.Error` alike, so only the source can tell.
 import type { TestFailure } from '../runner.js';
-import { isInTestFile } from './panic.js';
+import { isInTestFile } from '../go-panic.js';
 import { findStatementEnd, findTestFunction, readSourceLine } from './source.js';
 import type { PrintedLocation, SourceLine, SourceRoots } from './source.js';
 

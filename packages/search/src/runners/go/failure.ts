@@ -4,8 +4,8 @@ import { classifyCheck, findRole, mayHideError } from './checks.js';
 import type { Role } from './checks.js';
 import { mayIgnoreErrors } from './ignored-errors.js';
 import type { LogEntry, Output } from './output.js';
-import { findReportedFrame, goroutineHeader, isInTestFile, toPanic } from './panic.js';
-import type { Panic } from './panic.js';
+import { findReportedFrame, goroutineHeader, isInTestFile, toPanic } from '../go-panic.js';
+import type { Panic } from '../go-panic.js';
 import { resolveLocation } from './source.js';
 import type { PrintedLocation, SourceRoots } from './source.js';
 

@@ -3,7 +3,7 @@ import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { findExitReason, findFailure } from './failure.js';
 import { mayIgnoreErrors } from './ignored-errors.js';
 import type { Outcome, Output } from './output.js';
-import { parsePanics } from './panic.js';
+import { parsePanics } from '../go-panic.js';
 import type { SourceRoots } from './source.js';
 
 /** The maximum number of output lines that an `Exit` keeps. With this many, the start may have been cut off. */
