@@ -29,10 +29,6 @@ export class TestHold implements HoldOptions {
     this.#directProxy = directProxy;
   }
 
-  get hasStarted(): boolean {
-    return this.#released !== undefined;
-  }
-
   /** Never rejects, because the fault proxy cannot handle errors. `end` throws them instead. */
   start(): Promise<void> {
     if (this.#commandEnded.signal.aborted) return Promise.resolve();
