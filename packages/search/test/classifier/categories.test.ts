@@ -1,4 +1,5 @@
-// Tests what a whole search makes of each category of run.
+// Tests how each kind of test result affects the verdict and the reports of a complete fault
+// search.
 import { describe, expect, it } from 'vitest';
 import { getVerdict, renderFindings, toReportObject, withAccepted } from '../../src/index.js';
 import { renderJunit, renderPage } from '../support/runs.js';
@@ -14,8 +15,8 @@ import {
 } from '../support/simulated-search.js';
 import type { SimulatedTest } from '../support/simulated-search.js';
 
-describe('a propagated error', () => {
-  it('takes one run, and is neither a finding nor survived', async () => {
+describe('an injected error that the application passes on to the test', () => {
+  it('is reported as propagated after a single run, and counts as neither a bug nor a success', async () => {
     const { result, faultedRuns } = await searchSuite({ a: propagating('Put a') });
 
     expect(faultedRuns).toHaveLength(1);
@@ -30,7 +31,7 @@ describe('a propagated error', () => {
   });
 
   it.each([{ isStrict: true }, { only: [refusePut('a')] }])(
-    'is a finding with %j',
+    'is reported as a bug with the options %j',
     async (options) => {
       const { result } = await searchSuite({ a: propagating('Put a') }, options);
 
@@ -38,18 +39,19 @@ describe('a propagated error', () => {
     },
   );
 
-  it('is no finding just because the application survives all other faults', async () => {
+  it('is still not reported as a bug when the application retries in all other tests', async () => {
     const retrying = createTests('b c d', (key) => ({ fault }) => ({
       requests: `Put ${key}\n`.repeat(fault ? 2 : 1),
     }));
 
     const { result } = await searchSuite({ a: propagating('Put a'), ...retrying });
 
-    expect([result.findings, result.passedUp.length, result.survived.length]).toEqual([[], 1, 3]);
+    const { findings, passedUp: propagated, survived } = result;
+    expect([findings, propagated.length, survived.length]).toEqual([[], 1, 3]);
   });
 });
 
-it('withholds the verdict until a run to review is accepted', async () => {
+it('does not report success until the user has accepted the run that needs a manual review', async () => {
   const odd: SimulatedTest = ({ fault }) => ({
     requests: 'Put b',
     failure: fault && { message: 'odd' },
@@ -69,8 +71,8 @@ it('withholds the verdict until a run to review is accepted', async () => {
   expect(renderPage(result)).toMatch(/To review.*odd: Put b#1=answer-lost/s);
 });
 
-describe('a finding', () => {
-  it('has its test, assertion and rule in every format', async () => {
+describe('a bug that a fault search finds', () => {
+  it('is shown with its test, failed assertion and matching rule in every report format', async () => {
     const { result } = await searchSuite({ a: propagating('Put a'), locking: buggyLock });
 
     for (const report of [renderFindings(result, []), renderJunit(result), renderPage(result)]) {
@@ -83,7 +85,7 @@ describe('a finding', () => {
     });
   });
 
-  it('names its rule with --only, too', async () => {
+  it('still names the matching rule when the fault was selected with --only', async () => {
     const only = [{ name: 'Txn lock', count: 1, kind: 'answer-lost' } as const];
 
     const { result } = await searchSuite({ buggyLock }, { only });
@@ -91,16 +93,16 @@ describe('a finding', () => {
     expect(result.findings).toMatchObject([{ ranking: { evidence: 'own-write' } }]);
   });
 
-  it('keeps the rule of its first run if a repetition propagates the error', async () => {
-    const wavering: SimulatedTest = (context) =>
+  it('keeps the rule that matched the first run when a rerun fails in a different way', async () => {
+    const inconsistentTest: SimulatedTest = (context) =>
       (context.runNumber === 6 ? propagating('Txn lock') : buggyLock)(context);
 
-    const { result } = await searchSuite({ wavering });
+    const { result } = await searchSuite({ inconsistentTest });
 
     expect(result.findings).toMatchObject([{ ranking: { evidence: 'own-write' } }]);
   });
 
-  it('is confirmed if its fault fails the test in every second run', async () => {
+  it('is confirmed even when the fault fails the test in only half of the runs', async () => {
     let tries = 0;
 
     const { result } = await searchCommand(
@@ -111,8 +113,8 @@ describe('a finding', () => {
     expect(getVerdict(result)).toBe('broken');
   });
 
-  it('is confirmed again after the test has failed once without a fault', async () => {
-    // Run 11 is the control run of the second fault.
+  it('is still confirmed when the test fails once without a fault', async () => {
+    // Run 11 is the run without a fault that is made to confirm the second fault.
     const { result, runs } = await searchCommand(
       ({ fault, runNumber }) => fault !== undefined || runNumber === 11,
       { cases: [refusePut('a'), refusePut('b')] },
@@ -124,7 +126,7 @@ describe('a finding', () => {
   });
 });
 
-it('reports a test that skips itself after its fault as faulted, but without a result', async () => {
+it('reports that the fault was injected but gave no result when the test then skips itself', async () => {
   const { result, progress } = await searchSuite({
     a: ({ fault }) => ({ requests: 'Put a', result: fault ? { status: 'skipped' } : {} }),
   });
@@ -135,7 +137,7 @@ it('reports a test that skips itself after its fault as faulted, but without a r
   expect(renderFindings(result, [])).toContain('injected into 1 of 1 test');
 });
 
-it('shows in every format why a test failed before its fault', async () => {
+it('shows the error in every report format when a test fails before the fault is injected', async () => {
   const { result } = await searchSuite({
     a: (context) =>
       context.fault

@@ -30,7 +30,7 @@ it.each<[string, Partial<TestRun>, Category]>([
   ['a double fault that was injected once', { failure: { ...fault, times: 2 } }, 'missed'],
   ['a test that did not run', { result: { status: 'not-run' } }, 'missed'],
   ['a test that skipped itself', { result: { status: 'skipped' } }, 'skipped'],
-])('has no result for %s', (_, overrides, category) => {
+])('gives the run no result in the case of %s', (_, overrides, category) => {
   expect(assess({ ...passed, ...overrides }, [createRule('finding')])).toMatchObject({
     outcome: { verdict: 'missed', tries: 0, classification: { rank: category } },
     next: undefined,
@@ -38,12 +38,18 @@ it.each<[string, Partial<TestRun>, Category]>([
 });
 
 it.each<[string, TestRun, Category[], Category, string]>([
-  ['a pass without a rule', passed, [], 'survived', 'survived'],
-  ['a failure without a rule', failed, [], 'finding', 'test-failed'],
-  ['a failure by its first rule', failed, ['expected', 'finding'], 'expected', 'always-expected'],
-  ['an undecided pass', passed, ['undecided'], 'undecided', 'always-undecided'],
-  ['an undecided failure', failed, ['undecided'], 'to-review', 'always-undecided'],
-])('classifies %s', (_, run, categories, category, rule) => {
+  ['a passed test that no rule matches', passed, [], 'survived', 'survived'],
+  ['a failed test that no rule matches', failed, [], 'finding', 'test-failed'],
+  [
+    'a failed test that two rules match',
+    failed,
+    ['expected', 'finding'],
+    'expected',
+    'always-expected',
+  ],
+  ['a passed test whose rule is undecided', passed, ['undecided'], 'undecided', 'always-undecided'],
+  ['a failed test whose rule is undecided', failed, ['undecided'], 'to-review', 'always-undecided'],
+])('picks the category and the rule for %s', (_, run, categories, category, rule) => {
   const { classification } = assess(run, categories.map(createRule)).outcome;
 
   expect(classification).toMatchObject({ rank: category, evidence: rule });
@@ -52,13 +58,16 @@ it.each<[string, TestRun, Category[], Category, string]>([
 it.each<[Category, Category, string]>([
   ['passed-up', 'finding', 'test-failed'],
   ['finding', 'finding', 'always-finding'],
-])('classifies a %s failure as %s (%s) in strict mode', (diagnosed, category, rule) => {
-  const { classification } = assess(failed, [createRule(diagnosed)], { isStrict: true }).outcome;
+])(
+  'turns the category %s into %s in strict mode, and names the rule %s',
+  (diagnosed, category, rule) => {
+    const { classification } = assess(failed, [createRule(diagnosed)], { isStrict: true }).outcome;
 
-  expect(classification).toMatchObject({ rank: category, evidence: rule });
-});
+    expect(classification).toMatchObject({ rank: category, evidence: rule });
+  },
+);
 
-it('keeps the category of a failure in strict mode if the sender of the request is in doubt', () => {
+it('does not report a bug in strict mode when the faulted request may come from the test code', () => {
   const check = () => ({ category: 'to-review', message: '', isSenderInDoubt: true }) as const;
 
   const { outcome } = assess(failed, [{ name: 'doubtful', check }], { isStrict: true });
@@ -66,14 +75,14 @@ it('keeps the category of a failure in strict mode if the sender of the request 
   expect(outcome.classification.rank).toBe('to-review');
 });
 
-it('confirms a failure by its repetitions, but does not count the held ones', () => {
-  const held = { ...failed, isHeld: true };
+it('confirms a failure after two failed reruns, not counting reruns in which the test was delayed', () => {
+  const delayedRun = { ...failed, isHeld: true };
 
   expect(assess(failed, [], { repetitions: [failed, failed] })).toMatchObject({
     outcome: { verdict: 'broken', failed: 3 },
     next: undefined,
   });
-  expect(assess(failed, [], { repetitions: [failed, held] })).toMatchObject({
+  expect(assess(failed, [], { repetitions: [failed, delayedRun] })).toMatchObject({
     outcome: { verdict: 'unclear', failed: 2 },
     next: { purpose: 'repetition' },
   });

@@ -4,8 +4,12 @@ import type { RunCounts } from '../../src/classifier/statistics.js';
 
 const consistent: RunCounts = { failed: 3, tries: 3, plainFailed: 0, plainTries: 4 };
 
-/** Makes the planned runs after three baselines and one failure. Each digit is an exit code, and the last one repeats. */
-function confirm(faultedCodes: string, controlCodes: string): object {
+/**
+ * Simulates the reruns that confirm a failure, starting from three passed runs without the fault
+ * and one failed run with it. Both arguments list exit codes, one digit per run. The last digit
+ * applies to all further runs.
+ */
+function simulateConfirmation(faultedCodes: string, controlCodes: string): object {
   const counts = { failed: 1, tries: 1, plainFailed: 0, plainTries: 3 };
   const controls = { total: 0, failed: 0 };
   const getCode = (codes: string, i: number): number => Number(codes[i] ?? codes.at(-1));
@@ -23,17 +27,37 @@ function confirm(faultedCodes: string, controlCodes: string): object {
 }
 
 it.each([
-  ['confirms three failures in three runs', '1', '0', { ...consistent, isConfirmed: true }],
-  ['confirms two failures in every three runs', '110110110', '0', { tries: 7, isConfirmed: true }],
-  ['confirms a fault although one control run fails', '1', '10', { isConfirmed: true }],
-  ['confirms a fault although one repetition passes', '1101', '0', { isConfirmed: true }],
-  ['gives up on a single failure', '10', '0', { failed: 1, tries: 6, isConfirmed: false }],
-  ['gives up if every control run fails too', '1', '1', { tries: 6, isConfirmed: false }],
+  [
+    'confirms the fault when all three runs with it fail',
+    '1',
+    '0',
+    { ...consistent, isConfirmed: true },
+  ],
+  [
+    'confirms the fault when two of every three runs with it fail',
+    '110110110',
+    '0',
+    { tries: 7, isConfirmed: true },
+  ],
+  ['confirms the fault although one run without it fails', '1', '10', { isConfirmed: true }],
+  ['confirms the fault although one run with it passes', '1101', '0', { isConfirmed: true }],
+  [
+    'gives up when the failure never recurs',
+    '10',
+    '0',
+    { failed: 1, tries: 6, isConfirmed: false },
+  ],
+  [
+    'gives up when every run without the fault fails too',
+    '1',
+    '1',
+    { tries: 6, isConfirmed: false },
+  ],
 ])('%s', (_, faultedCodes, controlCodes, expected) => {
-  expect(confirm(faultedCodes, controlCodes)).toMatchObject(expected);
+  expect(simulateConfirmation(faultedCodes, controlCodes)).toMatchObject(expected);
 });
 
-it('needs a control run, however many earlier baseline runs have passed', () => {
+it('requires a fresh run without the fault before it confirms a failure, even if many earlier runs passed', () => {
   const [counts, controls] = [
     { ...consistent, plainTries: 12 },
     { total: 0, failed: 0 },
@@ -43,7 +67,7 @@ it('needs a control run, however many earlier baseline runs have passed', () => 
   expect(planConfirmation(counts, controls)).toBe('control');
 });
 
-it('withdraws a confirmation once the test often fails without a fault', () => {
+it('no longer blames the fault when the test often fails without it', () => {
   const controls = { total: 1, failed: 0 };
 
   expect(isConfirmed({ ...consistent, plainTries: 12 }, controls)).toBe(true);
@@ -54,6 +78,9 @@ it.each([
   [{ failed: 1, tries: 1 }, true],
   [{ failed: 1, tries: 6 }, false],
   [{ failed: 1, tries: 1, plainFailed: 2 }, false],
-])('tells whether %j points to the fault: %s', (counts, expected) => {
-  expect(isSuspect({ ...consistent, ...counts })).toBe(expected);
-});
+])(
+  'decides whether the run counts %j suggest that the fault causes the failure (expected: %s)',
+  (counts, expected) => {
+    expect(isSuspect({ ...consistent, ...counts })).toBe(expected);
+  },
+);
