@@ -20,25 +20,25 @@ function listFaultsUnderLock(trace: string): readonly string[] {
     .map(({ name, count, kind }) => `${name} #${count} ${kind}`);
 }
 
-describe('faults under a lock', () => {
-  it('fail each of the two requests after the acquisition once', () => {
+describe('the selection of faults for requests that are sent while a lock is held', () => {
+  it('picks one fault for each of the first two requests after the lock is acquired', () => {
     expect(listFaultsUnderLock(criticalSection)).toEqual([
       'Get jobs/a #1 answer-lost',
       'Put jobs/a #1 refused',
     ]);
   });
 
-  it('target the occurrence of a request that is under the lock', () => {
+  it('targets the second of two identical requests when only that one is sent with the lock held', () => {
     expect(listFaultsUnderLock(`Get jobs/a\n${acquire}\nGet jobs/a\nDelete locks/a`)).toEqual([
       'Get jobs/a #2 answer-lost',
     ]);
   });
 
-  it('are selected for the first acquisition of a lock only', () => {
+  it('picks no further faults when the same lock is acquired a second time', () => {
     expect(listFaultsUnderLock(`${criticalSection}\n${criticalSection}`)).toHaveLength(2);
   });
 
-  it('are selected for a lock of the v2 API', () => {
+  it('also recognizes a lock that is acquired through the etcd v2 API', () => {
     const trace = `PUT /v2/keys/locks/a if it does not exist
       GET /v2/keys/jobs/a
       DELETE /v2/keys/locks/a`;
@@ -52,11 +52,11 @@ describe('faults under a lock', () => {
     ['a lock that someone else holds', `B: Put locks/a\n${criticalSection}`],
     ['an ordinary record', criticalSection.replaceAll('locks/', 'users/')],
     ['a key named after its lease', criticalSection.replaceAll('locks/a', 'locks/{lease}')],
-  ])('are not selected for %s', (_, trace) => {
+  ])('picks no faults for %s', (_, trace) => {
     expect(listFaultsUnderLock(trace)).toEqual([]);
   });
 
-  it('come before the same fault elsewhere', () => {
+  it('gives a request right after the acquisition a higher priority than a later request', () => {
     const { tierOf: getTier } = selectFaults(criticalSection);
     const rate = (name: string) => getTier?.({ name, count: 1, kind: 'refused' }, undefined) ?? NaN;
 
@@ -64,16 +64,16 @@ describe('faults under a lock', () => {
   });
 });
 
-describe('error classes', () => {
+describe('getErrorClass, which groups faults by the error that the client sees', () => {
   const { getErrorClass } = selectFaults('Put jobs/a');
   const getClass = (kind: RequestFaultKind, fields: Partial<RequestFault> = {}) =>
     getErrorClass?.({ name: 'Put jobs/a', count: 1, kind, ...fields }, undefined);
 
-  it('are the same for a lost response and a rejected request', () => {
+  it('puts a lost response and a rejected request into the same class', () => {
     expect([getClass('answer-lost'), getClass('refused')]).toEqual(['error', 'error']);
   });
 
-  it('differ for faults that a client handles with different code', () => {
+  it('returns a separate class for each fault that needs its own error handling in the client', () => {
     const kinds = ['refused', 'unavailable', 'no-leader', 'lease-expired', 'watch-ended'] as const;
     const classes = [...kinds.map((kind) => getClass(kind)), getClass('refused', { times: 3 })];
 
@@ -81,17 +81,20 @@ describe('error classes', () => {
   });
 
   it.each(['overtaken', 'killed-before', 'killed-after'] as const)(
-    'do not include %s, which causes no error',
+    'returns no class for the fault %s, which causes no error',
     (kind) => {
       expect(getClass(kind)).toBeUndefined();
     },
   );
 });
 
-describe('leader-killed', () => {
-  it.each([true, false])('is selected only if the cluster can lose its leader: %s', (canLose) => {
-    const { cases } = selectFaults('Put jobs/a', canLose);
+describe('the fault that kills the etcd leader', () => {
+  it.each([true, false])(
+    'is selected only when the cluster can tolerate losing its leader (canLoseLeader: %s)',
+    (canLose) => {
+      const { cases } = selectFaults('Put jobs/a', canLose);
 
-    expect(cases.some(({ kind }) => kind === 'leader-killed')).toBe(canLose);
-  });
+      expect(cases.some(({ kind }) => kind === 'leader-killed')).toBe(canLose);
+    },
+  );
 });

@@ -26,7 +26,10 @@ import type { StoredKey, TestRun } from '../../src/runs/test-run.js';
 
 export type RunScript = {
   readonly trace: string;
-  /** The failure that the runner reports. Without it or `overrides.code`, the test passes. */
+  /**
+   * The failure that the test runner reports. The test passes unless this or `overrides.code` is
+   * set.
+   */
   readonly failure?: TestFailure | undefined;
   /** The lines that the test printed when it ended. */
   readonly output?: readonly string[];
@@ -96,7 +99,9 @@ class EtcdModel {
   #revision = 1;
   #leaseCount = 0;
   readonly #leases = new Set<string>();
-  /** Whether an injected expiry has deleted a key, and no key was put with a new lease since. */
+  /**
+   * True from when an injected lease expiry deletes a key until a key is written with a new lease.
+   */
   #hasLostKey = false;
 
   play(line: string): void {
@@ -145,7 +150,9 @@ class EtcdModel {
     };
   }
 
-  /** An event belongs to the latest watch with its name, and reports the key's latest change. */
+  /**
+   * Links a watch event to the most recent matching watch, and sets the event's key and revision.
+   */
   #describeEvent(event: Entry): void {
     const watch = this.requests.findLast(({ name }) => event.name.startsWith(`${name}: `));
     if (watch?.watch === undefined) throw new Error(`no watch for the event "${event.text}"`);
@@ -207,7 +214,7 @@ class EtcdModel {
     return keys.length;
   }
 
-  /** Returns whether a key was deleted. */
+  /** Revokes the leases and deletes their keys. Returns whether any key was deleted. */
   #revoke(...leases: readonly string[]): boolean {
     const leased = [...this.store.values()].filter(({ lease = '' }) => leases.includes(lease));
     for (const lease of leases) this.#leases.delete(lease);
@@ -236,12 +243,15 @@ function getRequestType(text: string): RequestType {
   throw new Error(`unknown request "${text}"`);
 }
 
-/** Returns the range of the first operation that is not a condition. */
+/**
+ * Returns the key range that a request reads or writes. The conditions of a transaction are
+ * ignored.
+ */
 function parseKeys(text: string): readonly KeyRange[] {
   const [, isPrefix, key] =
     /\b(?:get|put|post|delete|watch) (all below )?([^\s;,]+)/i.exec(text) ?? [];
   if (key === undefined) return [];
-  // The prefixes in scripts end with a slash, and `0` is the next character.
+  // Every prefix in a script ends with `/`. Its range ends at `0`, the next ASCII character.
   return [isPrefix === undefined ? singleKeyRange(key) : { from: key, to: `${key.slice(0, -1)}0` }];
 }
 

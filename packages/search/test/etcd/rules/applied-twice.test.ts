@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, judge, timeout, wrongValue } from './scenario.js';
+import { injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
 
 const update = 'Txn: if stock/tea is unchanged: put stock/tea';
 const counter = {
@@ -8,17 +8,17 @@ const counter = {
   failure: wrongValue,
 };
 
-describe('applied-twice', () => {
-  it('flags a counter that was incremented twice', () => {
-    expect(judge(counter)).toEqual({
+describe('the applied-twice rule, which detects a write that a retry applies a second time', () => {
+  it('reports a bug when the retry increments a counter a second time', () => {
+    expect(classifyRun(counter)).toEqual({
       verdict: 'finding applied-twice',
       proof: [`${update} (applied again)`],
       next: undefined,
     });
   });
 
-  it('flags it although the client logged the error', () => {
-    expect(judge({ ...counter, output: [injectedError.message] }).verdict).toBe(
+  it('still reports the bug when the client logged the injected error', () => {
+    expect(classifyRun({ ...counter, output: [injectedError.message] }).verdict).toBe(
       'finding applied-twice',
     );
   });
@@ -26,10 +26,10 @@ describe('applied-twice', () => {
   it.each([
     ['under a new random key', 'Put queue/#1 = job', 'Put queue/#2 = job'],
     ['with the v2 API', 'POST /v2/keys/queue = job', 'POST /v2/keys/queue = job'],
-  ])('flags an item that was enqueued again %s', (_, first, retry) => {
+  ])('reports a bug when the retry enqueues an item a second time %s', (_, first, retry) => {
     const trace = `${first} !answer-lost\n${retry}`;
 
-    expect(judge({ baseline: first, trace, failure: wrongValue }).verdict).toBe(
+    expect(classifyRun({ baseline: first, trace, failure: wrongValue }).verdict).toBe(
       'finding applied-twice',
     );
   });
@@ -39,28 +39,28 @@ describe('applied-twice', () => {
     ['reads the key and fails', 'Get config/a', wrongValue, 'expected fault-effect'],
     ['fails without reading the key', '', wrongValue, 'to-review fault-effect'],
     ['times out', 'Get config/a', timeout, 'to-review timed-out'],
-  ])('reports no finding after an idempotent retry if the test %s', (_, read, failure, verdict) => {
+  ])('reports no bug when the retry is idempotent and the test %s', (_, read, failure, verdict) => {
     const baseline = `Put config/a = 1\n${read}`;
     const trace = `Put config/a = 1 !answer-lost\n${baseline}`;
 
-    expect(judge({ baseline, trace, failure }).verdict).toBe(verdict);
+    expect(classifyRun({ baseline, trace, failure }).verdict).toBe(verdict);
   });
 
-  it('does not apply if the first attempt never reached etcd', () => {
+  it('does not match when the first attempt never reached etcd', () => {
     const trace = counter.trace.replace('answer-lost', 'refused');
 
-    expect(judge({ ...counter, trace }).verdict).not.toContain('applied-twice');
+    expect(classifyRun({ ...counter, trace }).verdict).not.toContain('applied-twice');
   });
 
-  it('does not apply if the store is unknown', () => {
-    expect(judge({ ...counter, overrides: { store: undefined } }).verdict).not.toContain(
+  it('does not match when the final contents of etcd are unknown', () => {
+    expect(classifyRun({ ...counter, overrides: { store: undefined } }).verdict).not.toContain(
       'applied-twice',
     );
   });
 
-  it('stays undecided if the test passes, because a gap in a sequence may be harmless', () => {
+  it('stays undecided when the test passes, because a skipped counter value may be harmless', () => {
     const { baseline, trace } = counter;
 
-    expect(judge({ baseline, trace }).verdict).toBe('undecided applied-twice');
+    expect(classifyRun({ baseline, trace }).verdict).toBe('undecided applied-twice');
   });
 });

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { recordRun } from '../scripted-run.js';
-import { injectedError, judge, killed, timeout, wrongValue } from './scenario.js';
+import { injectedError, classifyRun, killed, timeout, wrongValue } from './scenario.js';
 
 const watch = 'Watch all below config/';
 const event = `${watch}: put config/a`;
 const baseline = `${watch}\nPut config/a\n${event}\n@1000 cleanup\ncancel`;
 const closed = `${watch}\nPut config/a\n${event} !watch-ended`;
 
-describe('dead-watch', () => {
-  describe('in a test that waits for a long time', () => {
+describe('the dead-watch rule, which detects a watch that is never reopened after it was closed', () => {
+  describe('when the test keeps running long after the watch was closed', () => {
     const trace = `${closed}\n@10000 exit`;
 
-    it('flags a watch that was never reopened', () => {
-      expect(judge({ baseline, trace, failure: wrongValue })).toEqual({
+    it('reports a bug when the client never reopens the watch', () => {
+      expect(classifyRun({ baseline, trace, failure: wrongValue })).toEqual({
         verdict: 'finding dead-watch',
         proof: [`${watch} (closed, and never reopened)`, `${event} (never delivered)`],
         next: undefined,
@@ -23,41 +23,41 @@ describe('dead-watch', () => {
       ['timed out', { failure: timeout }],
       ['hung', { overrides: killed }],
       ['only logged the error', { failure: wrongValue, output: [injectedError.message] }],
-    ])('flags it if the test %s', (_, result) => {
-      expect(judge({ baseline, trace, ...result }).verdict).toBe('finding dead-watch');
+    ])('reports a bug when the test %s', (_, result) => {
+      expect(classifyRun({ baseline, trace, ...result }).verdict).toBe('finding dead-watch');
     });
 
-    it('is to review if the test passed', () => {
-      expect(judge({ baseline, trace }).verdict).toBe('to-review dead-watch');
+    it('asks for a manual review when the test passes', () => {
+      expect(classifyRun({ baseline, trace }).verdict).toBe('to-review dead-watch');
     });
 
-    it("accepts a watch that reports the fault's error to the test", () => {
-      expect(judge({ baseline, trace, failure: injectedError }).verdict).toBe(
-        'passed-up injected-error',
+    it('reports no bug when the application passes the injected error on to the test', () => {
+      expect(classifyRun({ baseline, trace, failure: injectedError }).verdict).toBe(
+        'propagated injected-error',
       );
     });
 
-    it('flags a client that keeps asking for a compacted revision', () => {
+    it('reports a bug when the client tries to resume the watch from a compacted revision', () => {
       const compacted = `${watch}\nPut config/a\n${event} !watch-compacted
         ${watch} (from 2) -> refused: its first revision is compacted
         @10000 exit`;
 
-      expect(judge({ baseline, trace: compacted, failure: wrongValue }).verdict).toBe(
+      expect(classifyRun({ baseline, trace: compacted, failure: wrongValue }).verdict).toBe(
         'finding dead-watch',
       );
     });
 
-    it('finds a missed write to the direct endpoint in the store', () => {
+    it('reports a bug when the watch misses a write that bypassed the fault proxy', () => {
       const scenario = {
         baseline: `${watch}\nGet jobs/a\ndirect: Put config/a\n${event}`,
         trace: `${watch}\nGet jobs/a !unavailable\n@2100 Get jobs/a\ndirect: Put config/a\n@10000 exit`,
         failure: wrongValue,
       };
 
-      expect(judge(scenario).verdict).toBe('finding dead-watch');
+      expect(classifyRun(scenario).verdict).toBe('finding dead-watch');
     });
 
-    it('flags a v2 client that stops polling', () => {
+    it('reports a bug when an etcd v2 client stops polling for changes', () => {
       const poll =
         'Watch /v2/keys/config\nPUT /v2/keys/config/a\nWatch /v2/keys/config: set config/a';
       const scenario = {
@@ -66,30 +66,30 @@ describe('dead-watch', () => {
         failure: wrongValue,
       };
 
-      expect(judge(scenario).verdict).toBe('finding dead-watch');
+      expect(classifyRun(scenario).verdict).toBe('finding dead-watch');
     });
 
-    it('accepts a closed watch whose keys never changed', () => {
+    it('reports no bug when the watched keys never change', () => {
       const scenario = {
         baseline: `${watch}\nPut jobs/a`,
         trace: `${watch}\nPut jobs/a !unavailable\n@2100 Put jobs/a\n@10000 exit`,
       };
 
-      expect(judge(scenario).verdict).toBe('survived');
+      expect(classifyRun(scenario).verdict).toBe('survived');
     });
   });
 
-  it('accepts a watch that also ends after this event in the baseline', () => {
+  it('reports no bug when the client cancels the watch at the same point without a fault', () => {
     const rest = 'Put config/b\n@1000 cleanup';
     const scenario = {
       baseline: `${watch}\nPut config/a\n${event}\ncancel\n${rest}`,
       trace: `${closed}\nGet config/a\n${rest}`,
     };
 
-    expect(judge(scenario)).toMatchObject({ verdict: 'survived', next: undefined });
+    expect(classifyRun(scenario)).toMatchObject({ verdict: 'survived', next: undefined });
   });
 
-  describe('in a test that ends soon', () => {
+  describe('when the test ends soon after the watch was closed', () => {
     const trace = `${closed}\n@1000 cleanup`;
     const reopened = { trace: `${closed}\n@3000 ${watch} (from 2)\n${event}\ncleanup` };
     const stillClosed = `${closed}\n@6600 cleanup`;
@@ -97,75 +97,90 @@ describe('dead-watch', () => {
     it.each([
       ['undecided dead-watch', undefined],
       ['to-review dead-watch', wrongValue],
-    ])('is %s, and asks for a held run', (verdict, failure) => {
-      expect(judge({ baseline, trace, failure })).toMatchObject({
-        verdict,
-        next: { purpose: 'repetition', hold: { request: undefined } },
-      });
-    });
+    ])(
+      'returns the verdict "%s", and requests a rerun in which the test is paused',
+      (verdict, failure) => {
+        expect(classifyRun({ baseline, trace, failure })).toMatchObject({
+          verdict,
+          next: { purpose: 'repetition', hold: { request: undefined } },
+        });
+      },
+    );
 
-    it('holds the run only until the watch is reopened', () => {
-      const { next } = judge({ baseline, trace });
+    it('pauses the test in the rerun only until the client reopens the watch', () => {
+      const { next } = classifyRun({ baseline, trace });
       const hold = next?.purpose === 'repetition' ? next.hold : undefined;
 
       expect(hold?.until(recordRun({ trace: closed }).seen)).toBe(false);
       expect(hold?.until(recordRun(reopened).seen)).toBe(true);
     });
 
-    it("holds the test's next request if there is one", () => {
+    it('pauses the test by delaying its next request, if it sends one', () => {
       const rest = 'Put jobs/a\n@1000 exit';
       const scenario = {
         baseline: `${watch}\nPut config/a\n${event}\n${rest}`,
         trace: `${closed}\n${rest}`,
       };
 
-      expect(judge(scenario).next).toMatchObject({
+      expect(classifyRun(scenario).next).toMatchObject({
         hold: { request: { name: 'Put jobs/a', count: 1 } },
       });
     });
 
-    it('stays undecided if nothing can hold the test', () => {
+    it('stays undecided when the test has no later request or cleanup at which it could be paused', () => {
       const scenario = {
         baseline: `${watch}\nPut config/a\n${event}\n@1000 exit`,
         trace: `${closed}\n@1000 exit`,
       };
 
-      expect(judge(scenario)).toMatchObject({ verdict: 'undecided dead-watch', next: undefined });
+      expect(classifyRun(scenario)).toMatchObject({
+        verdict: 'undecided dead-watch',
+        next: undefined,
+      });
     });
 
     it.each([
       ['finding dead-watch', wrongValue],
       ['to-review dead-watch', undefined],
-    ])('is %s if the watch stays closed in the held run', (verdict, failure) => {
-      const held = { trace: stillClosed, failure };
+    ])(
+      'returns the verdict "%s" when the watch stays closed even in a longer rerun',
+      (verdict, failure) => {
+        const longerRun = { trace: stillClosed, failure };
 
-      expect(judge({ baseline, trace, failure, held })).toMatchObject({ verdict, next: undefined });
-    });
+        expect(classifyRun({ baseline, trace, failure, longerRun })).toMatchObject({
+          verdict,
+          next: undefined,
+        });
+      },
+    );
 
     it.each([
       ['expected dead-watch', wrongValue],
       ['survived', undefined],
-    ])('is %s if the held run reopens the watch after a backoff', (verdict, failure) => {
-      expect(judge({ baseline, trace, failure, held: reopened })).toMatchObject({
-        verdict,
-        next: undefined,
-      });
-    });
+    ])(
+      'returns the verdict "%s" when a longer rerun shows that the client reopens the watch',
+      (verdict, failure) => {
+        expect(classifyRun({ baseline, trace, failure, longerRun: reopened })).toMatchObject({
+          verdict,
+          next: undefined,
+        });
+      },
+    );
   });
 
-  it('accepts a watch that only waited for one event, in a test that passes', () => {
+  it('reports no bug when the client needed only one event from the watch and the test passes', () => {
     const scripts = {
       baseline: `${watch}\nPut config/a\n${event}\ncancel\n@10000 exit`,
       trace: `${closed}\nGet config/a\n@10000 exit`,
     };
 
-    expect(judge(scripts).verdict).toBe('survived');
+    expect(classifyRun(scripts).verdict).toBe('survived');
   });
 
-  it('flags a dead watch if the application reports that its wait for an event timed out', () => {
+  it('reports a bug when the application times out waiting for an event', () => {
     const failure = { ...injectedError, message: 'TimeoutError: no update within 10 s' };
 
-    expect(judge({ baseline, trace: `${closed}\n@10000 exit`, failure }).verdict).toBe(
+    expect(classifyRun({ baseline, trace: `${closed}\n@10000 exit`, failure }).verdict).toBe(
       'finding dead-watch',
     );
   });

@@ -1,45 +1,48 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, judge, timeout, wrongValue } from './scenario.js';
+import { failedCommand, injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
 
 const baseline = 'Put jobs/a';
 const trace = 'Put jobs/a !refused';
 
-describe('injected-error', () => {
+describe('the injected-error rule, which recognizes an error that was simply passed on to the test', () => {
   it.each([
     ['answer-lost', '14 UNAVAILABLE: read ECONNRESET'],
     ['refused', injectedError.message],
     ['refused', 'Post "http://127.0.0.1:2379/v3/kv/put": EOF'],
     ['unavailable', 'context deadline exceeded'],
     ['no-leader', 'etcdserver: no leader'],
-  ])('accepts an assertion that shows the error of %s: %j', (kind, message) => {
-    const failure = { ...wrongValue, message: `expected no error, got: ${message}` };
+  ])(
+    'reports no bug when the fault is %s and the failed assertion quotes the error %j',
+    (kind, message) => {
+      const failure = { ...wrongValue, message: `expected no error, got: ${message}` };
 
-    expect(judge({ baseline, trace: `Put jobs/a !${kind}`, failure }).verdict).toBe(
-      'passed-up injected-error',
-    );
-  });
+      expect(classifyRun({ baseline, trace: `Put jobs/a !${kind}`, failure }).verdict).toBe(
+        'propagated injected-error',
+      );
+    },
+  );
 
-  it('accepts a returned error, although the application retried for a while', () => {
+  it('reports no bug when the application retries for a while and then returns the error', () => {
     const retries = 'Put jobs/a !unavailable\n@500 Put jobs/a !unavailable';
 
-    expect(judge({ baseline, trace: retries, failure: injectedError }).verdict).toBe(
-      'passed-up injected-error',
+    expect(classifyRun({ baseline, trace: retries, failure: injectedError }).verdict).toBe(
+      'propagated injected-error',
     );
   });
 
-  it('accepts an error in the setup of a test', () => {
+  it('reports no bug when the injected error fails the setup of the test', () => {
     const failure = { ...injectedError, phase: 'set-up' } as const;
 
-    expect(judge({ baseline, trace, failure }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ baseline, trace, failure }).verdict).toBe('propagated injected-error');
   });
 
-  it('is a finding with --strict', () => {
-    expect(judge({ baseline, trace, failure: injectedError, isStrict: true }).verdict).toBe(
+  it('reports the failed test as a bug when --strict is set', () => {
+    expect(classifyRun({ baseline, trace, failure: injectedError, isStrict: true }).verdict).toBe(
       'finding test-failed',
     );
   });
 
-  it("accepts an error that ended one of the test's own threads", () => {
+  it('reports no bug when the injected error kills a thread that the test started', () => {
     const failure = { ...wrongValue, file: 'tests/test_jobs.py' };
     const output = [
       'Exception in thread Thread-1 (submit):',
@@ -47,65 +50,68 @@ describe('injected-error', () => {
       'ConnectionResetError: [Errno 104] Connection reset by peer',
     ];
 
-    expect(judge({ baseline, trace, failure, output }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ baseline, trace, failure, output }).verdict).toBe(
+      'propagated injected-error',
+    );
   });
 
-  describe('in a command without a runner', () => {
+  describe('when the command does not use a known test runner', () => {
     const command = { baseline, trace, output: [injectedError.message], overrides: failedCommand };
 
-    it('accepts the error in the last lines', () => {
-      expect(judge(command).verdict).toBe('passed-up injected-error');
+    it('reports no bug when the output ends with the injected error', () => {
+      expect(classifyRun(command).verdict).toBe('propagated injected-error');
     });
 
-    it('ignores the error if the request was retried successfully', () => {
-      expect(judge({ ...command, trace: `${trace}\nPut jobs/a` }).verdict).not.toContain(
-        'passed-up',
+    it('ignores the printed error when the request was retried successfully', () => {
+      expect(classifyRun({ ...command, trace: `${trace}\nPut jobs/a` }).verdict).not.toContain(
+        'propagated',
       );
     });
 
-    it('ignores a line that the baseline prints too', () => {
+    it('ignores an error message that the command also prints without a fault', () => {
       const output = ['ok 3 - reports a refused connection as ECONNREFUSED'];
 
-      expect(judge({ ...command, output, baseline: { trace: baseline, output } }).verdict).toBe(
-        'to-review swallowed-error',
-      );
+      expect(
+        classifyRun({ ...command, output, baseline: { trace: baseline, output } }).verdict,
+      ).toBe('to-review swallowed-error');
     });
   });
 });
 
-describe('fault-effect', () => {
-  it('needs no review if the test notices that a key vanished with its lease', () => {
+describe('the fault-effect rule, which recognizes a test that fails on a direct effect of the fault', () => {
+  it('treats the failure as expected when the test reads a key whose lease the fault has expired', () => {
     const leased = 'LeaseGrant\nPut cache/a (lease 1)\nGet cache/a';
 
     expect(
-      judge({ baseline: leased, trace: `${leased} !lease-expired`, failure: wrongValue }).verdict,
+      classifyRun({ baseline: leased, trace: `${leased} !lease-expired`, failure: wrongValue })
+        .verdict,
     ).toBe('expected fault-effect');
   });
 });
 
-describe('slow-recovery', () => {
+describe('the slow-recovery rule, which recognizes a test that gives up too early', () => {
   it.each([wrongValue, timeout])(
-    'needs no review if a test ends in an outage: $kind',
+    'treats a failure of kind $kind as expected when etcd is still unavailable at that time',
     (failure) => {
       expect(
-        judge({ baseline, trace: 'Put jobs/a !unavailable\n@2000 fail', failure }).verdict,
+        classifyRun({ baseline, trace: 'Put jobs/a !unavailable\n@2000 fail', failure }).verdict,
       ).toBe('expected slow-recovery');
     },
   );
 });
 
-describe('runs that no other rule explains', () => {
-  it('are to review if the test failed with another error after a successful retry', () => {
+describe('a run that no specific rule explains', () => {
+  it('needs a manual review when the retry succeeds but the test fails with an unrelated error', () => {
     const failure = { ...injectedError, message: 'StateError: the job has already started' };
 
-    expect(judge({ baseline, trace: `${trace}\nPut jobs/a`, failure }).verdict).toBe(
+    expect(classifyRun({ baseline, trace: `${trace}\nPut jobs/a`, failure }).verdict).toBe(
       'to-review unexplained',
     );
   });
 
-  it('are skipped if the test skipped itself', () => {
-    expect(judge({ baseline, trace, overrides: { result: { status: 'skipped' } } }).verdict).toBe(
-      'skipped',
-    );
+  it('counts as skipped when the test skipped itself', () => {
+    expect(
+      classifyRun({ baseline, trace, overrides: { result: { status: 'skipped' } } }).verdict,
+    ).toBe('skipped');
   });
 });

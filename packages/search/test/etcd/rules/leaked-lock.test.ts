@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, judge, wrongValue } from './scenario.js';
+import { injectedError, classifyRun, wrongValue } from './scenario.js';
 
 const acquire = 'Txn: if locks/a does not exist: put locks/a';
 const release = 'Txn: if locks/a has the same value: delete locks/a';
@@ -9,59 +9,59 @@ function createLeak(acquisition = acquire, read = 'Get jobs/a', unlock = release
     baseline: `${acquisition}\n${read}\n${unlock}`,
     trace: `${acquisition}\n${read} !answer-lost`,
     failure: injectedError,
-    probe: { trace: `${acquisition} !refused`, failure: injectedError },
+    comparisonRun: { trace: `${acquisition} !refused`, failure: injectedError },
   };
 }
 
-describe('leaked-lock', () => {
+describe('the leaked-lock rule, which detects a lock that is not released after an error', () => {
   const leak = createLeak();
 
-  it('asks for a fault in the acquisition, to learn whether one call sent both requests', () => {
+  it('requests a run in which acquiring the lock fails, to learn whether the same call acquired it', () => {
     const { baseline, trace, failure } = leak;
 
-    expect(judge({ baseline, trace, failure })).toMatchObject({
+    expect(classifyRun({ baseline, trace, failure })).toMatchObject({
       verdict: 'to-review leaked-lock',
       next: { purpose: 'probe', fault: { name: acquire, count: 1, kind: 'refused' } },
     });
   });
 
-  it('flags a call that keeps its lock, although it returns the injected error', () => {
-    expect(judge(leak)).toEqual({
+  it('reports a bug when a call returns the injected error without releasing its lock', () => {
+    expect(classifyRun(leak)).toEqual({
       verdict: 'finding leaked-lock',
       proof: [`${acquire} (acquired, and never released)`],
       next: undefined,
     });
   });
 
-  it('flags a lock of the v2 API', () => {
+  it('reports a bug when the leaked lock was acquired through the etcd v2 API', () => {
     const scenario = createLeak(
       'PUT /v2/keys/locks/a if it does not exist',
       'GET /v2/keys/jobs/a',
       'DELETE /v2/keys/locks/a if it has the same value',
     );
 
-    expect(judge(scenario).verdict).toBe('finding leaked-lock');
+    expect(classifyRun(scenario).verdict).toBe('finding leaked-lock');
   });
 
-  it('flags a lock that the baseline releases by revoking its lease', () => {
+  it('reports a bug when the leaked lock is normally released by revoking its lease', () => {
     const acquisition = 'LeaseGrant\nTxn: if busy/a does not exist: put busy/a (lease 1)';
 
-    expect(judge(createLeak(acquisition, 'Get jobs/a', 'LeaseRevoke 1')).verdict).toBe(
+    expect(classifyRun(createLeak(acquisition, 'Get jobs/a', 'LeaseRevoke 1')).verdict).toBe(
       'finding leaked-lock',
     );
   });
 
-  it("does not take the test's cleanup for a release", () => {
+  it("still reports the bug when the test's cleanup deletes all locks", () => {
     const trace = `${leak.trace}\ncleanup\nDelete all below locks/`;
 
-    expect(judge({ ...leak, trace }).verdict).toBe('finding leaked-lock');
+    expect(classifyRun({ ...leak, trace }).verdict).toBe('finding leaked-lock');
   });
 
-  it('accepts a lock that the aborted test never released', () => {
-    const probe = { ...leak.probe, failure: { ...injectedError, line: 12 } };
+  it('reports no bug when the test itself held the lock and failed before it could release it', () => {
+    const comparisonRun = { ...leak.comparisonRun, failure: { ...injectedError, line: 12 } };
 
-    expect(judge({ ...leak, probe })).toMatchObject({
-      verdict: 'passed-up injected-error',
+    expect(classifyRun({ ...leak, comparisonRun })).toMatchObject({
+      verdict: 'propagated injected-error',
       next: undefined,
     });
   });
@@ -70,71 +70,79 @@ describe('leaked-lock', () => {
     ['releases the lock after the error', `${leak.trace}\n${release}`],
     ['fails to release the lock', `${acquire}\nGet jobs/a\n${release} !refused`],
     ['never got the lock', `direct: Put locks/a\n${leak.trace}`],
-  ])('accepts a call that %s', (_, trace) => {
-    expect(judge({ ...leak, trace }).verdict).toBe('passed-up injected-error');
+  ])('reports no bug when the call %s', (_, trace) => {
+    expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
   });
 
-  it('accepts a key that is named after its own lease', () => {
+  it('reports no bug when the name of the lock key contains its own lease ID', () => {
     const key = 'locks/a/{lease}';
     const acquisition = `LeaseGrant\nTxn: if ${key} does not exist: put ${key}; else get ${key} (lease 1)`;
 
-    expect(judge(createLeak(acquisition, 'Get all below locks/a/', `Delete ${key}`)).verdict).toBe(
-      'passed-up injected-error',
+    expect(
+      classifyRun(createLeak(acquisition, 'Get all below locks/a/', `Delete ${key}`)).verdict,
+    ).toBe('propagated injected-error');
+  });
+
+  it('reports no bug when the run without a fault does not delete the key either', () => {
+    expect(classifyRun({ ...leak, baseline: `${acquire}\nGet jobs/a` }).verdict).toBe(
+      'propagated injected-error',
     );
   });
 
-  it('accepts a key that the baseline keeps too', () => {
-    expect(judge({ ...leak, baseline: `${acquire}\nGet jobs/a` }).verdict).toBe(
-      'passed-up injected-error',
-    );
-  });
-
-  it('accepts an ordinary record that was created conditionally', () => {
+  it('does not mistake a conditionally created data record for a lock', () => {
     const create = 'Txn: if users/ann does not exist: put users/ann';
 
-    expect(judge(createLeak(create, 'Get users/ann', 'Delete users/ann')).verdict).toBe(
-      'passed-up injected-error',
+    expect(classifyRun(createLeak(create, 'Get users/ann', 'Delete users/ann')).verdict).toBe(
+      'propagated injected-error',
     );
   });
 
-  it('does not apply if the failed request was retried', () => {
+  it('does not match when the failed request was retried', () => {
     const trace = `${leak.trace}\nGet jobs/a`;
 
-    expect(judge({ ...leak, trace, failure: wrongValue }).verdict).not.toContain('leaked-lock');
+    expect(classifyRun({ ...leak, trace, failure: wrongValue }).verdict).not.toContain(
+      'leaked-lock',
+    );
   });
 
-  it("flags a lock that only the test's cleanup releases", () => {
+  it("reports a bug when the lock is not released until the test's cleanup", () => {
     const baseline = `${leak.baseline}\ncleanup\n${release}`;
     const trace = `${leak.trace}\nfail\ncleanup\n${release}`;
 
-    expect(judge({ ...leak, baseline, trace }).verdict).toBe('finding leaked-lock');
+    expect(classifyRun({ ...leak, baseline, trace }).verdict).toBe('finding leaked-lock');
   });
 
-  it('accepts a release that arrives just after the test has failed', () => {
+  it('reports no bug when the lock is released just after the test has failed', () => {
     const trace = `${leak.trace}\nfail\n${release}`;
 
-    expect(judge({ ...leak, trace }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
   });
 
   it.each([
-    ['the acquisition is retried', { probe: { trace: `${acquire} !refused\n${leak.baseline}` } }],
+    [
+      'the acquisition is retried',
+      { comparisonRun: { trace: `${acquire} !refused\n${leak.baseline}` } },
+    ],
     [
       'the failure has no line number',
       { failure: { kind: 'error', message: injectedError.message } as const },
     ],
-  ])('asks for a review if it cannot tell who held the lock, because %s', (_, overrides) => {
-    expect(judge({ ...leak, ...overrides }).verdict).toBe('to-review leaked-lock');
-  });
+  ])(
+    'asks for a manual review when the owner of the lock is unclear because %s',
+    (_, overrides) => {
+      expect(classifyRun({ ...leak, ...overrides }).verdict).toBe('to-review leaked-lock');
+    },
+  );
 
-  it('is to review if the test passes, but the lock is still in the store', () => {
+  it('asks for a manual review when the test passes but the lock is still in etcd', () => {
     const { baseline, trace } = leak;
 
-    expect(judge({ baseline, trace }).verdict).toBe('to-review leaked-lock');
+    expect(classifyRun({ baseline, trace }).verdict).toBe('to-review leaked-lock');
   });
 
-  it('does not apply to an outage, which hides an attempt to release the lock', () => {
+  it('reports no bug during an etcd outage, because an attempt to release the lock would be invisible', () => {
     const trace = `${acquire}\nGet jobs/a !unavailable`;
 
-    expect(judge({ ...leak, trace }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
   });
 });

@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, judge, wrongValue } from './scenario.js';
+import { failedCommand, injectedError, classifyRun, wrongValue } from './scenario.js';
 
 const acquire = 'Txn: if leader/a does not exist: put leader/a';
 const elected = `LeaseGrant\n${acquire} (lease 1)`;
 const leaseError = { ...injectedError, message: 'etcdserver: requested lease not found' };
 
-describe('lost-lease', () => {
-  describe('after a lock has expired', () => {
+describe('the lost-lease rule, which detects an application that ignores the expiry of its lease', () => {
+  describe("when a leader's lock has expired", () => {
     const baseline = `${elected}\nLeaseKeepAlive 1\nPut jobs/a`;
     const lost = `${elected}\nLeaseKeepAlive 1 !lease-expired`;
     const scenario = { baseline, trace: `${lost}\nPut jobs/a`, failure: wrongValue };
     const output = [`{"level":"warn","logger":"etcd-client","error":"${leaseError.message}"}`];
 
-    it('flags a former leader that keeps writing', () => {
-      expect(judge(scenario)).toEqual({
+    it('reports a bug when the former leader keeps writing', () => {
+      expect(classifyRun(scenario)).toEqual({
         verdict: 'finding lost-lease',
         proof: [`${acquire} (lock acquired)`, 'Put jobs/a (written without the lock)'],
         next: undefined,
@@ -23,78 +23,83 @@ describe('lost-lease', () => {
     it.each([
       ['a test', {}],
       ['a command without a runner', failedCommand],
-    ])('flags it although %s prints a warning about the lease', (_, overrides) => {
-      expect(judge({ ...scenario, output, overrides }).verdict).toBe('finding lost-lease');
+    ])('still reports the bug when %s prints a warning about the lease', (_, overrides) => {
+      expect(classifyRun({ ...scenario, output, overrides }).verdict).toBe('finding lost-lease');
     });
 
-    it('is to review if the test only reports the lease error', () => {
-      expect(judge({ ...scenario, failure: leaseError }).verdict).toBe('to-review lost-lease');
+    it('asks for a manual review when the test fails with the lease error itself', () => {
+      expect(classifyRun({ ...scenario, failure: leaseError }).verdict).toBe(
+        'to-review lost-lease',
+      );
     });
 
-    it('accepts a write that is conditional on the lock', () => {
+    it('reports no bug when the write is conditional on still holding the lock', () => {
       const write = 'Txn: if leader/a is unchanged: put jobs/a';
       const scripts = {
         baseline: `${elected}\n${write}`,
         trace: `${elected}\n${write} -> condition did not hold !lease-expired`,
       };
 
-      expect(judge({ ...scenario, ...scripts }).verdict).toBe('expected fault-effect');
+      expect(classifyRun({ ...scenario, ...scripts }).verdict).toBe('expected fault-effect');
     });
 
-    it('accepts a leader that is elected again before it writes', () => {
+    it('reports no bug when the leader is elected again before it writes', () => {
       const trace = `${lost}\nLeaseGrant\n${acquire} (lease 2)\nPut jobs/a`;
 
-      expect(judge({ ...scenario, trace }).verdict).toBe('expected fault-effect');
+      expect(classifyRun({ ...scenario, trace }).verdict).toBe('expected fault-effect');
     });
   });
 
-  it('accepts a write after an ordinary key has expired', () => {
+  it('reports no bug when the expired key was ordinary data and not a lock', () => {
     const baseline = 'LeaseGrant\nPut cache/a (lease 1)\nPut jobs/a';
 
     expect(
-      judge({ baseline, trace: `${baseline} !lease-expired`, failure: wrongValue }).verdict,
+      classifyRun({ baseline, trace: `${baseline} !lease-expired`, failure: wrongValue }).verdict,
     ).toBe('expected fault-effect');
   });
 
-  describe('after etcd has rejected a write because of its lease', () => {
+  describe('when etcd has rejected a write because its lease has expired', () => {
     const baseline = 'LeaseGrant\nPut sessions/a (lease 1)';
     const trace = `${baseline} !lease-expired`;
 
-    it('flags a call that hides the error', () => {
-      expect(judge({ baseline, trace, failure: wrongValue })).toMatchObject({
+    it('reports a bug when the application hides the error', () => {
+      expect(classifyRun({ baseline, trace, failure: wrongValue })).toMatchObject({
         verdict: 'finding lost-lease',
         proof: ['Put sessions/a (rejected)'],
       });
     });
 
-    it('is to review if the test may have discarded the error itself', () => {
+    it('asks for a manual review when the test itself may have ignored the error', () => {
       const failure = { ...wrongValue, mayIgnoreErrors: true };
 
-      expect(judge({ baseline, trace, failure }).verdict).toBe('to-review lost-lease');
+      expect(classifyRun({ baseline, trace, failure }).verdict).toBe('to-review lost-lease');
     });
 
     it.each([
       leaseError,
       { ...wrongValue, message: 'expected no error, got: requested lease not found' },
       { ...injectedError, message: 'SessionError: could not save' },
-    ])('accepts a call that returns $message', (failure) => {
-      expect(judge({ baseline, trace, failure }).verdict).toBe('passed-up injected-error');
+    ])('reports no bug when the test fails with the error $message', (failure) => {
+      expect(classifyRun({ baseline, trace, failure }).verdict).toBe('propagated injected-error');
     });
 
-    it('accepts a retry with a new lease', () => {
+    it('reports no bug when the application retries with a new lease', () => {
       const retried = `${trace}\nLeaseGrant\nPut sessions/a (lease 2)`;
 
-      expect(judge({ baseline, trace: retried, failure: wrongValue }).verdict).toBe(
+      expect(classifyRun({ baseline, trace: retried, failure: wrongValue }).verdict).toBe(
         'expected fault-effect',
       );
     });
 
-    it('accepts a write that is rejected in the baseline too', () => {
+    it('reports no bug when etcd also rejects the write without a fault', () => {
       const provoked = 'Put sessions/b (lease 9)\nLeaseGrant\nGet sessions/a';
 
       expect(
-        judge({ baseline: provoked, trace: `${provoked} !lease-expired`, failure: wrongValue })
-          .verdict,
+        classifyRun({
+          baseline: provoked,
+          trace: `${provoked} !lease-expired`,
+          failure: wrongValue,
+        }).verdict,
       ).toBe('expected fault-effect');
     });
   });
@@ -102,13 +107,13 @@ describe('lost-lease', () => {
   it.each([
     ['a lock that was released before', `${elected}\nDelete leader/a\nPut cache/a (lease 1)`],
     ['a record with a TTL', 'LeaseGrant\nTxn: if users/a does not exist: put users/a (lease 1)'],
-  ])('accepts a write after the lease of %s has expired', (_, setUp) => {
+  ])('reports no bug for a later write when the expired lease belonged to %s', (_, setUp) => {
     const scripts = {
       baseline: `${setUp}\nPut jobs/a`,
       trace: `${setUp}\nPut jobs/a !lease-expired`,
     };
 
-    expect(judge({ ...scripts, failure: wrongValue }).verdict).toBe('expected fault-effect');
+    expect(classifyRun({ ...scripts, failure: wrongValue }).verdict).toBe('expected fault-effect');
   });
 
   it.each([
@@ -118,22 +123,22 @@ describe('lost-lease', () => {
       'LeaseKeepAlive 1 !lease-expired\n@3000 Put jobs/a',
       'to-review',
     ],
-  ])('does not count a passing test as survived if the leader writes %s', (_, rest, category) => {
+  ])('does not treat a passed test as a success when the leader writes %s', (_, rest, category) => {
     const baseline = `${elected}\nLeaseKeepAlive 1\nPut jobs/a`;
 
-    expect(judge({ baseline, trace: `${elected}\n${rest}` }).verdict).toBe(
+    expect(classifyRun({ baseline, trace: `${elected}\n${rest}` }).verdict).toBe(
       `${category} lost-lease`,
     );
   });
 
-  it('names the rule when --strict turns a run to review into a finding', () => {
+  it('keeps the rule name when --strict turns a request for review into a bug report', () => {
     const scripts = {
       baseline: `${elected}\nPut jobs/a`,
       trace: `${elected}\nPut jobs/a !lease-expired`,
       failure: leaseError,
     };
 
-    expect(judge(scripts).verdict).toBe('to-review lost-lease');
-    expect(judge({ ...scripts, isStrict: true }).verdict).toBe('finding lost-lease');
+    expect(classifyRun(scripts).verdict).toBe('to-review lost-lease');
+    expect(classifyRun({ ...scripts, isStrict: true }).verdict).toBe('finding lost-lease');
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, judge, wrongValue } from './scenario.js';
+import { injectedError, classifyRun, wrongValue } from './scenario.js';
 
 const put = 'Put services/a';
 const registerAgain = `LeaseGrant\n${put} (lease 2)`;
@@ -9,99 +9,106 @@ function createScripts(write = put) {
   return {
     baseline: `${start}\n@500 LeaseKeepAlive 1\n@1000 cleanup\nLeaseRevoke 1`,
     lost: `${start}\n@500 LeaseKeepAlive 1 !lease-expired`,
-    // The client renews in the background, so the test does not notice a closed stream.
-    probe: { trace: `${start} !renewal-lost\n@500 LeaseKeepAlive 1\n@1000 cleanup` },
+    // A run in which a lease renewal is lost. The test still passes, which shows that the client
+    // renews the lease in the background.
+    comparisonRun: { trace: `${start} !renewal-lost\n@500 LeaseKeepAlive 1\n@1000 cleanup` },
   };
 }
 
-describe('lost-registration', () => {
-  const { baseline, lost, probe } = createScripts();
+describe('the lost-registration rule, which detects a service that does not register again after its lease expires', () => {
+  const { baseline, lost, comparisonRun } = createScripts();
   const scenario = { baseline, trace: `${lost}\n@10000 cleanup`, failure: wrongValue };
 
-  it('asks for a lost renewal, to learn whether the test renews the lease itself', () => {
-    expect(judge(scenario)).toMatchObject({
+  it('requests a run in which a renewal is lost, to learn whether the test renews the lease itself', () => {
+    expect(classifyRun(scenario)).toMatchObject({
       verdict: 'to-review lost-registration',
       next: { purpose: 'probe', fault: { name: 'LeaseKeepAlive {lease}', kind: 'renewal-lost' } },
     });
   });
 
-  it('flags a key that was never written again', () => {
-    expect(judge({ ...scenario, probe })).toEqual({
+  it('reports a bug when the expired key is never written again', () => {
+    expect(classifyRun({ ...scenario, comparisonRun })).toEqual({
       verdict: 'finding lost-registration',
       proof: [`${put} (registered)`, 'LeaseKeepAlive 1 (never registered again)'],
       next: undefined,
     });
   });
 
-  it('flags it although the client logged the loss', () => {
+  it('still reports the bug when the client logged that the lease is gone', () => {
     const output = ['{"level":"warn","msg":"lease keepalive","error":"requested lease not found"}'];
 
-    expect(judge({ ...scenario, probe, output }).verdict).toBe('finding lost-registration');
-  });
-
-  it('flags a client that stops renewing when its stream is closed', () => {
-    const trace = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1 !renewal-lost\n@2000 expire\n@10000 cleanup`;
-
-    expect(judge({ ...scenario, trace }).verdict).toBe('finding lost-registration');
-  });
-
-  it('accepts a test that renews the lease itself', () => {
-    const failedProbe = { ...probe, failure: injectedError };
-
-    expect(judge({ ...scenario, trace: lost, probe: failedProbe }).verdict).toBe(
-      'expected fault-effect',
+    expect(classifyRun({ ...scenario, comparisonRun, output }).verdict).toBe(
+      'finding lost-registration',
     );
   });
 
-  it('accepts an application that reports the loss', () => {
+  it('reports a bug when the client stops renewing the lease after its stream is closed', () => {
+    const trace = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1 !renewal-lost\n@2000 expire\n@10000 cleanup`;
+
+    expect(classifyRun({ ...scenario, trace }).verdict).toBe('finding lost-registration');
+  });
+
+  it('reports no bug when the test itself renews the lease', () => {
+    const failedComparisonRun = { ...comparisonRun, failure: injectedError };
+
+    expect(
+      classifyRun({ ...scenario, trace: lost, comparisonRun: failedComparisonRun }).verdict,
+    ).toBe('expected fault-effect');
+  });
+
+  it('reports no bug when the application returns the lease error to the test', () => {
     const failure = { ...injectedError, message: 'etcdserver: requested lease not found' };
 
-    expect(judge({ ...scenario, failure }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ ...scenario, failure }).verdict).toBe('propagated injected-error');
   });
 
-  it('accepts an application that registers again', () => {
-    expect(judge({ baseline, trace: `${lost}\n${registerAgain}` }).verdict).toBe('survived');
+  it('reports no bug when the application registers again', () => {
+    expect(classifyRun({ baseline, trace: `${lost}\n${registerAgain}` }).verdict).toBe('survived');
   });
 
-  it('accepts a leader that gives up', () => {
+  it('reports no bug when the expired key belonged to a leader that then steps down', () => {
     const election = createScripts('Txn: if leader/a does not exist: put leader/a');
     const trace = `${election.lost}\n@1000 cleanup`;
 
-    expect(judge({ ...election, trace, failure: wrongValue }).verdict).toBe(
+    expect(classifyRun({ ...election, trace, failure: wrongValue }).verdict).toBe(
       'expected fault-effect',
     );
   });
 
-  describe('in a test that ends soon', () => {
-    const brief = { ...scenario, probe, trace: `${lost}\n@1000 cleanup` };
+  describe('when the test ends soon after the lease has expired', () => {
+    const shortScenario = { ...scenario, comparisonRun, trace: `${lost}\n@1000 cleanup` };
 
-    it('asks for a held run', () => {
-      expect(judge(brief)).toMatchObject({
+    it('requests a rerun in which the test is paused, to give the application more time', () => {
+      expect(classifyRun(shortScenario)).toMatchObject({
         verdict: 'to-review lost-registration',
         next: { purpose: 'repetition', hold: {} },
       });
     });
 
-    it('flags a key that stays missing in the held run', () => {
-      const held = { trace: `${lost}\n@7000 cleanup`, failure: wrongValue };
+    it('reports a bug when the key stays missing even in a longer rerun', () => {
+      const longerRun = { trace: `${lost}\n@7000 cleanup`, failure: wrongValue };
 
-      expect(judge({ ...brief, held }).verdict).toBe('finding lost-registration');
+      expect(classifyRun({ ...shortScenario, longerRun }).verdict).toBe(
+        'finding lost-registration',
+      );
     });
 
-    it('accepts a recovery after a backoff', () => {
-      const held = { trace: `${lost}\n@5500 ${registerAgain}\ncleanup`, failure: wrongValue };
+    it('reports no bug when a longer rerun shows that the application registers again', () => {
+      const longerRun = { trace: `${lost}\n@5500 ${registerAgain}\ncleanup`, failure: wrongValue };
 
-      expect(judge({ ...brief, held })).toMatchObject({
+      expect(classifyRun({ ...shortScenario, longerRun })).toMatchObject({
         verdict: 'expected lost-registration',
         next: undefined,
       });
     });
   });
 
-  it('stays undecided if the test passes before the next renewal', () => {
+  it('stays undecided when the test passes and ends before the next lease renewal', () => {
     const registered = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1\nGet config/a`;
 
-    expect(judge({ baseline: registered, trace: `${registered} !lease-expired` })).toMatchObject({
+    expect(
+      classifyRun({ baseline: registered, trace: `${registered} !lease-expired` }),
+    ).toMatchObject({
       verdict: 'undecided lost-registration',
       next: undefined,
     });

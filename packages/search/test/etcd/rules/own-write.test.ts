@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, judge, timeout, wrongValue } from './scenario.js';
+import { failedCommand, injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
 
 const create = 'Txn: if users/ann does not exist: put users/ann';
 
@@ -11,11 +11,11 @@ function retryAfterLostResponse(request: string, setUp = '') {
   };
 }
 
-describe('own-write', () => {
+describe('the own-write rule, which detects a retry that conflicts with its own first attempt', () => {
   const scenario = retryAfterLostResponse(create);
 
-  it('flags a retry that takes its first attempt for a conflict', () => {
-    expect(judge(scenario)).toEqual({
+  it('reports a bug when the retry fails because the first attempt has already created the key', () => {
+    expect(classifyRun(scenario)).toEqual({
       verdict: 'finding own-write',
       proof: [`${create} (retry)`],
       next: undefined,
@@ -26,8 +26,8 @@ describe('own-write', () => {
     ['PUT /v2/keys/users/ann if it does not exist', ''],
     ['Delete users/ann', 'Put users/ann'],
     ['DELETE /v2/keys/users/ann', 'PUT /v2/keys/users/ann'],
-  ])('flags the retry of %j', (request, setUp) => {
-    expect(judge(retryAfterLostResponse(request, setUp)).verdict).toBe('finding own-write');
+  ])('reports a bug when the retried request is %j', (request, setUp) => {
+    expect(classifyRun(retryAfterLostResponse(request, setUp)).verdict).toBe('finding own-write');
   });
 
   it.each([
@@ -41,52 +41,60 @@ describe('own-write', () => {
       'is a script that prints the injected error last',
       { output: [injectedError.message], overrides: failedCommand },
     ],
-  ])('flags it if the test %s', (_, result) => {
-    expect(judge({ ...scenario, ...result }).verdict).toBe('finding own-write');
+  ])('still reports the bug when the test %s', (_, result) => {
+    expect(classifyRun({ ...scenario, ...result }).verdict).toBe('finding own-write');
   });
 
-  it('accepts an application that recognizes its own write', () => {
-    expect(judge({ baseline: create, trace: `${scenario.trace}\nGet users/ann` }).verdict).toBe(
-      'survived',
-    );
+  it('reports no bug when the application reads the key back and recognizes its own write', () => {
+    expect(
+      classifyRun({ baseline: create, trace: `${scenario.trace}\nGet users/ann` }).verdict,
+    ).toBe('survived');
   });
 
-  it('does not apply to a key that is named after its own lease', () => {
+  it('does not match when the name of the key contains its own lease ID', () => {
     const lock = 'Txn: if locks/{lease} does not exist: put locks/{lease} (lease 1)';
 
-    expect(judge(retryAfterLostResponse(lock, 'LeaseGrant')).verdict).not.toContain('own-write');
-  });
-
-  it('does not apply if the key existed before the first attempt', () => {
-    expect(judge(retryAfterLostResponse(create, 'B: Put users/ann')).verdict).not.toContain(
+    expect(classifyRun(retryAfterLostResponse(lock, 'LeaseGrant')).verdict).not.toContain(
       'own-write',
     );
   });
 
-  it("does not take another client's attempt for a retry", () => {
+  it('does not match when the key existed before the first attempt', () => {
+    expect(classifyRun(retryAfterLostResponse(create, 'B: Put users/ann')).verdict).not.toContain(
+      'own-write',
+    );
+  });
+
+  it('does not mistake the same request from another client for a retry', () => {
     const scripts = {
       baseline: `${create}\nB: ${create}`,
       trace: `${create} !answer-lost\nB: ${create}`,
     };
 
-    expect(judge({ ...scripts, failure: injectedError }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ ...scripts, failure: injectedError }).verdict).toBe(
+      'propagated injected-error',
+    );
   });
 
-  it("does not take the test's cleanup for a retry", () => {
+  it("does not mistake the same request in the test's cleanup for a retry", () => {
     const scripts = {
       baseline: 'Put users/ann\nDelete users/ann\ncleanup\nDelete users/ann',
       trace: 'Put users/ann\nDelete users/ann !answer-lost\ncleanup\nDelete users/ann',
     };
 
-    expect(judge({ ...scripts, failure: injectedError }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ ...scripts, failure: injectedError }).verdict).toBe(
+      'propagated injected-error',
+    );
   });
 
-  it('accepts a second attempt that the test makes to provoke a conflict', () => {
+  it('reports no bug when the test deliberately sends the request twice to provoke a conflict', () => {
     const scripts = {
       baseline: `${create}\n${create}\nGet users/ann`,
       trace: `${create} !answer-lost\n${create}`,
     };
 
-    expect(judge({ ...scripts, failure: injectedError }).verdict).toBe('passed-up injected-error');
+    expect(classifyRun({ ...scripts, failure: injectedError }).verdict).toBe(
+      'propagated injected-error',
+    );
   });
 });

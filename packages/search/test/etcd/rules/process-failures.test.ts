@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, judge, killed, timeout } from './scenario.js';
+import { failedCommand, injectedError, classifyRun, killed, timeout } from './scenario.js';
 
 const scripts = { baseline: 'Get jobs/a', trace: 'Get jobs/a !answer-lost' };
 const nilPanic = 'panic: runtime error: invalid memory address or nil pointer dereference';
 
-describe('crashed', () => {
+describe('the rule that detects a crash of the application', () => {
   const crash = { kind: 'crash', origin: 'application', message: nilPanic } as const;
 
-  it('flags a panic in the application, although it logged the injected error', () => {
-    expect(judge({ ...scripts, failure: crash, output: [injectedError.message] }).verdict).toBe(
-      'finding crashed',
-    );
+  it('reports a bug when the application panics, even if it logged the injected error', () => {
+    expect(
+      classifyRun({ ...scripts, failure: crash, output: [injectedError.message] }).verdict,
+    ).toBe('finding crashed');
   });
 
-  it('asks for a review of a nil dereference if the test may have ignored the error', () => {
-    expect(judge({ ...scripts, failure: { ...crash, mayIgnoreErrors: true } }).verdict).toBe(
+  it('asks for a manual review of a nil dereference when the test may have ignored the error', () => {
+    expect(classifyRun({ ...scripts, failure: { ...crash, mayIgnoreErrors: true } }).verdict).toBe(
       'to-review crashed',
     );
   });
@@ -22,8 +22,8 @@ describe('crashed', () => {
   it.each([
     "TypeError: Cannot read properties of undefined (reading 'kvs')",
     "UnboundLocalError: cannot access local variable 'response'\nConnectionResetError: connection reset",
-  ])('flags a programming error in an error handler: %j', (message) => {
-    expect(judge({ ...scripts, failure: { ...injectedError, message } }).verdict).toBe(
+  ])('reports a bug when an error handler throws the programming error %j', (message) => {
+    expect(classifyRun({ ...scripts, failure: { ...injectedError, message } }).verdict).toBe(
       'finding crashed',
     );
   });
@@ -31,83 +31,93 @@ describe('crashed', () => {
   it.each([
     { ...crash, message: `panic: ${injectedError.message}` },
     { ...injectedError, message: 'TypeError: fetch failed' },
-  ])('accepts the injected error in the form $message', (failure) => {
-    expect(judge({ ...scripts, failure }).verdict).toBe('passed-up injected-error');
+  ])('reports no bug when the injected error surfaces as $message', (failure) => {
+    expect(classifyRun({ ...scripts, failure }).verdict).toBe('propagated injected-error');
   });
 
-  it('does not count a panic in a test that discarded the error', () => {
+  it('does not report a crash when the test code itself panics after ignoring the error', () => {
     const failure = { ...crash, origin: 'test', mayIgnoreErrors: true } as const;
 
-    expect(judge({ ...scripts, failure }).verdict).toBe('to-review swallowed-error');
+    expect(classifyRun({ ...scripts, failure }).verdict).toBe('to-review swallowed-error');
   });
 
   it.each([
     ['finding crashed', 'store.go'],
     ['to-review swallowed-error', 'store_test.go'],
-  ])('is %s if a command without a runner panics in %s', (verdict, file) => {
-    const output = [nilPanic, 'goroutine 7 [running]:', 'shop.load()', `\t/shop/${file}:3 +0x1d`];
+  ])(
+    'returns the verdict "%s" when a command without a known test runner panics in %s',
+    (verdict, file) => {
+      const output = [nilPanic, 'goroutine 7 [running]:', 'shop.load()', `\t/shop/${file}:3 +0x1d`];
 
-    expect(judge({ ...scripts, output, overrides: failedCommand }).verdict).toBe(verdict);
-  });
+      expect(classifyRun({ ...scripts, output, overrides: failedCommand }).verdict).toBe(verdict);
+    },
+  );
 });
 
-describe('hung', () => {
-  it('flags an application that hangs without an error', () => {
-    expect(judge({ ...scripts, overrides: killed }).verdict).toBe('finding hung');
+describe('the rule that detects a hanging application', () => {
+  it('reports a bug when the application hangs without printing an error', () => {
+    expect(classifyRun({ ...scripts, overrides: killed }).verdict).toBe('finding hung');
   });
 
-  it("flags it although etcd's client logged the error", () => {
+  it('still reports the bug when the etcd client library logged the error', () => {
     const output = [`{"logger":"etcd-client","error":"${injectedError.message}"}`];
 
-    expect(judge({ ...scripts, output, overrides: killed }).verdict).toBe('finding hung');
+    expect(classifyRun({ ...scripts, output, overrides: killed }).verdict).toBe('finding hung');
   });
 
-  it('flags a hang after a successful retry, whatever was logged', () => {
+  it('reports a bug when the application hangs after a successful retry, even if it logged the error', () => {
     const trace = `${scripts.trace}\nGet jobs/a`;
     const output = [injectedError.message];
 
-    expect(judge({ ...scripts, trace, output, overrides: killed }).verdict).toBe('finding hung');
+    expect(classifyRun({ ...scripts, trace, output, overrides: killed }).verdict).toBe(
+      'finding hung',
+    );
   });
 
   it.each([
     ['a test', killed],
     ['a command without a runner', { ...killed, ...failedCommand }],
-  ])('is to review if %s may be waiting for a thread that got the error', (_, overrides) => {
-    const output = ['Exception in thread Thread-1: connection reset'];
+  ])(
+    'asks for a manual review when %s may be waiting for a thread that the error killed',
+    (_, overrides) => {
+      const output = ['Exception in thread Thread-1: connection reset'];
 
-    expect(judge({ ...scripts, output, overrides }).verdict).toBe('to-review hung');
+      expect(classifyRun({ ...scripts, output, overrides }).verdict).toBe('to-review hung');
+    },
+  );
+
+  it('reports no bug when the process hangs only after the test has failed with the injected error', () => {
+    expect(
+      classifyRun({ ...scripts, failure: injectedError, overrides: { isHung: true } }).verdict,
+    ).toBe('propagated injected-error');
   });
+});
 
-  it('accepts a process that hangs after its test has reported the injected error', () => {
-    expect(judge({ ...scripts, failure: injectedError, overrides: { isHung: true } }).verdict).toBe(
-      'passed-up injected-error',
+describe('the rule for a test that exceeds its own timeout', () => {
+  it('asks for a manual review, because the timeout may be too short for a retry', () => {
+    const trace = `${scripts.trace}\n@1900 Get jobs/a\n@2000 fail`;
+
+    expect(classifyRun({ ...scripts, trace, failure: timeout }).verdict).toBe(
+      'to-review timed-out',
     );
   });
 });
 
-describe('timed-out', () => {
-  it("is to review, because the test's timeout may be too short for a retry", () => {
-    const trace = `${scripts.trace}\n@1900 Get jobs/a\n@2000 fail`;
-
-    expect(judge({ ...scripts, trace, failure: timeout }).verdict).toBe('to-review timed-out');
-  });
-});
-
-describe('a hung test after a lease has expired', () => {
+describe('a test that hangs after a lease has expired', () => {
   const baseline = 'LeaseGrant\nPut cache/a (lease 1)';
 
-  it('is to review, because it may wait for a key that is gone', () => {
+  it('needs a manual review, because the test may be waiting for the expired key', () => {
     const scripts = {
       baseline: `${baseline}\nGet cache/a`,
       trace: `${baseline}\nGet cache/a !lease-expired\n@10000 exit`,
     };
 
-    expect(judge({ ...scripts, overrides: killed }).verdict).toBe('to-review hung');
+    expect(classifyRun({ ...scripts, overrides: killed }).verdict).toBe('to-review hung');
   });
 
-  it('is a finding if the application keeps retrying with that lease', () => {
+  it('is reported as a bug when the application keeps retrying with the expired lease', () => {
     const trace = `${baseline} !lease-expired\nPut cache/a (lease 1)\nPut cache/a (lease 1)\n@10000 exit`;
 
-    expect(judge({ baseline, trace, overrides: killed }).verdict).toBe('finding hung');
+    expect(classifyRun({ baseline, trace, overrides: killed }).verdict).toBe('finding hung');
   });
 });

@@ -1,4 +1,5 @@
-// Classifies a scripted run with the complete list of etcd rules, so that precedence counts too.
+// Classifies a scripted run with all etcd rules at once, so that the tests also cover which rule
+// takes precedence.
 import { classify } from '../../../src/classifier/classify.js';
 import type { Evidence, FollowUp } from '../../../src/classifier/rule.js';
 import { etcdRules } from '../../../src/etcd/rules/index.js';
@@ -10,19 +11,25 @@ import type { RunScript } from '../scripted-run.js';
 
 export type Scenario = RunScript & {
   readonly baseline: string | RunScript;
-  /** A repetition in which the test was held. */
-  readonly held?: RunScript;
-  /** A run of the same test with another fault. */
-  readonly probe?: RunScript;
+  /** A rerun with the same fault, in which the test was paused to give the application more time. */
+  readonly longerRun?: RunScript;
+  /** A run of the same test with a different fault. Some rules request one for comparison. */
+  readonly comparisonRun?: RunScript;
   readonly isStrict?: boolean;
 };
 
-export type Judgment = {
-  /** The category and the rule, such as `finding leaked-lock`, or only the category without a rule. */
+export type ScenarioResult = {
+  /**
+   * The category and the rule's name, such as `finding leaked-lock`. If no rule matched, only the
+   * category.
+   */
   readonly verdict: string;
-  /** Each request of the proof, followed by its label in parentheses. */
+  /** The requests that prove the verdict, each followed by its label in parentheses. */
   readonly proof: readonly string[];
-  /** The run that a rule has asked for. Runs that only confirm the cause are left out. */
+  /**
+   * The extra run that the rule needs before it can decide. Routine reruns that only confirm a
+   * failure are omitted.
+   */
   readonly next: FollowUp | undefined;
 };
 
@@ -41,32 +48,34 @@ export const wrongValue: TestFailure = {
 };
 export const timeout: TestFailure = { kind: 'timeout', message: 'Timeout of 2000ms exceeded' };
 
-/** The overrides for a run that was killed before its runner reported anything. */
+/** The fields of a run that hung and was killed before the test runner reported a result. */
 export const killed: Partial<TestRun> = { code: 137, isHung: true, result: { status: 'not-run' } };
-/** The overrides for a failed command that no runner recognizes. */
+/** The fields of a failed run whose command does not use a known test runner. */
 export const failedCommand: Partial<TestRun> = { code: 1, result: undefined, test: undefined };
 
-export function judge(scenario: Scenario): Judgment {
-  const { baseline: script, held, probe, isStrict = false } = scenario;
+export function classifyRun(scenario: Scenario): ScenarioResult {
+  const { baseline: script, longerRun, comparisonRun, isStrict = false } = scenario;
   const baseline = recordRun(typeof script === 'string' ? { trace: script } : script);
   const record = (faulted: RunScript): TestRun => ({ ...recordRun(faulted), baseline });
   const run = record(scenario);
   if (run.failure === undefined) throw new Error('the trace has no fault');
-  const probeRun = probe && record(probe);
-  const probeId = probeRun?.failure && formatFaultId(probeRun.failure);
+  const comparison = comparisonRun && record(comparisonRun);
+  const comparisonFaultId = comparison?.failure && formatFaultId(comparison.failure);
   const evidence: Evidence = {
     run,
     baselines: [baseline, baseline],
-    repetitions: held === undefined ? [] : [{ ...record(held), isHeld: true }],
-    findProbe: (fault) => (formatFaultId(fault) === probeId ? probeRun : undefined),
+    repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
+    findProbe: (fault) => (formatFaultId(fault) === comparisonFaultId ? comparison : undefined),
     isSelected: false,
     isStrict,
   };
   const tallies = { all: { total: 2, failed: 0 }, controls: { total: 0, failed: 0 } };
   const { outcome, next } = classify(run.failure, evidence, etcdRules, tallies);
   const { rank: category, evidence: rule, proof = [] } = outcome.classification;
+  const verdict = rule === category ? category : `${category} ${rule}`;
   return {
-    verdict: rule === category ? category : `${category} ${rule}`,
+    // Use the word that reports print for this category.
+    verdict: verdict.replace('passed-up', 'propagated'),
     proof: proof.map(({ request, label }) => `${request.text} (${label})`),
     next: next?.isUrgent === true ? next : undefined,
   };
