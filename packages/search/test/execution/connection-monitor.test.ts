@@ -1,4 +1,4 @@
-// Tests what a search does until the first request arrives.
+// Tests what Corral does while none of the user's tests has connected to its etcd cluster yet.
 import { expect, it } from 'vitest';
 import { getVerdict } from '../../src/index.js';
 import type { TestEnvironment } from '../../src/index.js';
@@ -8,10 +8,10 @@ import { createTests, searchSuite, simulateRun, surviving } from '../support/sim
 
 type Scenario = {
   readonly isPortInUse?: boolean;
-  /** Where the tests send their request. The first test sends none. */
+  /** The address that the tests connect to. The first test never sends a request. */
   readonly target?: 'default-port' | 'variable' | 'elsewhere';
   readonly waitsForPort?: boolean;
-  /** Whether the user has specified an address. */
+  /** Whether the user has told Corral which address to listen on. */
   readonly hasAddress?: boolean;
   readonly isWholeCommand?: boolean;
 };
@@ -55,7 +55,7 @@ function startSearch(scenario: Scenario) {
 }
 
 it.each<Scenario>([{}, { isWholeCommand: true }, { waitsForPort: true }])(
-  'listens on the default port, and then runs one job at a time: %j',
+  "listens on etcd's default port and runs serially when the tests connect there (%j)",
   async (scenario) => {
     const { result, progress } = await startSearch(scenario).search;
 
@@ -65,14 +65,14 @@ it.each<Scenario>([{}, { isWholeCommand: true }, { waitsForPort: true }])(
   },
 );
 
-it('releases the port for parallel jobs if only the first test was silent', async () => {
+it('frees the default port and runs jobs in parallel when the tests turn out not to need that port', async () => {
   const { progress } = await startSearch({ target: 'variable' }).search;
 
   expect(progress).toContain('jobs in parallel');
 });
 
 it.each<Scenario>([{}, { isWholeCommand: true }, { hasAddress: true }])(
-  'stops after one run of the whole command if another program has the port: %j',
+  'fails after a single run when another program is using the default etcd port (%j)',
   async (scenario) => {
     const { runs, search } = startSearch({ ...scenario, isPortInUse: true });
 
@@ -81,13 +81,13 @@ it.each<Scenario>([{}, { isWholeCommand: true }, { hasAddress: true }])(
   },
 );
 
-it('continues although another program has the port, if the tests reach the cluster', async () => {
+it('continues when another program is using the default port but the tests connect elsewhere', async () => {
   const { result } = await startSearch({ isPortInUse: true, target: 'variable' }).search;
 
   expect(getVerdict(result)).toBe('survived');
 });
 
-it('suggests options if the default port does not help', async () => {
+it('suggests connection flags when no request arrives even on the default port', async () => {
   await expect(startSearch({ target: 'elsewhere' }).search).rejects.toMatchObject({
     message: expect.stringContaining(
       'no request reached the cluster, and the tests pass',
@@ -98,7 +98,7 @@ it('suggests options if the default port does not help', async () => {
   });
 });
 
-it('reports a failed build, and not how to connect the tests', async () => {
+it('reports the build error instead of connection advice when the tests do not compile', async () => {
   const start = () => ({
     invocation: { words: ['a'] },
     read: () => ({ status: 'failed' }) as const,

@@ -1,4 +1,5 @@
-// Tests time limits and interruptions: the verdict must not promise more than the runs have shown.
+// Tests time limits and interruptions. The verdict must not claim more than the completed runs
+// show.
 import { describe, expect, it } from 'vitest';
 import { getVerdict, renderFindings } from '../../src/index.js';
 import { renderJunit } from '../support/runs.js';
@@ -13,7 +14,7 @@ import type { SimulatedTest } from '../support/simulated-search.js';
 
 const cases = ['a', 'b', 'c'].map(refusePut);
 
-it('aborts a baseline run when time is up, and says what to do', async () => {
+it('aborts the first run and suggests raising --time when that run exceeds the time limit', async () => {
   const blocking: SimulatedTest = () => ({ requests: 'Put a', blocks: true });
 
   const { result } = await searchSuite({ blocking }, { timeMs: 50 });
@@ -24,7 +25,7 @@ it('aborts a baseline run when time is up, and says what to do', async () => {
   );
 });
 
-it('applies the run timeout to every run but the first, which may compile', async () => {
+it('applies the timeout to every run except the first, which may have to compile the tests', async () => {
   const limits: unknown[] = [];
 
   await searchCommand(
@@ -39,8 +40,8 @@ it('applies the run timeout to every run but the first, which may compile', asyn
   expect(limits).toEqual([Infinity, 45_000, 45_000, 45_000]);
 });
 
-describe('an interrupted search', () => {
-  it('accounts for the tests that it did not reach', async () => {
+describe('a fault search that the user interrupts', () => {
+  it('reports how many tests were not run', async () => {
     const slow = (key: string): SimulatedTest => surviving(`Put ${key}`, 30_000);
     const interrupting: SimulatedTest = ({ interrupt }) => {
       interrupt();
@@ -59,8 +60,9 @@ describe('an interrupted search', () => {
     );
   });
 
-  it('keeps its findings, although the aborted run is a control run that fails', async () => {
-    // Three baseline runs, three with the first fault, its control run, and three with the second.
+  it('keeps its findings when the interruption makes a run without a fault fail', async () => {
+    // Run 11 is a run without a fault. Before it come three initial runs, three runs with the first
+    // fault, one run without a fault, and three runs with the second fault.
     const { result, runs } = await searchCommand(
       ({ fault, runNumber, interrupt }) => {
         if (runNumber === 11) interrupt();
@@ -73,7 +75,7 @@ describe('an interrupted search', () => {
     expect(result.findings).toMatchObject([{ outcome: { failure: cases[0], plainFailed: 0 } }]);
   });
 
-  it('reports an unconfirmed failure as a run to review', async () => {
+  it('asks for a manual review of a failure that it had no time to reproduce', async () => {
     const { result } = await searchCommand(
       ({ fault, runNumber, interrupt }) => {
         if (runNumber === 7) interrupt();

@@ -19,17 +19,20 @@ function execute(run: TestEnvironment['run'], runner: Omit<PreparedRun, 'invocat
 it.concurrent.each<[TestResult, number]>([
   [{ status: 'passed' }, 0],
   [{ status: 'failed', failure: { kind: 'assertion', message: 'wrong' } }, 1],
-])('ends a process that outlives its runner, and keeps the result %j', async (result, code) => {
-  const linger: TestEnvironment['run'] = async ({ signal }) => {
-    await once(signal!, 'abort');
-    return parseRun('', { code: 143, isHung: true });
-  };
-  let polls = 0;
+])(
+  'kills a process that keeps running after its test has finished, and keeps the result %j',
+  async (result, code) => {
+    const linger: TestEnvironment['run'] = async ({ signal }) => {
+      await once(signal!, 'abort');
+      return parseRun('', { code: 143, isHung: true });
+    };
+    let polls = 0;
 
-  const run = await execute(linger, { read: () => result, hasFinished: () => (polls += 1) > 1 });
+    const run = await execute(linger, { read: () => result, hasFinished: () => (polls += 1) > 1 });
 
-  expect([polls, run]).toMatchObject([2, { code, isHung: false, result }]);
-});
+    expect([polls, run]).toMatchObject([2, { code, isHung: false, result }]);
+  },
+);
 
 it.each<[string, Partial<TestRun>, TestResult, Partial<TestRun>]>([
   ['a failed test with exit code 0', { code: 0 }, { status: 'failed' }, { code: 1 }],
@@ -40,13 +43,13 @@ it.each<[string, Partial<TestRun>, TestResult, Partial<TestRun>]>([
     crash,
     { result: { status: 'failed' } },
   ],
-])('corrects %s', async (_, exit, result, expected) => {
+])('reconciles the exit code with the test result for %s', async (_, exit, result, expected) => {
   const run = await execute(() => Promise.resolve(parseRun('', exit)), { read: () => result });
 
   expect(run).toEqual(expect.objectContaining(expected));
 });
 
-it('keeps the exit code of a process that ended by itself while the store was being read', async () => {
+it('keeps the exit code when the process exited by itself while Corral was still reading etcd', async () => {
   const readStoreSlowly: TestEnvironment['run'] = async ({ signal }) => {
     await once(signal!, 'abort');
     return parseRun('', { code: 1 });

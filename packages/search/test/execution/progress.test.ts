@@ -12,30 +12,33 @@ import {
 } from '../support/simulated-search.js';
 import type { SimulatedTest } from '../support/simulated-search.js';
 
-it.each([1, 3])('ends with the marks and the count of the report (%i jobs)', async (jobs) => {
-  const { result, progress } = await searchSuite(
-    {
-      a: surviving('Put a\nGet a'),
-      b: propagating('Put b'),
-      c: buggyLock,
-      d: buggyLock,
-      e: ({ fault }) => ({ requests: fault ? 'Get x' : 'Put e' }),
-      f: ({ fault }) => ({ requests: 'Put f', result: fault ? { status: 'skipped' } : {} }),
-    },
-    { jobs },
-  );
+it.each([1, 3])(
+  'prints the same status symbols and fault count as the final report, with %i parallel jobs',
+  async (jobs) => {
+    const { result, progress } = await searchSuite(
+      {
+        a: surviving('Put a\nGet a'),
+        b: propagating('Put b'),
+        c: buggyLock,
+        d: buggyLock,
+        e: ({ fault }) => ({ requests: fault ? 'Get x' : 'Put e' }),
+        f: ({ fault }) => ({ requests: 'Put f', result: fault ? { status: 'skipped' } : {} }),
+      },
+      { jobs },
+    );
 
-  const lines = progress.trimEnd().split('\n');
-  const reported = listTriedRows(result).flatMap(({ mark, outcomes }) =>
-    outcomes.map((outcome) => ({ mark, title: formatTitle(outcome) })),
-  );
-  for (const { mark, title } of reported)
-    expect(lines.findLast((line) => line.includes(title))).toContain(`${mark} ${title}`);
-  expect([reported.length, result.coverage?.tried]).toEqual([7, 7]);
-  expect(lines.at(-1)).toContain('faults: 7 tried, 0 left');
-});
+    const lines = progress.trimEnd().split('\n');
+    const reported = listTriedRows(result).flatMap(({ mark, outcomes }) =>
+      outcomes.map((outcome) => ({ mark, title: formatTitle(outcome) })),
+    );
+    for (const { mark, title } of reported)
+      expect(lines.findLast((line) => line.includes(title))).toContain(`${mark} ${title}`);
+    expect([reported.length, result.coverage?.tried]).toEqual([7, 7]);
+    expect(lines.at(-1)).toContain('faults: 7 tried, 0 left');
+  },
+);
 
-it('says that a fault has the same cause as a confirmed finding', async () => {
+it('prints a note when a fault triggers the same bug as an earlier finding', async () => {
   const { progress } = await searchSuite({ a: buggyLock, b: buggyLock });
 
   expect(progress.match(/. \w: Txn.*(?= {3})/g)).toEqual([
@@ -45,7 +48,7 @@ it('says that a fault has the same cause as a confirmed finding', async () => {
   ]);
 });
 
-it('prints a fault whose urgent follow-up was interrupted', async () => {
+it('prints a fault as undecided when the search is interrupted during its rerun', async () => {
   const next = { purpose: 'repetition', isUrgent: true } as const;
   const check = () => ({ category: 'undecided', message: '', next }) as const;
 
@@ -60,7 +63,7 @@ it('prints a fault whose urgent follow-up was interrupted', async () => {
   expect(progress).toContain('Put a#1=refused, undecided   (faults: 1 tried, 0 left)');
 });
 
-it('counts a fault that was not injected, as the report does', async () => {
+it('counts a fault as tried even if it could not be injected, as the final report does', async () => {
   const only = [refusePut('a'), refusePut('gone')];
 
   const { result, progress } = await searchSuite({ a: surviving('Put a') }, { only });
@@ -69,15 +72,18 @@ it('counts a fault that was not injected, as the report does', async () => {
   expect(renderFindings(result, [])).toContain('2 faults tried:');
 });
 
-it('marks a run to review as a duplicate if the report lists it under a finding', async () => {
-  const swallow =
+it('marks a suspicious run as a duplicate when a confirmed finding has the same cause', async () => {
+  const createErrorSwallowingTest =
     (mayIgnoreErrors: boolean): SimulatedTest =>
     ({ fault }) => ({
       requests: `Get users/${mayIgnoreErrors} -> found`,
       failure: fault && { message: 'no user', file: 'a.js', line: 1, mayIgnoreErrors },
     });
 
-  const { result, progress } = await searchSuite({ a: swallow(false), b: swallow(true) });
+  const { result, progress } = await searchSuite({
+    a: createErrorSwallowingTest(false),
+    b: createErrorSwallowingTest(true),
+  });
 
   expect(result.toReview).toEqual([]);
   expect(

@@ -1,4 +1,4 @@
-// Tests parallel jobs, and test environments that fail.
+// Tests how runs are spread over parallel jobs, and what happens when a test environment fails.
 import { describe, expect, it } from 'vitest';
 import { getVerdict, renderFindings } from '../../src/index.js';
 import { renderJunit } from '../support/runs.js';
@@ -22,8 +22,8 @@ function usingFixedPort(key: string): SimulatedTest {
       : { requests: `Put ${key}` };
 }
 
-describe('jobs', () => {
-  it('run in parallel, and try each fault once', async () => {
+describe('a fault search with several jobs', () => {
+  it('runs the tests in parallel, and tries each fault once', async () => {
     const tests = createTests(names, (key) => surviving(`Put ${key}\nGet ${key}`));
 
     const { result, faultedRuns, concurrencyMax } = await searchSuite(tests, { jobs: 4 });
@@ -31,7 +31,7 @@ describe('jobs', () => {
     expect([concurrencyMax, faultedRuns.length, result.survived.length]).toEqual([4, 12, 12]);
   });
 
-  it('run one at a time if a test collides with itself', async () => {
+  it('runs one job at a time when two copies of the same test cannot run concurrently', async () => {
     const { result, progress } = await searchSuite(createTests(names, usingFixedPort), { jobs: 4 });
 
     expect(progress).toMatch(
@@ -40,7 +40,7 @@ describe('jobs', () => {
     expect([result.survived.length, result.missed, listExclusions(result)]).toEqual([6, [], []]);
   });
 
-  it('pause for a later test that collides with others', async () => {
+  it('runs a test on its own when it fails while other tests are running', async () => {
     const tests = { ...independent, ...createTests('x y', usingFixedPort) };
 
     const { result, progress } = await searchSuite(tests, { jobs: 4 });
@@ -49,7 +49,7 @@ describe('jobs', () => {
     expect([result.survived.length, result.missed, listExclusions(result)]).toEqual([8, [], []]);
   });
 
-  it('run one at a time if the tests start their own servers', async () => {
+  it('runs one job at a time when the tests start their own servers', async () => {
     const overrides = { hasOwnServer: true };
     const tests = createTests(names, (key) => () => ({ requests: `Put ${key}`, overrides }));
 
@@ -59,10 +59,10 @@ describe('jobs', () => {
   });
 });
 
-describe('a test environment that fails', () => {
+describe('when the test environment of a job throws an error', () => {
   const error = new Error('no leader within 60 s');
 
-  it('leaves its fault to another job', async () => {
+  it('another job tries the fault instead', async () => {
     const z: SimulatedTest = ({ runNumber }) => {
       if (runNumber === 4) throw error;
       return { requests: 'Put z' };
@@ -74,7 +74,7 @@ describe('a test environment that fails', () => {
     expect(getVerdict(result)).toBe('untested');
   });
 
-  it('is an error in every format', async () => {
+  it('the text report and the JUnit report both show an error', async () => {
     const { result } = await searchCommand(
       ({ fault }) => {
         if (fault?.name === 'Put c') throw error;
@@ -87,7 +87,7 @@ describe('a test environment that fails', () => {
     expect(renderJunit(result)).toContain('tests="4" failures="0" skipped="1" errors="1"');
   });
 
-  it('makes the search throw if no fault has been tried', async () => {
+  it('the search rethrows the error if no fault has been tried yet', async () => {
     const search = searchCommand(() => {
       throw error;
     }, {});
