@@ -1,4 +1,5 @@
-// Which outcomes the entries of corral-try.json accept, in both versions of the file.
+// Tests corral-try.json, the file that lists known failures to ignore, in both of its format
+// versions.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +17,7 @@ function createFile(content?: string | Buffer): string {
   return file;
 }
 
-/** `test` is undefined for a run of the whole command. */
+/** Creates a failed outcome. Omit `test` if the whole command was run instead of a single test. */
 function createFailure(requests: string, failedTests: string, test?: string): ClassifiedOutcome {
   const output = failedTests
     .split(' ')
@@ -24,11 +25,11 @@ function createFailure(requests: string, failedTests: string, test?: string): Cl
   return createOutcome(parseRun(requests, { output, test }));
 }
 
-function accepts(file: string, outcome: ClassifiedOutcome): boolean {
+function isAcceptedBy(file: string, outcome: ClassifiedOutcome): boolean {
   return isAccepted(readAccepted(file), outcome);
 }
 
-it('accepts only the same fault in the same test, whatever the numbers in the request', () => {
+it('ignores a known failure only if test, fault and request match, treating numbers in keys as wildcards', () => {
   const file = createFile();
   const result = createFindings([createFailure('Put q/0 !answer-lost', 'TestQ', 'shop.TestQ')]);
 
@@ -38,10 +39,16 @@ it('accepts only the same fault in the same test, whatever the numbers in the re
     version: 2,
     faults: [{ test: 'shop.TestQ', request: 'Put q/*', fault: 'answer-lost' }],
   });
-  expect(accepts(file, createFailure('Put q/7 !answer-lost', 'TestQ', 'shop.TestQ'))).toBe(true);
-  expect(accepts(file, createFailure('Put q/0 !refused', 'TestQ', 'shop.TestQ'))).toBe(false);
-  expect(accepts(file, createFailure('Put q/0 !answer-lost', 'TestR', 'shop.TestR'))).toBe(false);
-  expect(accepts(file, createFailure('Put r/0 !answer-lost', 'TestQ', 'shop.TestQ'))).toBe(false);
+  expect(isAcceptedBy(file, createFailure('Put q/7 !answer-lost', 'TestQ', 'shop.TestQ'))).toBe(
+    true,
+  );
+  expect(isAcceptedBy(file, createFailure('Put q/0 !refused', 'TestQ', 'shop.TestQ'))).toBe(false);
+  expect(isAcceptedBy(file, createFailure('Put q/0 !answer-lost', 'TestR', 'shop.TestR'))).toBe(
+    false,
+  );
+  expect(isAcceptedBy(file, createFailure('Put r/0 !answer-lost', 'TestQ', 'shop.TestQ'))).toBe(
+    false,
+  );
 });
 
 it.each([
@@ -51,16 +58,16 @@ it.each([
   ['Put q/0 !refused', 'Test', false],
   ['Put q/0 !answer-lost', 'TestQ', false],
 ])(
-  'applies an entry for one test to a whole command with %s, in which %s failed: %s',
+  'decides whether an entry for TestQ covers a run of all tests with "%s" in which %s failed (expected: %s)',
   (requests, failedTests, expected) => {
     const faults = [{ test: 'shop.TestQ', request: 'Put q/*', fault: 'refused' }];
     const file = createFile(JSON.stringify({ version: 2, faults }));
 
-    expect(accepts(file, createFailure(requests, failedTests))).toBe(expected);
+    expect(isAcceptedBy(file, createFailure(requests, failedTests))).toBe(expected);
   },
 );
 
-describe('a file of version 1', () => {
+describe('a corral-try.json file in the old format (version 1)', () => {
   const accepted = ['Put a#3=no-leader', 'TestP, TestQ: write Put q/*'];
   const text = JSON.stringify({ version: 1, accepted });
 
@@ -80,30 +87,30 @@ describe('a file of version 1', () => {
       true,
     ],
     ['another test', createFailure('Put q/4 !refused', 'TestR', 'shop.TestR'), false],
-  ])('decides on %s', (_, outcome, expected) =>
-    expect(accepts(createFile(text), outcome)).toBe(expected),
+  ])('determines whether a failure is already known, given %s', (_, outcome, expected) =>
+    expect(isAcceptedBy(createFile(text), outcome)).toBe(expected),
   );
 
-  it('ignores a fault ID if another entry limits the request to certain tests', () => {
+  it('does not apply an entry to all tests when another entry limits the same request to specific tests', () => {
     const both = JSON.stringify({ version: 1, accepted: ['Put q/0#7=refused', ...accepted] });
 
     expect(
-      accepts(createFile(both), createFailure('Put q/0 !refused', 'TestR', 'shop.TestR')),
+      isAcceptedBy(createFile(both), createFailure('Put q/0 !refused', 'TestR', 'shop.TestR')),
     ).toBe(false);
   });
 
-  it('keeps its entries when others are added', () => {
+  it('keeps its old entries when new ones are added', () => {
     const file = createFile(text);
     const result = createFindings([createFailure('Put b !refused', 'TestB')]);
 
     writeAccepted(file, readAccepted(file), result);
 
     expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ version: 2, accepted });
-    expect(accepts(file, createFailure('Put q/4 !refused', 'TestQ', 'shop.TestQ'))).toBe(true);
-    expect(accepts(file, createFailure('Put b !refused', 'TestB'))).toBe(true);
+    expect(isAcceptedBy(file, createFailure('Put q/4 !refused', 'TestQ', 'shop.TestQ'))).toBe(true);
+    expect(isAcceptedBy(file, createFailure('Put b !refused', 'TestB'))).toBe(true);
   });
 
-  it('is read in UTF-16', () => {
+  it('can be read when it is encoded as UTF-16', () => {
     const file = createFile(Buffer.from(`\ufeff${text}`, 'utf16le'));
 
     expect([...readAccepted(file)]).toEqual(accepted);
@@ -116,7 +123,7 @@ it.each([
   ['{"version":1,"accepted":3}', '"accepted" is not a list'],
   ['{"version":2,"faults":[{"test":"a"}]}', '"faults" is not a list'],
   ['{"version":3}', 'needs a newer Corral'],
-])('rejects %s, and suggests remedies', (text, reason) => {
+])('rejects a file that contains %s, and suggests how to fix it', (text, reason) => {
   const file = createFile(text);
 
   expect(() => readAccepted(file)).toThrow(

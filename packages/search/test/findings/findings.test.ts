@@ -1,4 +1,5 @@
-// How outcomes are grouped into findings and runs to review, and which verdict they lead to.
+// Tests how the results of individual faults are grouped for the report, and which overall verdict
+// they produce.
 import { describe, expect, it } from 'vitest';
 import type { Category, Classification, ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { encodeEntry, toAcceptedFault } from '../../src/findings/accepted-entries.js';
@@ -8,7 +9,7 @@ import type { Coverage, Finding } from '../../src/findings/findings.js';
 import { explainVerdict, getVerdict } from '../../src/findings/verdict.js';
 import { createFindings, createOutcome, parseRun } from '../support/runs.js';
 
-function failAt(
+function createFailureAt(
   key: string,
   test: string,
   line: number,
@@ -19,7 +20,7 @@ function failAt(
   return createOutcome(run, classification);
 }
 
-function failWithOutput(request: string, ...lines: string[]): ClassifiedOutcome {
+function createFailureWithOutput(request: string, ...lines: string[]): ClassifiedOutcome {
   return createOutcome(parseRun(request, { output: lines.map((text) => ({ at: 0, text })) }));
 }
 
@@ -34,67 +35,71 @@ function listGroups(findings: readonly Finding[]): readonly string[] {
 const leakedLock = { evidence: 'leaked-lock', cause: 'leaked-lock locks/*' };
 const unconfirmed = { verdict: 'unclear', failed: 1, tries: 1 } as const;
 
-describe('grouping', () => {
-  it('merges the faults that fail the same assertion of one test', () => {
+describe('the grouping of failures into findings', () => {
+  it('merges failures of the same assertion in the same test', () => {
     const outcomes = [
-      failAt('a', 'A', 7),
-      failAt('b', 'A', 7),
-      failAt('c', 'A', 9),
-      failAt('d', 'B', 7),
+      createFailureAt('a', 'A', 7),
+      createFailureAt('b', 'A', 7),
+      createFailureAt('c', 'A', 9),
+      createFailureAt('d', 'B', 7),
     ];
 
     expect(listGroups(createFindings(outcomes).findings)).toEqual(['ab', 'c', 'd']);
   });
 
-  it('merges a cause across tests, with other findings on its assertions, and names its rule', () => {
+  it('merges failures from different tests when they share a cause or an assertion, and keeps the rule name', () => {
     const { findings } = createFindings([
-      failAt('c', 'B', 9),
-      failAt('a', 'A', 7, leakedLock),
-      failAt('b', 'B', 9, leakedLock),
+      createFailureAt('c', 'B', 9),
+      createFailureAt('a', 'A', 7, leakedLock),
+      createFailureAt('b', 'B', 9, leakedLock),
     ]);
 
     expect(listGroups(findings)).toEqual(['abc']);
     expect(findings[0]?.ranking.evidence).toBe('leaked-lock');
   });
 
-  it('adds a run to review to a confirmed finding with the same cause, but not the reverse', () => {
-    const finding = failAt('a', 'A', 7, leakedLock);
-    const toReview = failAt('b', 'A', 7, { ...leakedLock, rank: 'to-review' });
+  it('lets a confirmed finding absorb a suspicious run with the same cause, but not the other way around', () => {
+    const finding = createFailureAt('a', 'A', 7, leakedLock);
+    const toReview = createFailureAt('b', 'A', 7, { ...leakedLock, rank: 'to-review' });
 
     expect(haveSameCause(finding, toReview)).toBe(true);
     expect(haveSameCause(toReview, finding)).toBe(false);
   });
 
-  it('keeps a finding accepted if another test has a run to review with its cause', () => {
-    const finding = failAt('a', 'A', 7, leakedLock);
-    const toReview = failAt('b', 'B', 7, { ...leakedLock, rank: 'to-review' });
+  it('does not ask for a review of a suspicious run when the user has accepted a finding with the same cause', () => {
+    const finding = createFailureAt('a', 'A', 7, leakedLock);
+    const toReview = createFailureAt('b', 'B', 7, { ...leakedLock, rank: 'to-review' });
     const accepted = new Set([encodeEntry(toAcceptedFault(finding))]);
 
     expect(getVerdict(collectFindings([finding, toReview], accepted))).toBe('survived');
   });
 
-  it('separates the failures of a whole command at different lines', () => {
+  it("keeps failures separate when the command's output locates them at different lines", () => {
     const outcomes = [7, 9].map((line) =>
-      failWithOutput('a !refused', '[FAILED] Timed out', `In [It] at: /a_test.go:${line} @ 12:00`),
+      createFailureWithOutput(
+        'a !refused',
+        '[FAILED] Timed out',
+        `In [It] at: /a_test.go:${line} @ 12:00`,
+      ),
     );
 
     expect(createFindings(outcomes).findings).toHaveLength(2);
   });
 
-  it('merges the failures of a script by their message', () => {
+  it('merges failures without a source location when they print the same message', () => {
     const { findings } = createFindings([
-      failWithOutput('a !refused', 'Ann is lost'),
-      failWithOutput('b !refused', 'Ann is lost'),
-      failWithOutput('c !refused', 'Bob twice'),
+      createFailureWithOutput('a !refused', 'Ann is lost'),
+      createFailureWithOutput('b !refused', 'Ann is lost'),
+      createFailureWithOutput('c !refused', 'Bob twice'),
     ]);
 
     expect(listGroups(findings)).toEqual(['ab', 'c']);
   });
 
-  it('counts an unconfirmed outcome as part of a confirmed finding with the same cause', () => {
+  it('adds an unconfirmed failure to a confirmed finding with the same cause', () => {
     const result = createFindings([
-      { ...failAt('a', 'A', 7), ...unconfirmed },
-      failAt('b', 'A', 7),
+      { ...createFailureAt('a', 'A', 7), ...unconfirmed },
+      createFailureAt('b', 'A', 7),
     ]);
 
     expect(listGroups(result.findings)).toEqual(['ba']);
@@ -102,10 +107,10 @@ describe('grouping', () => {
   });
 });
 
-describe('runs to review', () => {
-  it('include an unconfirmed finding, whose message names its rule', () => {
+describe('the list of runs that need a manual review', () => {
+  it('includes an unconfirmed failure, with a message that names the matching rule', () => {
     const { findings, toReview } = createFindings([
-      { ...failAt('a', 'A', 7, leakedLock), ...unconfirmed },
+      { ...createFailureAt('a', 'A', 7, leakedLock), ...unconfirmed },
     ]);
 
     expect(findings).toEqual([]);
@@ -113,7 +118,7 @@ describe('runs to review', () => {
     expect(toReview[0]?.ranking.said).toContain('leaked-lock');
   });
 
-  it('include a suspicious passing run of a flaky test', () => {
+  it('includes a run that passed but looks suspicious, even if the test is flaky', () => {
     const run = parseRun('a !watch-ended');
     const counts = { ...unconfirmed, plainFailed: 2, shown: run };
 
@@ -122,9 +127,9 @@ describe('runs to review', () => {
     ).toHaveLength(1);
   });
 
-  it('are ranked by how specific their rule is, and then by how often they occur', () => {
+  it('lists the most specific rules first, and then the most frequent failures', () => {
     const review = (key: string, test: string, evidence: string): ClassifiedOutcome =>
-      failAt(key, test, 7, { rank: 'to-review', evidence });
+      createFailureAt(key, test, 7, { rank: 'to-review', evidence });
     const { toReview } = createFindings([
       review('a', 'A', 'unexplained'),
       review('b', 'B', 'timed-out'),
@@ -136,7 +141,7 @@ describe('runs to review', () => {
   });
 });
 
-describe('the verdict', () => {
+describe('the overall verdict of a fault search', () => {
   const classify = (rank: Category): ClassifiedOutcome =>
     createOutcome(parseRun('a !refused'), { rank });
   const survived = classify('survived');
@@ -154,18 +159,18 @@ describe('the verdict', () => {
     ['skipped', 'untested', 'No result: the test skipped itself after the fault'],
     ['to-review', 'untested', 'No findings, but 1 run to review'],
     ['finding', 'broken', '1 finding, caused by 1 of 1 fault'],
-  ])('for the category %s is %s', (category, verdict, headline) => {
+  ])('maps a single run of the category %s to the verdict %s', (category, verdict, headline) => {
     expect(explainVerdict(createFindings([classify(category)]))).toEqual({ verdict, headline });
   });
 
-  it('is untested if most faults have no result, or if all tests are flaky', () => {
+  it('is "untested" when most faults produced no result, or when the tests fail without a fault', () => {
     expect(getVerdict(createFindings([survived], { untried: [fault] }))).toBe('survived');
     expect(getVerdict(createFindings([survived], { untried: [fault, fault] }))).toBe('untested');
     expect(getVerdict(createFindings([]))).toBe('untested');
     expect(getVerdict(createFindings([survived], { failsAlone: true }))).toBe('untested');
   });
 
-  it('counts redundant faults and their tests as covered', () => {
+  it('treats a test as covered when its faults were skipped as redundant', () => {
     const counts = { tests: 4, faulted: 1, idle: 0, spentMs: 1, completeMs: 1 };
     const coverage: Coverage = {
       runner: 'go',
@@ -174,7 +179,7 @@ describe('the verdict', () => {
       unrun: ['A', 'B'],
       setAside: [],
     };
-    const judge = (redundant: number): string =>
+    const getVerdictFor = (redundant: number): string =>
       getVerdict(
         createFindings([survived], {
           redundant: [fault, fault],
@@ -182,6 +187,6 @@ describe('the verdict', () => {
         }),
       );
 
-    expect([judge(0), judge(1)]).toEqual(['untested', 'survived']);
+    expect([getVerdictFor(0), getVerdictFor(1)]).toEqual(['untested', 'survived']);
   });
 });
