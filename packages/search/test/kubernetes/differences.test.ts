@@ -1,5 +1,5 @@
-// Tests how a search finds harm that no assertion checks, by comparing the objects of a passed run
-// with those of its baseline runs.
+// Tests how Corral finds bugs that no assertion catches. When a test passes with a fault, Corral
+// compares the final Kubernetes objects with those of the runs without a fault.
 import { describe, expect, it } from 'vitest';
 import { toReportObject, renderFindings, getVerdict } from '../../src/index.js';
 import { renderPage } from '../support/runs.js';
@@ -8,7 +8,10 @@ import { listRules, searchOperator } from './scripted-search.js';
 
 const only = [{ name: 'create claim a', count: 1, kind: 'refused' }] as const;
 
-/** The fault hits the operator's first write, which it retries before it calls `reconcile`. */
+/**
+ * Runs a fault search in which the operator's first write is rejected. The operator retries the
+ * write and then calls `reconcile`.
+ */
 function searchPassingTest(reconcile: (run: ScriptedRun, isFaulted: boolean) => void) {
   const script = (run: ScriptedRun): void => {
     run.watch();
@@ -33,7 +36,7 @@ function writeInvoice(run: ScriptedRun, verb: 'create' | 'delete', number: numbe
   return run.write('operator', verb, `Invoice invoice-x${run.number}z${number}`, { metadata });
 }
 
-it('confirms a field with a different final value, and shows it as a diff in every report format', async () => {
+it('reports a field whose final value changes with the fault, and shows a diff in every report format', async () => {
   const { result, runs } = await searchWithStatus(
     { phase: 'Done' },
     { phase: 'Done', lastError: '<503>' },
@@ -73,7 +76,7 @@ it.each([
     { conditions: [ready('True'), { type: 'Degraded', status: 'True' }] },
   ],
   ['a number that is too small', { pods: 2 }, {}],
-])('reports a finding for %s', async (_, baseline, faulted) => {
+])('reports a bug when the final status differs in %s', async (_, baseline, faulted) => {
   expect(listRules((await searchWithStatus(baseline, faulted)).result)).toEqual({
     findings: ['changed-state'],
     toReview: [],
@@ -92,14 +95,14 @@ it.each([
     { conditions: [ready('True', { reason: 'Found' })] },
   ],
   ['a new condition that is false', {}, { conditions: [{ type: 'Degraded', status: 'False' }] }],
-])('marks a run for review if only %s differs', async (_, baseline, faulted) => {
+])('asks for a manual review when only %s differs', async (_, baseline, faulted) => {
   expect(listRules((await searchWithStatus(baseline, faulted)).result)).toEqual({
     findings: [],
     toReview: ['minor-change'],
   });
 });
 
-describe('objects', () => {
+describe('the comparison of Kubernetes objects with and without the fault', () => {
   it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
     [
       'reports an object that is left over',
@@ -112,7 +115,7 @@ describe('objects', () => {
       { findings: ['changed-state'] },
     ],
     [
-      'reports a duplicate even if it is deleted again',
+      'reports a duplicate object even if it is deleted again',
       (run, isFaulted) => {
         writeInvoice(run, 'create', 1);
         if (isFaulted) for (const verb of ['create', 'delete'] as const) writeInvoice(run, verb, 2);
@@ -120,7 +123,7 @@ describe('objects', () => {
       { findings: ['duplicate'] },
     ],
     [
-      'marks a recreated object for review',
+      'asks for a manual review of an object that is recreated',
       (run, isFaulted) => {
         writeInvoice(run, 'create', 1);
         if (!isFaulted) return;
@@ -137,7 +140,7 @@ describe('objects', () => {
     });
   });
 
-  it('never shows the data of a secret', async () => {
+  it('never prints the data of a Secret in a report', async () => {
     const { result } = await searchPassingTest((run, isFaulted) => {
       run.write('operator', 'create', 'Secret db', {
         data: { password: isFaulted ? 'b3RoZXI=' : 'c2VjcmV0' },
@@ -205,7 +208,7 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void]>([
     (run, isFaulted) =>
       (isFaulted || run.options.pause !== undefined) && writeInvoice(run, 'create', 1),
   ],
-])('ignores %s', async (_, reconcile) => {
+])('reports no bug for %s', async (_, reconcile) => {
   const { result } = await searchPassingTest(reconcile);
 
   expect([getVerdict(result), result.survived.length]).toEqual(['survived', 1]);
@@ -260,13 +263,13 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
     },
     { toReview: ['unexplained'] },
   ],
-])('does not ignore %s', async (_, reconcile, rules) => {
+])('reports a bug or asks for a manual review for %s', async (_, reconcile, rules) => {
   const { result } = await searchPassingTest(reconcile);
 
   expect(listRules(result)).toEqual({ findings: [], toReview: [], ...rules });
 });
 
-it('does not add a late operator to the finding of a stuck one', async () => {
+it('reports only the fault that leaves the operator stuck, not another one that merely delays it', async () => {
   const { result } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');
@@ -286,12 +289,13 @@ it('does not add a late operator to the finding of a stuck one', async () => {
   expect(result.survived.map(({ failure }) => failure.name)).toContain('create volume a');
 });
 
-it('does not count quiet time during which the test may have stopped its manager', async () => {
+it('does not report a stuck operator when the test may have shut the operator down', async () => {
   const script = (run: ScriptedRun): void => {
     run.watch();
     run.write('test', 'create', 'Order tea');
     const isFaulted = !run.write('operator', 'create', 'Claim a');
-    // The restart closes the watch, and the proxy delays the cleanup in vain for a new one.
+    // The simulated restart closes the watch. The proxy then delays the cleanup while it waits for
+    // a new watch, which never comes.
     if (isFaulted) run.changes.pop();
     run.closeWatch();
     run.cleanUp('Order tea', isFaulted ? 6_300 : 0);
@@ -302,7 +306,7 @@ it('does not count quiet time during which the test may have stopped its manager
   expect(listRules(result)).toEqual({ findings: [], toReview: [] });
 });
 
-it('confirms a difference only once, even if several faults cause it', async () => {
+it('does not repeat the confirmation runs when a second fault causes the same difference', async () => {
   const { result, runs } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');

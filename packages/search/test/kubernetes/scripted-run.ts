@@ -1,4 +1,5 @@
-// Simulates one run of an operator's test. A script decides what happens, given the run's fault and pause.
+// Simulates one run of a Kubernetes operator's test. A script decides which requests are sent, and
+// can react to the injected fault and to a pause of the test.
 import { applyVocabulary } from '@corral/witness';
 import type { KubernetesRequestRecord, ObjectChange } from '@corral/witness/kubernetes';
 import type { Phase, TestFailure, TestResult } from '../../src/runners/runner.js';
@@ -13,23 +14,26 @@ export type Script = (run: ScriptedRun) => void;
 
 export const injectedError =
   'the server is currently unable to handle the request (injected by corral)';
-/** The line with which controller-runtime logs the injected error. */
+/** The log line that controller-runtime prints for the injected error. */
 export const reconcilerErrorLine = `E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${injectedError}"`;
 
 const changeTypes = { create: 'created', update: 'changed', delete: 'deleted' } as const;
 
-/** Records a run step by step. Each step takes 10 ms. */
+/** Records the steps of a simulated run. Each step advances the clock by 10 ms. */
 export class ScriptedRun {
   readonly options: RunOptions;
-  /** The position of this run in its search, starting at 1. */
+  /** The sequence number of this run within the search, starting at 1. */
   readonly number: number;
   readonly requests: KubernetesRequestRecord[] = [];
   readonly changes: ObjectChange[] = [];
   readonly output: string[] = [];
-  /** Whether requests are labeled with their sender and phase, as they are with Ginkgo. */
+  /**
+   * Whether each request records who sent it and in which test phase. Real runs have this
+   * information with Ginkgo.
+   */
   isInspected = true;
   hasOperatorProcess = false;
-  /** The time of all lines in `output`. */
+  /** The timestamp that every line in `output` gets. */
   outputAt = 0;
   now = 0;
   failure: TestFailure | undefined;
@@ -50,12 +54,15 @@ export class ScriptedRun {
     });
   }
 
-  /** Closes the watch, which must have been the first request. */
+  /** Marks the operator's watch as closed. The watch must be the first recorded request. */
   closeWatch(endedAt = this.now): void {
     this.requests[0] = { ...this.requests[0]!, endedAt };
   }
 
-  /** Returns false if the fault hit this write. `object` has the form `Kind name`. */
+  /**
+   * Records a write to `object`, which has the form `Kind name`. Returns false if the fault was
+   * injected into this write.
+   */
   write(sender: Sender, verb: WriteVerb, object: string, body: ObjectBody = {}): boolean {
     const [kind = '', name = ''] = object.split(' ');
     const isGenerated = body.metadata !== undefined && 'generateName' in body.metadata;
@@ -76,7 +83,10 @@ export class ScriptedRun {
     return faultKind === undefined;
   }
 
-  /** Simulates the test's final read. If the run has a pause, `duringPause` is called first. */
+  /**
+   * Simulates the test's final read, which is where Corral can pause the test. If this run has a
+   * pause, calls `duringPause` and advances the clock.
+   */
   read(duringPause?: () => void): void {
     const { pause } = this.options;
     if (pause === undefined) return;
@@ -89,7 +99,10 @@ export class ScriptedRun {
     this.failure = { kind: 'assertion', message, file: 'order_test.go', line, at };
   }
 
-  /** The proxy delays the cleanup by `delayMs`, until the operator is quiet. */
+  /**
+   * Simulates the test's cleanup, which deletes `object`. `delayMs` is how long the proxy delays
+   * that delete while it waits for the operator to become idle.
+   */
   cleanUp(object: string, delayMs = 300): void {
     this.#phase = 'clean-up';
     this.#phases.push({ phase: 'clean-up', at: (this.now += 10) });
@@ -106,7 +119,9 @@ export class ScriptedRun {
     };
   }
 
-  /** Returns the run as a test environment reports it, without the runner's result. */
+  /**
+   * Converts the recording to a `TestRun`. Like a real test environment, it leaves `result` unset.
+   */
   toTestRun(): TestRun {
     return {
       protocol: 'kubernetes',

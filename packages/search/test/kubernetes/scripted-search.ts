@@ -1,4 +1,4 @@
-// Runs a whole search in which every run is simulated by a script.
+// Runs a complete fault search without a cluster, by simulating each test run with a script.
 import type { SearchOptions } from '../../src/execution/options.js';
 import { runSearch } from '../../src/index.js';
 import type { Findings, Protocol, RunOptions, TestRun } from '../../src/index.js';
@@ -9,14 +9,17 @@ import { ScriptedRun } from './scripted-run.js';
 import type { Script } from './scripted-run.js';
 
 export type ScriptedSearchOptions = Partial<SearchOptions> & {
-  /** The kinds of faults to try. They are only injected into writes. */
+  /** The kinds of faults to try. Faults are injected only into write requests. */
   readonly kinds?: readonly string[];
   readonly tests?: readonly string[];
 };
 
 export type ScriptedSearchResult = {
   readonly result: Findings;
-  /** For each run, its fault or `baseline`, followed by the length of its pause. */
+  /**
+   * One entry per run: the fault ID (or `baseline`), followed by the length of the pause if there
+   * was one.
+   */
   readonly runs: readonly string[];
   readonly progress: string;
 };
@@ -61,7 +64,10 @@ export async function searchOperator(
   return { result, runs, progress };
 }
 
-/** Returns the rule of each finding and of each run to review. */
+/**
+ * Returns the names of the rules that matched, separately for findings and for runs that need a
+ * review.
+ */
 export function listRules({ findings, toReview }: Findings): object {
   const getRule = ({ ranking }: Findings['findings'][number]): string => ranking.evidence;
   return { findings: findings.map(getRule), toReview: toReview.map(getRule) };

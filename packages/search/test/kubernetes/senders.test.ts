@@ -1,12 +1,15 @@
-// Tests how a search attributes requests when the test and the operator share one client, and the
-// test's process cannot be inspected.
+// Tests how Corral decides whether the test or the operator sent a request, when both use the same
+// client and no stack traces are available.
 import { expect, it } from 'vitest';
 import { toReportObject, renderFindings, getVerdict } from '../../src/index.js';
 import { injectedError, reconcilerErrorLine } from './scripted-run.js';
 import type { ScriptedRun } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
 
-/** Searches a test with a single write. Only `onError` can reveal who sent it. */
+/**
+ * Runs a fault search on a test with a single write. What `onError` does after that write fails is
+ * the only clue to who sent it.
+ */
 function searchSingleWrite(onError: (run: ScriptedRun) => void, options = {}) {
   const script = (run: ScriptedRun): void => {
     run.isInspected = false;
@@ -27,14 +30,17 @@ it.each([
     'slf4j',
     `[pool-1-thread-2] ERROR ReconciliationDispatcher - Error during event processing: ${injectedError}`,
   ],
-])('attributes a request to the operator that logs its error with %s', async (_, line) => {
-  const { result } = await searchSingleWrite((run) => {
-    run.output.push(line);
-    retry(run);
-  });
+])(
+  'identifies the operator as the sender when it logs the injected error with %s',
+  async (_, line) => {
+    const { result } = await searchSingleWrite((run) => {
+      run.output.push(line);
+      retry(run);
+    });
 
-  expect([getVerdict(result), result.survived.length]).toEqual(['survived', 1]);
-});
+    expect([getVerdict(result), result.survived.length]).toEqual(['survived', 1]);
+  },
+);
 
 it.each<[string, (run: ScriptedRun) => void]>([
   ['a retry, as in Eventually or by fabric8', retry],
@@ -54,7 +60,7 @@ it.each<[string, (run: ScriptedRun) => void]>([
       retry(run);
     },
   ],
-])('counts a passing run as unattributed instead of survived after %s', async (_, onError) => {
+])('reports the sender of the request as unknown when the only clue is %s', async (_, onError) => {
   const { result } = await searchSingleWrite(onError);
 
   expect(toReportObject(result, [])).toMatchObject({
@@ -69,7 +75,7 @@ it.each<[string, (run: ScriptedRun) => void]>([
 });
 
 it.each([{}, { isStrict: true }])(
-  'marks a failed run for review if the error appears nowhere, with options %j',
+  'asks for a manual review when the test fails and nobody reports the injected error (options: %j)',
   async (options) => {
     const { result } = await searchSingleWrite((run) => {
       run.now += 40_000;
@@ -81,7 +87,7 @@ it.each([{}, { isStrict: true }])(
   },
 );
 
-it('injects no more faults into a request once the test has failed with its error', async () => {
+it('injects no more faults into a request once it is known to come from the test code', async () => {
   const { result, runs } = await searchOperator(
     (run) => {
       run.isInspected = false;
@@ -105,7 +111,7 @@ it('injects no more faults into a request once the test has failed with its erro
   expect(result.ofTest).toHaveLength(2);
 });
 
-it('reports too little coverage if most faults hit requests from the test', async () => {
+it('reports too little coverage when most faults hit the test instead of the operator', async () => {
   const { result } = await searchOperator((run) => {
     run.isInspected = false;
     run.watch();
@@ -122,7 +128,7 @@ it('reports too little coverage if most faults hit requests from the test', asyn
   );
 });
 
-it('reports a finding from the same run that reveals the sender', async () => {
+it('reports a bug when the operator logs the injected error and the test then fails', async () => {
   const { result } = await searchSingleWrite((run) => {
     run.output.push(reconcilerErrorLine);
     run.now += 40_000;
@@ -132,7 +138,7 @@ it('reports a finding from the same run that reveals the sender', async () => {
   expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('judges a selected fault no matter who sends its request', async () => {
+it('reports a failure for a fault selected with --only, regardless of who sent the request', async () => {
   const only = [{ name: 'create pod web', count: 1, kind: 'refused' }];
 
   const { result } = await searchSingleWrite((run) => run.fail(injectedError), { only });
@@ -140,7 +146,7 @@ it('judges a selected fault no matter who sends its request', async () => {
   expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
 });
 
-it('tries a rejection to identify the sender of a request whose response was lost', async () => {
+it('follows a lost response with a rejection of the same request, to find out who sent it', async () => {
   const script = (run: ScriptedRun): void => {
     run.isInspected = false;
     run.watch();

@@ -1,5 +1,5 @@
-// Tests what a search learns about a suite: whether its runs can share an API server and a machine,
-// and where its time is best spent.
+// Tests how Corral adapts to a test suite: whether runs can reuse an API server, whether they can
+// run in parallel, and how the time is divided among them.
 import { expect, it } from 'vitest';
 import { getVerdict } from '../../src/index.js';
 import type { ScriptedRun } from './scripted-run.js';
@@ -16,22 +16,25 @@ function runRobustOperator(run: ScriptedRun): void {
 it.each([
   ['from the first run on', 1],
   ['from the second run on', 2],
-])('gives each run a new server if a test fails on a reused one %s', async (_, firstFailing) => {
-  const { result, progress } = await searchOperator((run) => {
-    runRobustOperator(run);
-    if (run.options.needsNewServer !== true && run.number >= firstFailing)
-      run.fail('already exists');
-  });
+])(
+  'starts a new API server for each run when a test fails on a reused server %s',
+  async (_, firstFailing) => {
+    const { result, progress } = await searchOperator((run) => {
+      runRobustOperator(run);
+      if (run.options.needsNewServer !== true && run.number >= firstFailing)
+        run.fail('already exists');
+    });
 
-  expect(progress).toContain('orders fails on a reused server');
-  expect([getVerdict(result), result.survived.length, result.coverage?.setAside]).toEqual([
-    'survived',
-    3,
-    [],
-  ]);
-});
+    expect(progress).toContain('orders fails on a reused server');
+    expect([getVerdict(result), result.survived.length, result.coverage?.setAside]).toEqual([
+      'survived',
+      3,
+      [],
+    ]);
+  },
+);
 
-it('keeps reusing the server after a single flaky run', async () => {
+it('keeps reusing the API server when a test fails only once', async () => {
   const newServerRequests: unknown[] = [];
 
   await searchOperator((run) => {
@@ -43,7 +46,7 @@ it('keeps reusing the server after a single flaky run', async () => {
   expect(new Set(newServerRequests)).toEqual(new Set([false]));
 });
 
-it('runs one job at a time if the manager listens on a fixed port, and says why', async () => {
+it('runs one job at a time and explains why when the operator listens on a fixed port', async () => {
   const getProgress = async (fixedPorts: readonly number[]): Promise<string> => {
     const script = (run: ScriptedRun): void => {
       run.overrides = { fixedPorts };
@@ -59,7 +62,7 @@ it('runs one job at a time if the manager listens on a fixed port, and says why'
   expect(free).toContain('jobs in parallel');
 });
 
-it('spends most runs on faults, even while tests wait for their baselines', async () => {
+it('spends most early runs on faults, even though many tests have not been run at all yet', async () => {
   const script = (run: ScriptedRun): void => {
     run.now = 10_000;
     run.watch();
@@ -76,7 +79,7 @@ it('spends most runs on faults, even while tests wait for their baselines', asyn
   expect(faults.length).toBeGreaterThan(9);
 });
 
-it('reports a difference as inconclusive if the search ends before it recurs', async () => {
+it('reports a changed object as inconclusive when the search is aborted before reproducing it', async () => {
   const controller = new AbortController();
   const script = (run: ScriptedRun): void => {
     run.watch();

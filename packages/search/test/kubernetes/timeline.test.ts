@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { findCheckTime } from '../../src/kubernetes/analysis/timeline.js';
 import { ScriptedRun } from './scripted-run.js';
 
-describe('findCheckTime, if the runner reports a cleanup phase', () => {
+describe('findCheckTime, which finds the moment at which the cleanup of a test starts', () => {
   it.each([
-    ['the last deletes of the body', false, 'delete', 'Order a'],
-    ['the cleanup if the body ends with another write', false, 'update', 'Order b'],
-    ["the cleanup if the requests carry Ginkgo's phase", true, 'delete', 'Order b'],
-  ] as const)('is the start of %s', (_, isInspected, lastVerb, expected) => {
+    ['the deletes at the end of the test body', false, 'delete', 'Order a'],
+    ['the cleanup phase when the test body does not end with a delete', false, 'update', 'Order b'],
+    ['the cleanup phase when Ginkgo reports the phase of each request', true, 'delete', 'Order b'],
+  ] as const)('returns the start of %s', (_, isInspected, lastVerb, expected) => {
     const scripted = new ScriptedRun({}, 1);
     Object.assign(scripted, { isInspected, hasOperatorProcess: true });
     scripted.watch();

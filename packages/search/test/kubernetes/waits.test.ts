@@ -1,11 +1,14 @@
-// Tests that a search reports a failed test as a finding only if more time would not have helped the
-// operator.
+// Tests that Corral reports a failed test as a bug only if giving the operator more time would not
+// have helped.
 import { expect, it } from 'vitest';
 import { renderFindings, getVerdict } from '../../src/index.js';
 import type { ScriptedRun } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
 
-/** The fault hits the operator's only write. If the test is paused, the operator calls `recover`. */
+/**
+ * Simulates a test in which the fault hits the operator's only write. If Corral pauses the test,
+ * the operator has time to call `recover`.
+ */
 function runOrderTest(run: ScriptedRun, recover?: () => void, timeoutMs = 0): void {
   run.watch();
   run.write('test', 'create', 'Order tea');
@@ -24,7 +27,7 @@ function completeOrder(run: ScriptedRun): void {
   run.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
 }
 
-it('reports a finding if the operator stays stuck while the test is paused', async () => {
+it('reports a bug when the operator stays stuck even though the test is paused to give it time', async () => {
   const { result, runs } = await searchOperator((run) => {
     runOrderTest(run);
     run.cleanUp('Order tea');
@@ -41,7 +44,7 @@ it('reports a finding if the operator stays stuck while the test is paused', asy
   );
 });
 
-it('marks a run for review if the test passes with a pause', async () => {
+it('asks for a manual review when the failed test passes once the operator gets more time', async () => {
   const { result } = await searchOperator((run) => runOrderTest(run, () => completeOrder(run)));
 
   expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
@@ -49,7 +52,7 @@ it('marks a run for review if the test passes with a pause', async () => {
   expect(getVerdict(result)).toBe('untested');
 });
 
-it('marks a run for review if the operator finishes after the test has given up', async () => {
+it('asks for a manual review when the operator finishes its work after the test has failed', async () => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run);
     if (run.failure !== undefined) completeOrder(run);
@@ -60,7 +63,7 @@ it('marks a run for review if the operator finishes after the test has given up'
   expect(result.toReview[0]?.ranking.said).toContain('still changing 10 ms later');
 });
 
-it('marks a run for review if the test cannot be paused', async () => {
+it('asks for a manual review when the failed test cannot be paused to give the operator more time', async () => {
   const { result } = await searchOperator((run) => {
     run.read = () => undefined;
     runOrderTest(run);
@@ -69,14 +72,14 @@ it('marks a run for review if the test cannot be paused', async () => {
   expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('does not pause a test that waits long enough by itself', async () => {
+it('does not pause a test that already waits long enough for the operator', async () => {
   const { result, runs } = await searchOperator((run) => runOrderTest(run, undefined, 40_000));
 
   expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
   expect(runs.join()).not.toContain('ms');
 });
 
-it('marks a run for review if the objects end up as usual and the test checks something else', async () => {
+it('asks for a manual review when the test fails although all objects end up correct', async () => {
   const { result } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');
@@ -91,7 +94,7 @@ it('marks a run for review if the objects end up as usual and the test checks so
   expect(listRules(result)).toEqual({ findings: [], toReview: ['unexplained'] });
 });
 
-it('reports every failed test as a finding with --strict', async () => {
+it('reports a failed test as a bug with --strict, even if more time would have helped', async () => {
   const { result } = await searchOperator((run) => runOrderTest(run, () => completeOrder(run)), {
     isStrict: true,
   });
@@ -99,7 +102,7 @@ it('reports every failed test as a finding with --strict', async () => {
   expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
 });
 
-it('compares with the end of a test whose last step is a delete, if the operator has its own process', async () => {
+it('reports a leftover object when the last step of the test is a delete that the operator should follow up', async () => {
   const { result } = await searchOperator((run) => {
     Object.assign(run, { isInspected: false, hasOperatorProcess: true });
     run.watch();
@@ -116,7 +119,7 @@ it('compares with the end of a test whose last step is a delete, if the operator
   ]);
 });
 
-it('waits for a long requeue if the operator has not retried', async () => {
+it('pauses the test for over 30 s when the operator has not retried, to allow for a slow requeue', async () => {
   const { result } = await searchOperator((run) => {
     const isLong = (run.options.pause?.quietMs ?? 0) > 30_000;
     runOrderTest(run, isLong ? () => completeOrder(run) : undefined, 10_000);
@@ -125,7 +128,7 @@ it('waits for a long requeue if the operator has not retried', async () => {
   expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('marks a run for review if the pause alone fails the test, which expects a transient state', async () => {
+it('asks for a manual review when pausing breaks the test because it expects a transient state', async () => {
   const { result } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');
@@ -141,7 +144,7 @@ it('marks a run for review if the pause alone fails the test, which expects a tr
   expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('marks a run for review if the operator keeps failing with an error that the test provokes', async () => {
+it('asks for a manual review when the operator keeps logging an error that also occurs without the fault', async () => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run, undefined, 40_000);
     run.outputAt = run.failure === undefined ? 0 : 20_000;
@@ -151,7 +154,7 @@ it('marks a run for review if the operator keeps failing with an error that the 
   expect(listRules(result)).toEqual({ findings: [], toReview: ['unexplained'] });
 });
 
-it('reports a finding if the operator stops at the error', async () => {
+it('reports a crash when the operator shuts down after the injected error', async () => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run, undefined, 10_000);
     if (run.failure !== undefined) run.closeWatch(50);
@@ -163,7 +166,7 @@ it('reports a finding if the operator stops at the error', async () => {
 it.each([
   ['a run that hung and was stopped', { isHung: true }],
   ['a test that can no longer be inspected', {}],
-])("does not mistake the cleanup of %s for the operator's late work", async (_, overrides) => {
+])('does not mistake the cleanup of %s for delayed work by the operator', async (_, overrides) => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run, undefined, 40_000);
     if (run.failure !== undefined) Object.assign(run, { overrides, isInspected: false });
@@ -173,7 +176,7 @@ it.each([
   expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('keeps a finding if the pause fails only the cleanup of the baseline run', async () => {
+it('still reports the bug when pausing the test without a fault breaks only its cleanup', async () => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run);
     if (run.failure !== undefined || run.options.pause === undefined) return;
@@ -183,7 +186,7 @@ it('keeps a finding if the pause fails only the cleanup of the baseline run', as
   expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('compares with the end of the baseline runs if one of their steps is optional', async () => {
+it('still reports the bug when one run without the fault makes an extra write', async () => {
   const { result } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');

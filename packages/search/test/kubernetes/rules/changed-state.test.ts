@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { changedState, minorChange } from '../../../src/kubernetes/rules/changed-state.js';
 import { createEvidence, recordBaseline, recordFaulted, statusOperator } from './evidence.js';
 
-describe('minorChange', () => {
-  it('matches a counter that has grown', () => {
+describe('the minorChange rule, which detects differences in the final objects that may be harmless', () => {
+  it('asks for a manual review when only a counter is higher with the fault', () => {
     const evidence = createEvidence(statusOperator({ attempts: 1 }, { attempts: 2 }));
 
     expect(minorChange.check(evidence)).toMatchObject({
@@ -13,23 +13,23 @@ describe('minorChange', () => {
     });
   });
 
-  it('does not match if another field differs too', () => {
+  it('does not match when another field differs too', () => {
     const script = statusOperator({ attempts: 1, phase: 'Done' }, { attempts: 2, phase: 'Failed' });
 
     expect(minorChange.check(createEvidence(script))).toBeUndefined();
   });
 });
 
-describe('changedState', () => {
+describe('the changedState rule, which detects a fault that changes the final state of the objects', () => {
   const script = statusOperator({ phase: 'Done' }, { phase: 'Failed' });
 
-  it('urgently asks for three baseline runs, to learn what varies between runs', () => {
+  it('requests another run without the fault when it has too few to know which fields vary', () => {
     const evidence = createEvidence(script, { baselines: [recordBaseline(script)] });
 
     expect(changedState.check(evidence)?.next).toEqual({ purpose: 'control', isUrgent: true });
   });
 
-  it('urgently asks for a short pause if the objects had not settled', () => {
+  it('requests a rerun with a short pause when the test ended before the objects had settled', () => {
     const run = recordFaulted((scripted) => {
       const cleanUp = scripted.cleanUp.bind(scripted);
       scripted.cleanUp = (object) => cleanUp(object, 0);
@@ -43,7 +43,7 @@ describe('changedState', () => {
     });
   });
 
-  it('confirms a difference with a paused baseline run, a quick repetition and a paused one', () => {
+  it('reports a bug after three more runs: paused without the fault, unpaused with it, and paused with it', () => {
     const initial = createEvidence(script);
     const controlled = {
       ...initial,
@@ -70,19 +70,19 @@ describe('changedState', () => {
     });
   });
 
-  it('does not claim that the operator is stuck before it has had time to recover', () => {
+  it('does not claim that the operator is stuck until the operator has had time to recover', () => {
     expect(changedState.check(createEvidence(script))?.message).toBe(
       'The final state of the objects differed.',
     );
   });
 
-  it('ignores a difference that disappears after a pause', () => {
+  it('ignores a difference that disappears when the test is paused to give the operator more time', () => {
     const repetitions = [recordFaulted(statusOperator({}, { phase: 'Done' }), 6_000)];
 
     expect(changedState.check(createEvidence(script, { repetitions }))).toBeUndefined();
   });
 
-  it('does not match if the objects are the same', () => {
+  it('does not match when the objects are the same with and without the fault', () => {
     expect(changedState.check(createEvidence(statusOperator({}, {})))).toBeUndefined();
   });
 });

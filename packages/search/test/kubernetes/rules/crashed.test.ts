@@ -16,7 +16,7 @@ function panicsIn(...frames: string[]): Script {
   };
 }
 
-it('reports a panic in the operator', () => {
+it('reports a crash when the operator panics', () => {
   const script = panicsIn('shop.(*Reconciler).Reconcile()', '\t/src/controller.go:12 +0x1d');
 
   expect(crashed.check(createEvidence(script))).toEqual({
@@ -26,23 +26,23 @@ it('reports a panic in the operator', () => {
   });
 });
 
-it('ignores a panic in the test code', () => {
+it('reports no crash when the panic is in the test code', () => {
   const script = panicsIn('shop.TestOrder()', '\t/src/order_test.go:12 +0x1d', 'testing.tRunner()');
 
   expect(crashed.check(createEvidence(script))).toBeUndefined();
 });
 
-it('reports an operator that closes its watches long before the test fails', () => {
+it('reports a crash when the operator closes its watches long before the test fails', () => {
   expect(crashed.check(createEvidence(stopsAtError))?.message).toMatch(/^The operator stopped/);
 });
 
-it('ignores closed watches if the fault closes them', () => {
+it('reports no crash when the injected fault itself closes the watches', () => {
   const run = record(stopsAtError, { failure: { ...fault, kind: 'restarted' } });
 
   expect(crashed.check(createEvidence(stopsAtError, { run }))).toBeUndefined();
 });
 
-it('ignores closed watches if a baseline run closes them too', () => {
+it('reports no crash when the operator also closes its watches without a fault', () => {
   const baseline = recordBaseline((run) => {
     stuckOperator()(run);
     run.closeWatch();

@@ -19,8 +19,8 @@ function createsSecondInvoice({ fails = false, deletesFirst = false }): Script {
 describe.each([
   { test: 'failed', rule: duplicateInFailedRun, fails: true, next: undefined },
   { test: 'passed', rule: duplicateInPassedRun, fails: false, next: { purpose: 'repetition' } },
-])('if the test $test', ({ rule, fails, next }) => {
-  it('reports two objects that exist at once, and asks for no pause', () => {
+])('the rule that detects duplicate objects in a test that $test', ({ rule, fails, next }) => {
+  it('reports a bug without pausing the test when both copies exist at the same time', () => {
     const diagnosis = rule.check(createEvidence(createsSecondInvoice({ fails })));
 
     expect(diagnosis?.category).toBe('finding');
@@ -28,13 +28,13 @@ describe.each([
     expect(diagnosis?.next).toEqual(next);
   });
 
-  it('ignores an object that was deleted and recreated', () => {
+  it('ignores an object that was deleted before it was created again', () => {
     const script = createsSecondInvoice({ fails, deletesFirst: true });
 
     expect(rule.check(createEvidence(script))).toBeUndefined();
   });
 
-  it('leaves the opposite test result to the other rule', () => {
+  it('does not match when the test has the opposite result, which a separate rule handles', () => {
     expect(rule.check(createEvidence(createsSecondInvoice({ fails: !fails })))).toBeUndefined();
   });
 });

@@ -1,4 +1,4 @@
-// Builds the evidence for a rule from scripted runs.
+// Builds the input of a classification rule (its `Evidence`) from scripted test runs.
 import type { RequestFault } from '@corral/witness';
 import type { Evidence } from '../../../src/classifier/rule.js';
 import type { RunOptions } from '../../../src/runs/test-environment.js';
@@ -14,7 +14,10 @@ export function record(script: Script, options: RunOptions = {}): TestRun {
   return { ...scripted.toTestRun(), result: scripted.getResult(), pause: options.pause };
 }
 
-/** Records a run without the fault. With `pauseMs`, the test is paused after its only write. */
+/**
+ * Records a run without the fault. If `pauseMs` is given, the test is paused for that long after it
+ * creates its order.
+ */
 export function recordBaseline(script: Script, pauseMs?: number): TestRun {
   return record(script, { pause: toPause(pauseMs) });
 }
@@ -23,7 +26,9 @@ export function recordFaulted(script: Script, pauseMs?: number): TestRun {
   return record(script, { failure: fault, pause: toPause(pauseMs) });
 }
 
-/** By default, the evidence has one faulted run and three baseline runs of `script`. */
+/**
+ * Runs `script` once with the fault and three times without it, and returns these runs as evidence.
+ */
 export function createEvidence(script: Script, overrides: Partial<Evidence> = {}): Evidence {
   return {
     run: recordFaulted(script),
@@ -36,14 +41,20 @@ export function createEvidence(script: Script, overrides: Partial<Evidence> = {}
   };
 }
 
-/** Starts a test that creates an order. Returns whether the operator could create its claim. */
+/**
+ * Simulates the start of a test: the test creates an Order, and the operator tries to create a
+ * Claim for it. Returns false if the fault hit the operator's write.
+ */
 export function startOrder(run: ScriptedRun): boolean {
   run.watch();
   run.write('test', 'create', 'Order tea');
   return run.write('operator', 'create', 'Claim a');
 }
 
-/** The operator never retries, and the test fails after `timeoutMs`. */
+/**
+ * Returns a script for an operator that never retries its failed write, so that the test fails
+ * after `timeoutMs`.
+ */
 export function stuckOperator(timeoutMs = 0): Script {
   return (run) => {
     const hasClaim = startOrder(run);
@@ -54,7 +65,10 @@ export function stuckOperator(timeoutMs = 0): Script {
   };
 }
 
-/** The operator retries and then calls `reconcile`. The test passes unless `reconcile` fails it. */
+/**
+ * Returns a script for an operator that retries its failed write and then calls `reconcile`. The
+ * simulated test passes, unless `reconcile` calls `run.fail()`.
+ */
 export function retryingOperator(
   reconcile: (run: ScriptedRun, isFaulted: boolean) => void,
 ): Script {
@@ -67,7 +81,10 @@ export function retryingOperator(
   };
 }
 
-/** The test passes, and the order's final status depends on whether the fault was injected. */
+/**
+ * Returns a script for a passing test. The final status of the Order is `faulted` if the fault was
+ * injected, and `baseline` otherwise.
+ */
 export function statusOperator(baseline: object, faulted: object): Script {
   return retryingOperator((run, isFaulted) => {
     run.write('operator', 'update', 'Order tea', { status: isFaulted ? faulted : baseline });

@@ -18,40 +18,43 @@ import {
   startOrder,
 } from './evidence.js';
 
-function shareClient(onError: Script): Script {
+function createSharedClientScript(onError: Script): Script {
   return (run) => {
     run.isInspected = false;
     if (!startOrder(run)) onError(run);
   };
 }
 
-const hidesError = shareClient(() => undefined);
-const logsError = shareClient((run) => run.output.push(reconcilerErrorLine));
-const failsWithError = shareClient((run) => run.fail(injectedError));
+const hidesError = createSharedClientScript(() => undefined);
+const logsError = createSharedClientScript((run) => run.output.push(reconcilerErrorLine));
+const failsWithError = createSharedClientScript((run) => run.fail(injectedError));
 const roles = inferRoles(getRequests(recordBaseline(hidesError)), { usesDirect: false });
-const probe = { purpose: 'probe', fault, isUrgent: true };
+const rejectionRun = { purpose: 'probe', fault, isUrgent: true };
 
-/** A lost response carries no error text, so only a probe can reveal the sender. */
-function loseResponse(findProbe: Evidence['findProbe']): Evidence {
+/**
+ * Returns evidence for a run in which a response is lost. That fault leaves no error text in the
+ * logs, so the rule needs a second run that rejects the request to learn who sent it.
+ */
+function createLostResponseEvidence(findProbe: Evidence['findProbe']): Evidence {
   const run = record(hidesError, { failure: { ...fault, kind: 'answer-lost' } });
   return createEvidence(hidesError, { run, findProbe });
 }
 
-describe('test-request', () => {
+describe('the test-request rule, which recognizes a fault that hit the test instead of the operator', () => {
   const rule = createTestRequestRule(roles);
 
-  it('matches if the test fails with the injected error', () => {
+  it('matches when the test fails with the injected error', () => {
     expect(rule.check(createEvidence(failsWithError))?.category).toBe('test-request');
   });
 
-  it('matches if the test fails with the error of the probe', () => {
-    expect(rule.check(loseResponse(() => recordFaulted(failsWithError)))?.category).toBe(
-      'test-request',
-    );
+  it('matches a lost response when rejecting the same request makes the test fail with the injected error', () => {
+    expect(
+      rule.check(createLostResponseEvidence(() => recordFaulted(failsWithError)))?.category,
+    ).toBe('test-request');
   });
 
-  it('does not match if the operator has written the error into a status', () => {
-    const script = shareClient((run) => {
+  it('does not match when the operator has written the error into the status of an object', () => {
+    const script = createSharedClientScript((run) => {
       run.write('operator', 'update', 'Order tea', { status: { error: injectedError } });
       run.fail(injectedError);
     });
@@ -59,52 +62,52 @@ describe('test-request', () => {
     expect(rule.check(createEvidence(script))).toBeUndefined();
   });
 
-  it('does not match a fault that the user has selected', () => {
+  it('does not match when the user has selected the fault explicitly', () => {
     expect(rule.check(createEvidence(failsWithError, { isSelected: true }))).toBeUndefined();
   });
 });
 
-describe('unattributed', () => {
+describe('the unattributed rule, which recognizes a faulted request whose sender is unknown', () => {
   const rule = createUnattributedRule(roles);
 
-  it('matches if the injected error appears nowhere', () => {
+  it('matches when neither the test nor the operator reports the injected error', () => {
     expect(rule.check(createEvidence(hidesError))).toMatchObject({
       category: 'unattributed',
       next: undefined,
     });
   });
 
-  it('asks for a probe if the fault has no error text', () => {
-    expect(rule.check(loseResponse(() => undefined))?.next).toEqual(probe);
+  it('requests a run that rejects the request when the original fault produces no error text', () => {
+    expect(rule.check(createLostResponseEvidence(() => undefined))?.next).toEqual(rejectionRun);
   });
 
-  it('asks for nothing more if the probe does not reveal the sender', () => {
-    expect(rule.check(loseResponse(() => recordFaulted(hidesError)))).toMatchObject({
+  it('requests no further run when rejecting the request does not identify the sender either', () => {
+    expect(rule.check(createLostResponseEvidence(() => recordFaulted(hidesError)))).toMatchObject({
       category: 'unattributed',
       next: undefined,
     });
   });
 
-  it('does not match if the operator logs the error of the probe', () => {
-    expect(rule.check(loseResponse(() => recordFaulted(logsError)))).toBeUndefined();
+  it('does not match a lost response when rejecting the same request makes the operator log the error', () => {
+    expect(rule.check(createLostResponseEvidence(() => recordFaulted(logsError)))).toBeUndefined();
   });
 
-  it('does not match if the operator logs the error', () => {
+  it('does not match when the operator logs the injected error', () => {
     expect(rule.check(createEvidence(logsError))).toBeUndefined();
   });
 
-  it('does not match if Ginkgo has identified the sender', () => {
+  it("does not match when Ginkgo's stack traces have identified the sender", () => {
     expect(rule.check(createEvidence(startOrder))).toBeUndefined();
   });
 
-  it('does not match a stale cache, which only affects the operator', () => {
+  it('does not match a stale-cache fault, which can only affect the operator', () => {
     const run = record(hidesError, { failure: { ...fault, kind: 'stale-cache' } });
 
     expect(rule.check(createEvidence(hidesError, { run }))).toBeUndefined();
   });
 });
 
-describe('unknown-sender', () => {
+describe('the unknown-sender rule, which handles a possible bug when the sender of the request is unknown', () => {
   const createRule = (next?: FollowUp): Rule =>
     createUnknownSenderRule(roles, [
       {
@@ -113,7 +116,7 @@ describe('unknown-sender', () => {
       },
     ]);
 
-  it('downgrades a finding to a run to review, and keeps its details', () => {
+  it('asks for a manual review instead of reporting a bug, and keeps the details', () => {
     expect(createRule().check(createEvidence(hidesError))).toMatchObject({
       category: 'to-review',
       message: expect.stringContaining('may come from the test code') as string,
@@ -121,7 +124,7 @@ describe('unknown-sender', () => {
     });
   });
 
-  it('asks only for the urgent runs of the rule that found the harm', () => {
+  it('forwards a request for another run from the wrapped rule only when it is urgent', () => {
     const urgent = { purpose: 'control', isUrgent: true } as const;
     const evidence = createEvidence(hidesError);
 
@@ -129,17 +132,17 @@ describe('unknown-sender', () => {
     expect(createRule({ purpose: 'control' }).check(evidence)?.next).toBeUndefined();
   });
 
-  it('asks for the probe before any other run', () => {
+  it('tries to identify the sender before it requests any other run', () => {
     const rule = createRule({ purpose: 'control', isUrgent: true });
 
-    expect(rule.check(loseResponse(() => undefined))?.next).toEqual(probe);
+    expect(rule.check(createLostResponseEvidence(() => undefined))?.next).toEqual(rejectionRun);
   });
 
-  it('does not match without harm', () => {
+  it('does not match when no other rule has found a problem', () => {
     expect(createUnknownSenderRule(roles, []).check(createEvidence(hidesError))).toBeUndefined();
   });
 
-  it('does not match if the sender is known', () => {
+  it('does not match when the sender is known', () => {
     expect(createRule().check(createEvidence(logsError))).toBeUndefined();
   });
 });

@@ -26,26 +26,26 @@ function ignorePause(script: Script): Script {
   };
 }
 
-describe('passesWithPause', () => {
-  it('matches if the paused repetition passes', () => {
+describe('the passesWithPause rule, which detects a test that does not wait long enough for the operator', () => {
+  it('asks for a manual review when the failed test passes in a rerun with a pause', () => {
     const evidence = createEvidence(stuck, { repetitions: [recordFaulted(startOrder, 32_000)] });
 
     expect(passesWithPause.check(evidence)?.category).toBe('to-review');
   });
 
-  it('does not match if the paused repetition fails', () => {
+  it('does not match when the test also fails in a rerun with a pause', () => {
     expect(passesWithPause.check(stillStuck)).toBeUndefined();
   });
 
-  it('does not match if a repetition passes without a pause', () => {
+  it('does not match when the test passes in a rerun without a pause', () => {
     const evidence = createEvidence(stuck, { repetitions: [recordFaulted(startOrder)] });
 
     expect(passesWithPause.check(evidence)).toBeUndefined();
   });
 });
 
-describe('changedAfterFailure', () => {
-  it('matches if the operator writes after the failure, and asks for a pause', () => {
+describe('the changedAfterFailure rule, which detects an operator that is still working when the test fails', () => {
+  it('requests a rerun with a pause when the operator writes after the test has failed', () => {
     const evidence = createEvidence((run) => {
       stuck(run);
       if (run.failure !== undefined) run.write('operator', 'create', 'Claim a');
@@ -58,7 +58,7 @@ describe('changedAfterFailure', () => {
     });
   });
 
-  it("ignores the test's cleanup", () => {
+  it("ignores writes from the test's own cleanup", () => {
     const evidence = createEvidence((run) => {
       stuck(run);
       run.cleanUp('Order tea');
@@ -68,8 +68,8 @@ describe('changedAfterFailure', () => {
   });
 });
 
-describe('ineffectivePause', () => {
-  it('matches if the pause did not delay the test', () => {
+describe('the ineffectivePause rule, which detects a test that Corral was unable to pause', () => {
+  it('asks for a manual review when the requested pause did not delay the test', () => {
     const repetitions = [recordFaulted(ignorePause(stuck), 32_000)];
 
     expect(ineffectivePause.check(createEvidence(stuck, { repetitions }))?.category).toBe(
@@ -85,7 +85,7 @@ describe('ineffectivePause', () => {
   });
 });
 
-describe('failsWithPauseAlone', () => {
+describe('the failsWithPauseAlone rule, which detects a test that a pause breaks even without a fault', () => {
   const checkWithControl = (endControl: Script) => {
     const control = recordBaseline((run) => {
       stuck(run);
@@ -97,18 +97,18 @@ describe('failsWithPauseAlone', () => {
     });
   };
 
-  it('names the assertion that fails in the paused baseline run', () => {
+  it('names the assertion that fails when the test is paused without a fault', () => {
     expect(checkWithControl((run) => run.fail('it is not pending', 3))).toMatchObject({
       category: 'to-review',
       message: expect.stringContaining('fail at order_test.go:3.') as string,
     });
   });
 
-  it('does not match if the paused baseline run passes', () => {
+  it('does not match when the paused test passes without a fault', () => {
     expect(checkWithControl(() => undefined)).toBeUndefined();
   });
 
-  it('does not match if only the cleanup of the paused baseline run fails', () => {
+  it('does not match when the pause makes only the cleanup fail', () => {
     const diagnosis = checkWithControl((run) => {
       run.failure = { kind: 'assertion', message: 'timed out', phase: 'clean-up', at: run.now };
     });
@@ -117,10 +117,10 @@ describe('failsWithPauseAlone', () => {
   });
 });
 
-describe('unfinishedState', () => {
+describe('the unfinishedState rule, which detects objects that may differ only because the test ended early', () => {
   const script = statusOperator({ phase: 'Done' }, { phase: 'Failed' });
 
-  it('matches a passed test whose pause did not delay it', () => {
+  it('asks for a manual review when the test passes and could not be paused', () => {
     const repetitions = [recordFaulted(ignorePause(script), 6_000)];
 
     expect(unfinishedState.check(createEvidence(script, { repetitions }))).toMatchObject({
@@ -129,7 +129,7 @@ describe('unfinishedState', () => {
     });
   });
 
-  it('does not match if the pause delayed the test', () => {
+  it('does not match when the test was paused successfully', () => {
     const repetitions = [recordFaulted(script, 6_000)];
 
     expect(unfinishedState.check(createEvidence(script, { repetitions }))).toBeUndefined();

@@ -14,28 +14,28 @@ import {
   stuckOperator,
 } from './evidence.js';
 
-describe('unchangedState', () => {
+describe('the unchangedState rule, which handles a failed test whose objects look correct', () => {
   const script = retryingOperator((run, isFaulted) => isFaulted && run.fail('too many calls'));
 
-  it('matches a failed test whose objects equal those of the baseline runs', () => {
+  it('asks for a manual review when the objects are the same as without the fault', () => {
     expect(unchangedState.check(createEvidence(script))).toMatchObject({
       category: 'to-review',
       next: { purpose: 'repetition', pause: { quietMs: 6_000 } },
     });
   });
 
-  it('does not match if the objects differ', () => {
+  it('does not match when the fault changes the objects', () => {
     expect(unchangedState.check(createEvidence(stuckOperator()))).toBeUndefined();
   });
 
-  it('does not match if the objects are unknown', () => {
+  it('does not match when the objects were not recorded', () => {
     const run = { ...recordFaulted(script), changes: undefined };
 
     expect(unchangedState.check(createEvidence(script, { run }))).toBeUndefined();
   });
 });
 
-describe('provokedError', () => {
+describe('the provokedError rule, which detects an operator error that the test itself causes', () => {
   function logsError({ at = 20_000, isInBaseline = true }): Script {
     return (run) => {
       stuckOperator(40_000)(run);
@@ -45,7 +45,7 @@ describe('provokedError', () => {
     };
   }
 
-  it('matches an error that is still logged late, and that baseline runs log too', () => {
+  it('asks for a manual review when an error is logged long after the fault, and also without the fault', () => {
     expect(provokedError.check(createEvidence(logsError({})))?.category).toBe('to-review');
   });
 
@@ -57,10 +57,10 @@ describe('provokedError', () => {
   });
 });
 
-describe('failedRepetition', () => {
+describe('the failedRepetition rule, which detects a test that passes with a fault but fails in a rerun', () => {
   const passing = retryingOperator(() => undefined);
 
-  it('reports the repetition that failed', () => {
+  it('asks for a manual review of the rerun that failed', () => {
     const repetitions = [recordFaulted(passing), recordFaulted(stuckOperator())];
 
     expect(failedRepetition.check(createEvidence(passing, { repetitions }))).toMatchObject({
@@ -70,13 +70,13 @@ describe('failedRepetition', () => {
     });
   });
 
-  it('ignores a paused repetition that failed', () => {
+  it('ignores a failed rerun when Corral paused the test in it', () => {
     const repetitions = [recordFaulted(stuckOperator(), 6_000)];
 
     expect(failedRepetition.check(createEvidence(passing, { repetitions }))).toBeUndefined();
   });
 
-  it('counts a paused repetition in which the operator stopped', () => {
+  it('counts a paused rerun as a failure when the operator shut down during it', () => {
     const stops: Script = (run) => {
       stuckOperator()(run);
       run.closeWatch(50);
@@ -87,7 +87,7 @@ describe('failedRepetition', () => {
   });
 });
 
-describe('intermittentDifference', () => {
+describe('the intermittentDifference rule, which detects objects that differ in only some runs with the fault', () => {
   const harmful = statusOperator({ phase: 'Done' }, { phase: 'Failed' });
   const harmless = statusOperator({ phase: 'Done' }, { phase: 'Done' });
   const checkWithRepetitions = (...scripts: Script[]) => {
@@ -95,7 +95,7 @@ describe('intermittentDifference', () => {
     return intermittentDifference.check(createEvidence(harmful, { repetitions }));
   };
 
-  it('matches a difference that recurs, but that two repetitions lack', () => {
+  it('asks for a manual review when one rerun shows the difference and two do not', () => {
     expect(checkWithRepetitions(harmful, harmless, harmless)).toMatchObject({
       category: 'to-review',
       occurrences: 2,
@@ -103,11 +103,11 @@ describe('intermittentDifference', () => {
     });
   });
 
-  it('tolerates one repetition without the difference', () => {
+  it('does not match when only one rerun lacks the difference', () => {
     expect(checkWithRepetitions(harmful, harmless)).toBeUndefined();
   });
 
-  it('attributes a difference that never recurs to chance', () => {
+  it('does not match when no rerun shows the difference again', () => {
     expect(checkWithRepetitions(harmless, harmless)).toBeUndefined();
   });
 });

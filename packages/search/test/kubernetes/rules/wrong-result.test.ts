@@ -10,14 +10,14 @@ import {
 
 const script = stuckOperator();
 
-it('asks for a pause that covers a requeue if the operator has not retried', () => {
+it('requests a rerun with a 32 s pause when the operator has not retried, to allow for a requeue', () => {
   expect(wrongResult.check(createEvidence(script))?.next).toEqual({
     purpose: 'repetition',
     pause: { afterWrites: 1, quietMs: 32_000 },
   });
 });
 
-it('asks for a shorter pause if the operator has retried', () => {
+it('requests a rerun with only a 6 s pause when the operator has already retried', () => {
   const retrying = retryingOperator((run, isFaulted) => isFaulted && run.fail('too late'));
 
   expect(wrongResult.check(createEvidence(retrying))?.next).toMatchObject({
@@ -25,7 +25,7 @@ it('asks for a shorter pause if the operator has retried', () => {
   });
 });
 
-it('asks for a paused baseline run once the paused repetition has failed', () => {
+it('requests a paused run without the fault after the paused run with the fault has failed', () => {
   const evidence = createEvidence(script, { repetitions: [recordFaulted(script, 32_000)] });
 
   expect(wrongResult.check(evidence)?.next).toEqual({
@@ -34,7 +34,7 @@ it('asks for a paused baseline run once the paused repetition has failed', () =>
   });
 });
 
-it('reports the first run once both paused runs have been made', () => {
+it('reports a bug when pausing the test makes no difference, with or without the fault', () => {
   const evidence = createEvidence(script, {
     repetitions: [recordFaulted(script, 32_000)],
     baselines: [recordBaseline(script), recordBaseline(script, 6_000)],
@@ -49,7 +49,7 @@ it('reports the first run once both paused runs have been made', () => {
   });
 });
 
-it('reports the paused run if it fails at another assertion', () => {
+it('shows the paused rerun in the report when it fails at a different assertion than the first run', () => {
   const pausedRun = recordFaulted((run) => {
     script(run);
     run.fail('there is still no claim', 20);
@@ -60,7 +60,7 @@ it('reports the paused run if it fails at another assertion', () => {
   );
 });
 
-it('asks for no pause if the test waits long enough by itself', () => {
+it('reports a bug without a rerun when the test already waits long enough for the operator', () => {
   expect(wrongResult.check(createEvidence(stuckOperator(40_000)))).toMatchObject({
     category: 'finding',
     next: undefined,
