@@ -1,4 +1,5 @@
-// Runs the test snippet of each language against a fake API, and checks which fault it requests.
+// A report suggests a code snippet that injects a fault from the user's own test. These tests run
+// the snippet for each language against a fake API, and check which fault it requests.
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +21,7 @@ const name = `Txn: if "a\\b" is 'c': put \\x07/$HOME/\${d}/%s%d/\`e\`/ü/日本/
 const fault: RequestFault = { name, count: 2, kind: 'answer-lost' };
 
 type Language = {
-  /** The program that a user runs tests with. */
+  /** The user's test command, which determines the language of the snippet. */
   readonly command: string;
   readonly file: string;
   readonly run: readonly [program: string, ...args: string[]];
@@ -73,7 +74,10 @@ ${lines}} }`,
   },
 ];
 
-/** Starts a fake of the cluster's API. `hit` is the faulted request that it reports, or null for none. */
+/**
+ * Starts a fake cluster API. It reports `hit` as the request that received the fault. Pass null to
+ * report that no request did.
+ */
 async function startFakeApi(hit: object | null): Promise<{ url: string; faults: object[] }> {
   const faults: object[] = [];
   const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -121,8 +125,8 @@ function isInstalled({ run: [program], command, aptPackage }: Language): boolean
 
 const installed = languages.filter(isInstalled);
 
-describe.each(installed)('the snippet for $command', (language) => {
-  it('requests a fault for exactly that name', async () => {
+describe.each(installed)('the fault injection snippet for $command', (language) => {
+  it('sends the request name to the API unchanged, including special characters', async () => {
     const { url, faults } = await startFakeApi({ request: name, answer: 'taken' });
 
     const result = await runSnippet(language, url);
@@ -132,11 +136,11 @@ describe.each(installed)('the snippet for $command', (language) => {
   });
 });
 
-// The shell snippet only requests the fault, and does not check that it was injected.
+// Skip the shell snippet (used for `make`), because it does not check that the fault was injected.
 describe.each(installed.filter(({ command }) => command !== 'make'))(
-  'the snippet for $command',
+  'the fault injection snippet for $command',
   (language) => {
-    it('fails if the request is never sent', async () => {
+    it('fails when the application never sends the targeted request', async () => {
       const { url } = await startFakeApi(null);
 
       const { stdout, stderr } = (await runSnippet(language, url)) as Record<string, string>;
@@ -147,7 +151,7 @@ describe.each(installed.filter(({ command }) => command !== 'make'))(
 );
 
 it.each(installed.filter(({ command }) => command === 'jest'))(
-  'the snippet for $command passes under corral try, which chooses the faults itself',
+  'the snippet for $command does not require its fault under `corral try`, which picks its own faults',
   async (language) => {
     const { url } = await startFakeApi(null);
 

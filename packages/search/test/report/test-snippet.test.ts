@@ -1,4 +1,4 @@
-// The language and the content of the code that injects a fault from a test.
+// Tests the code snippet that a report suggests for injecting a fault from the user's own test.
 import { describe, expect, it } from 'vitest';
 import type { RequestFault } from '@corral/witness';
 import { createTestSnippet } from '../../src/report/test-snippet.js';
@@ -9,20 +9,20 @@ const lostResponse: RequestFault = { name: 'Put queue/0', count: 1, kind: 'answe
 const createSnippet = (fault: RequestFault, command: readonly string[], run = parseRun('')) =>
   createTestSnippet(fault, command, run);
 
-describe('a test snippet', () => {
+describe('the suggested code snippet that injects a fault', () => {
   it.each([
     ['Go', ['go', 'test', './...'], ['./shop.test'], ['sh', '-c', 'cd shop && go test .']],
     ['Python', ['/usr/bin/python3', 'test.py'], ['env', 'A=1', 'pytest'], ['tox']],
     ['Java', ['mvn', 'test'], ['./gradlew', 'test'], ['java', '-jar', 'tests.jar']],
     ['JavaScript', ['node', '--test', 'jobs.test.js'], ['npm', 'test'], ['npx', 'jest']],
-  ])('is in %s if the command is', (language, ...commands) => {
+  ])('is written in %s when the test command belongs to that language', (language, ...commands) => {
     for (const command of commands)
       expect(createSnippet(lostResponse, command)?.heading, command.join(' ')).toContain(
         `In a ${language} test`,
       );
   });
 
-  it('uses the test library for vitest', () => {
+  it("calls Corral's test library when the tests use vitest", () => {
     const command = ['npx', 'vitest', 'run'];
 
     expect(createSnippet(lostResponse, command)).toEqual({
@@ -34,13 +34,13 @@ describe('a test snippet', () => {
     );
   });
 
-  it('says where to put it if the count is above 1', () => {
+  it('says where to insert the code when the fault targets a later occurrence of the request', () => {
     expect(createSnippet({ ...lostResponse, count: 2 }, ['go', 'test'])?.heading).toBe(
       'In a Go test, before your tests first send this request',
     );
   });
 
-  it('omits the condition of a transaction unless the name becomes ambiguous', () => {
+  it('replaces the condition of a transaction with a wildcard, unless another request would match too', () => {
     const name = 'Txn: if jobs/0 exists: delete jobs/0';
     const lineAfter = (before: string): string | undefined => {
       const run = parseRun(`${before}\n${name} !answer-lost`);
@@ -51,7 +51,7 @@ describe('a test snippet', () => {
     expect(lineAfter('Txn: put jobs/0')).toContain(`"${name}"`);
   });
 
-  it('is a shell command if the language is unknown', () => {
+  it('is a curl command when the language is unknown', () => {
     expect(createSnippet({ ...lostResponse, count: 3 }, ['make', 'check'])?.lines).toEqual([
       `curl -f --json '{"name":"Put queue/0","kind":"answer-lost","count":3}' "$CORRAL_API_URL/fail-next"`,
     ]);
@@ -61,7 +61,7 @@ describe('a test snippet', () => {
     { name: '', kind: 'late-start' },
     { kind: 'killed-after' },
     { times: 2 },
-  ])('does not exist for %o, which the HTTP API cannot inject', (overrides) =>
+  ])('is omitted for the fault %o, which the HTTP API cannot inject', (overrides) =>
     expect(createSnippet({ ...lostResponse, ...overrides }, ['go', 'test'])).toBeUndefined(),
   );
 });

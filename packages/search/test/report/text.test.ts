@@ -1,4 +1,4 @@
-// The text report, and the parts of the other formats that have to agree with it.
+// Tests the text report, and checks that the JSON, JUnit and HTML reports agree with it.
 import { describe, expect, it } from 'vitest';
 import type { Category, ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { withAccepted } from '../../src/findings/accepted.js';
@@ -22,8 +22,8 @@ const renderRun = (requests: string, overrides?: Partial<TestRun>): string =>
 const listPuts = (count: number, client = ''): string =>
   Array.from({ length: count }, (_, i) => `${client}Put n${i} -> taken`).join('\n');
 
-describe('a finding', () => {
-  function leakLock(test: string, requests: string): ClassifiedOutcome {
+describe('the report of a finding', () => {
+  function createLeakedLockOutcome(test: string, requests: string): ClassifiedOutcome {
     const failure = {
       kind: 'assertion',
       message: 'still locked',
@@ -40,11 +40,11 @@ describe('a finding', () => {
     });
   }
   const result = createFindings([
-    leakLock('test_a', `Put lock -> taken\n${listPuts(5)}\nPut owner !refused`),
-    leakLock('test_b', 'Put lock -> taken\nGet owner !refused'),
+    createLeakedLockOutcome('test_a', `Put lock -> taken\n${listPuts(5)}\nPut owner !refused`),
+    createLeakedLockOutcome('test_b', 'Put lock -> taken\nGet owner !refused'),
   ]);
 
-  it('has its rule, its proof, the other faults, and a way to reproduce it', () => {
+  it('shows the rule, the relevant requests, related faults and a command to reproduce the bug', () => {
     expect(renderFindings(result, ['pytest', 'my test.py'], ['--port 4001'], ['PYTHONPATH=src']))
       .toBe(`\
 1 finding, caused by 2 of 2 faults
@@ -77,7 +77,7 @@ describe('a finding', () => {
 `);
   });
 
-  it('has its rule and its proof in the other formats', () => {
+  it('also shows the rule and the relevant requests in JSON, JUnit and HTML', () => {
     expect(toReportObject(result, [])).toMatchObject({
       findings: [
         {
@@ -92,7 +92,7 @@ describe('a finding', () => {
     expect(renderPage(result)).toMatch(/leaked-lock: The lock.*<mark>lock &#60;acquired&#62;</s);
   });
 
-  it('has a timeout in its reproduce command if the run hung', () => {
+  it('adds --run-timeout to the suggested command when the run hung', () => {
     const hung = createFinding('Put a !refused', { isHung: true, lengthMs: 20_400 });
 
     expect(render(hung)).toContain("=refused' --run-timeout 21s -- true");
@@ -102,7 +102,7 @@ describe('a finding', () => {
     expect(renderRun('Put a !refused')).not.toContain('--run-timeout');
   });
 
-  it('mentions the direct endpoint unless the test already uses it', () => {
+  it('suggests CORRAL_DIRECT_ENDPOINTS unless the test already uses it', () => {
     expect(renderRun('Put a !refused', { usesDirect: false })).toContain('CORRAL_DIRECT_ENDPOINTS');
     expect(renderRun('Put a !refused', { usesDirect: true })).not.toContain(
       'CORRAL_DIRECT_ENDPOINTS',
@@ -121,18 +121,18 @@ describe('a finding', () => {
     ['Put a -> taken !lease-expired', 'Make each write conditional'],
     ['Get a !lease-expired', 'Request a new lease'],
     ['Put a -> refused: requested lease not found !lease-expired', 'Request a new lease'],
-  ])('has advice that fits %s', (request, advice) => {
+  ])('gives advice that is specific to the faulted request "%s"', (request, advice) => {
     expect(renderRun(request)).toContain(advice);
   });
 
-  it('omits the advice to retry if the application has retried', () => {
+  it('omits the advice to retry when the application already retried', () => {
     expect(renderRun('Put a !refused')).toContain('Retry the request');
     expect(renderRun('Put a !refused\nPut a')).not.toContain('Retry the request');
   });
 });
 
-describe('a trace', () => {
-  it('prefers requests with the same key, and names their clients', () => {
+describe('the list of requests in a report', () => {
+  it('keeps requests for the faulted key when it shortens the list, and labels each client', () => {
     const report = renderRun(
       `A: Put a -> taken !answer-lost\n${listPuts(20, 'B: ')}\nC: Put a -> taken`,
     );
@@ -146,7 +146,7 @@ describe('a trace', () => {
 `);
   });
 
-  it('shows a successful write as OK, while the JSON keeps the released value', () => {
+  it('shows a successful write as "OK" in text, but as "taken" in JSON for compatibility', () => {
     const result = createFinding('Put a -> taken\nPut b !refused');
 
     expect(render(result)).toContain('Put a   OK\n');
@@ -160,14 +160,17 @@ describe('a trace', () => {
     ['Put a -> refused: requested lease not found !lease-expired', true],
     ['Put a -> taken !lease-expired', false],
     ['Put a -> taken !no-leader', false],
-  ])('marks the same request after "%s" as a retry: %s', (first, isRetry) => {
-    const result = createFinding(`${first}\nPut a -> taken`);
+  ])(
+    'decides whether a request that repeats "%s" is labeled as a retry (expected: %s)',
+    (first, isRetry) => {
+      const result = createFinding(`${first}\nPut a -> taken`);
 
-    expect(render(result).includes('<- retry')).toBe(isRetry);
-    expect(renderPage(result).includes('<mark>retry</mark>')).toBe(isRetry);
-  });
+      expect(render(result).includes('<- retry')).toBe(isRetry);
+      expect(renderPage(result).includes('<mark>retry</mark>')).toBe(isRetry);
+    },
+  );
 
-  it('does not mark the cleanup as a retry', () => {
+  it("does not label an identical request from the test's cleanup as a retry", () => {
     const baseline = parseRun('Delete all -> no keys deleted\nPut a\nDelete all -> 1 key deleted');
 
     expect(
@@ -178,7 +181,7 @@ describe('a trace', () => {
     );
   });
 
-  it('explains client letters and value comparisons only where they occur', () => {
+  it('prints the legends for client letters and value comparisons only when they are needed', () => {
     expect(renderRun('A: Put a !refused\nA: Put a')).not.toContain('Each letter');
     expect(renderRun('Txn: if a has the same value: put a !refused')).toContain(
       "the key's value equals the one that the request expects",
@@ -201,29 +204,32 @@ describe('a trace', () => {
       9_000,
       '5120 ms  Put a   OK\n\n  The first request arrived after 5.1 s, but the test still',
     ],
-  ])('explains a late start with the requests "%s" in %i ms', (requests, lengthMs, expected) => {
-    const seen = parseRun(requests).seen.map((request) => ({ ...request, at: 5_120 }));
-    const result = createFinding('', { seen, lengthMs });
+  ])(
+    'explains a delayed start of etcd when the test sent "%s" and ran for %i ms',
+    (requests, lengthMs, expected) => {
+      const seen = parseRun(requests).seen.map((request) => ({ ...request, at: 5_120 }));
+      const result = createFinding('', { seen, lengthMs });
 
-    expect(render(result)).toContain('0 ms  etcd refuses connections  <- injected fault');
-    expect(render(result)).toContain(expected);
-    expect(renderPage(result)).toContain('etcd refuses connections');
-  });
+      expect(render(result)).toContain('0 ms  etcd refuses connections  <- injected fault');
+      expect(render(result)).toContain(expected);
+      expect(renderPage(result)).toContain('etcd refuses connections');
+    },
+  );
 });
 
-describe('runs to review', () => {
+describe('the report of runs that need a manual review', () => {
   const deadWatch = {
     rank: 'to-review',
     evidence: 'dead-watch',
     said: 'The watch stayed closed.',
   } as const;
-  const passWithDeadWatch = (test: string): ClassifiedOutcome => {
+  const createDeadWatchOutcome = (test: string): ClassifiedOutcome => {
     const run = parseRun(`Event a !watch-ended\n${listPuts(9)}`, { test });
     return createOutcome(run, deadWatch, { shown: run, failed: 1, tries: 1 });
   };
 
-  it('have their rule and a short trace, and do not speak of objects if the test passed', () => {
-    expect(render(createFindings([passWithDeadWatch('A')]))).toContain(`
+  it('shows the rule and the first few requests for a suspicious run that passed', () => {
+    expect(render(createFindings([createDeadWatchOutcome('A')]))).toContain(`
 ? dead-watch: The watch stayed closed.
   A: Event a#1=watch-ended
   Your test passed, but does not check for this
@@ -236,8 +242,8 @@ describe('runs to review', () => {
 `);
   });
 
-  it('are limited to five in the text, but not on the page', () => {
-    const result = createFindings('AABCDEFG'.split('').map(passWithDeadWatch));
+  it('lists at most five runs as text, but all of them in HTML', () => {
+    const result = createFindings('AABCDEFG'.split('').map(createDeadWatchOutcome));
 
     expect(render(result)).toMatch(/^No findings, but 7 runs to review, caused by 8 faults\n/);
     expect(render(result).match(/dead-watch/g)).toHaveLength(5);
@@ -246,19 +252,24 @@ describe('runs to review', () => {
   });
 });
 
-describe('the summary', () => {
-  const classify = (rank: Category): ClassifiedOutcome =>
+describe('the summary of a report', () => {
+  const createOutcomeInCategory = (rank: Category): ClassifiedOutcome =>
     createOutcome(parseRun(`Put ${rank} !refused`), { rank });
-  const inconclusive = { ...classify('finding'), verdict: 'unclear', failed: 1, tries: 6 } as const;
+  const inconclusive = {
+    ...createOutcomeInCategory('finding'),
+    verdict: 'unclear',
+    failed: 1,
+    tries: 6,
+  } as const;
   const faults = [inconclusive.failure, inconclusive.failure];
-  const everything = createFindings(
-    [...(Object.keys(categoryMarks) as Category[]).map(classify), inconclusive],
+  const allCategories = createFindings(
+    [...(Object.keys(categoryMarks) as Category[]).map(createOutcomeInCategory), inconclusive],
     { untried: faults, similar: faults, redundant: faults, ofTest: faults },
   );
 
-  it('counts each fault exactly once', () => {
-    expect(render(everything)).toMatch(/^1 finding, caused by 1 of 11 faults\n/);
-    expect(render(everything)).toContain(`
+  it('counts each fault in exactly one category', () => {
+    expect(render(allCategories)).toMatch(/^1 finding, caused by 1 of 11 faults\n/);
+    expect(render(allCategories)).toContain(`
 11 faults tried:
   ✗  1 caused 1 finding
   ?  1 caused 1 run to review
@@ -282,8 +293,8 @@ describe('the summary', () => {
 `);
   });
 
-  it('has the same counts in the other formats', () => {
-    expect(toReportObject(everything, [])).toMatchObject({
+  it('has the same counts in JSON, JUnit and HTML', () => {
+    expect(toReportObject(allCategories, [])).toMatchObject({
       tried: 11,
       counts: { finding: 1, inconclusive: 1, 'test-request': 1 },
       expected: [{ id: 'Put expected#1=refused' }],
@@ -291,12 +302,12 @@ describe('the summary', () => {
       skipped: [{ id: 'Put skipped#1=refused' }],
       redundant: { length: 2 },
     });
-    expect(renderJunit(everything)).toContain('tests="19" failures="1" skipped="16" errors="1"');
-    expect(renderPage(everything)).toContain('11 faults tried');
+    expect(renderJunit(allCategories)).toContain('tests="19" failures="1" skipped="16" errors="1"');
+    expect(renderPage(allCategories)).toContain('11 faults tried');
   });
 
-  it('works without the fields that earlier releases lacked', () => {
-    const { classification: _, ...outcome } = classify('survived');
+  it('can be rendered from a result of an earlier release, which lacks the newer fields', () => {
+    const { classification: _, ...outcome } = createOutcomeInCategory('survived');
     const lists = {
       findings: [],
       toReview: [],
@@ -312,11 +323,13 @@ describe('the summary', () => {
     expect(toReportObject(result, [])).toMatchObject({ tried: 1, expected: [] });
   });
 
-  it('does not say that the fault was not injected if the test skipped itself', () => {
-    expect(render(createFindings([classify('skipped')]))).not.toMatch(/not injected|did not send/);
+  it('does not claim that the fault was never injected when the test skipped itself', () => {
+    expect(render(createFindings([createOutcomeInCategory('skipped')]))).not.toMatch(
+      /not injected|did not send/,
+    );
   });
 
-  it('names the accepted faults, and explains the ID of a late start', () => {
+  it('lists the faults accepted in corral-try.json, and explains the ID "#1=late-start"', () => {
     const outcomes = ['Put a !refused', ''].map((requests) => createOutcome(parseRun(requests)));
 
     expect(render(withAccepted(createFindings(outcomes)))).toContain(
@@ -324,11 +337,11 @@ describe('the summary', () => {
     );
   });
 
-  it('says why a fault could not be injected into a request that was sent', () => {
+  it('gives the reason when the request was sent but the fault could not be injected', () => {
     const run = parseRun('Put a');
     const shown = { ...run, seen: [{ ...run.seen[0]!, problem: 'no process may be killed' }] };
 
-    expect(render(createFindings([{ ...classify('missed'), shown }]))).toMatch(
+    expect(render(createFindings([{ ...createOutcomeInCategory('missed'), shown }]))).toMatch(
       /^No fault was injected: no process may be killed\n/,
     );
   });
@@ -336,14 +349,19 @@ describe('the summary', () => {
   it.each([
     ['Get a\nPut misses', 'Requests that were sent:\n    Put misses\n    Get a\n'],
     [listPuts(4), 'The 3 closest matches among the 4 different requests'],
-  ])('suggests names for a request that was not sent: %#', (requests, expected) => {
-    expect(
-      render(createFindings([{ ...classify('missed'), shown: parseRun(requests) }])),
-    ).toContain(expected);
-  });
+  ])(
+    'suggests similar request names when the targeted request was never sent (case %#)',
+    (requests, expected) => {
+      expect(
+        render(
+          createFindings([{ ...createOutcomeInCategory('missed'), shown: parseRun(requests) }]),
+        ),
+      ).toContain(expected);
+    },
+  );
 
-  it('reports too little coverage in every format', () => {
-    const result = createFindings([classify('survived')], { untried: faults });
+  it('warns in every format when too few faults produced a result', () => {
+    const result = createFindings([createOutcomeInCategory('survived')], { untried: faults });
     const headline = 'Not enough coverage: no findings, but only 1 of 3 faults produced a result';
 
     expect(render(result)).toContain(headline);
@@ -355,7 +373,7 @@ describe('the summary', () => {
 
 describe('the JUnit report', () => {
   it('escapes markup, and drops characters that XML forbids', () => {
-    // A truncated line can end with half a surrogate pair.
+    // The text includes half a surrogate pair, which a truncated line of output can end with.
     const output = [{ at: 0, text: '<a> & "b"\u0007\ud83d\uffff' }];
 
     expect(renderJunit(createFinding('Put a !refused', { output }))).toContain(
@@ -363,7 +381,7 @@ describe('the JUnit report', () => {
     );
   });
 
-  it('names a case by its fault ID, in a class that does not depend on the timeout', () => {
+  it('uses the fault ID as the test case name, and leaves --run-timeout out of the class name', () => {
     expect(renderJunit(createFinding(''), ['--tls', '--run-timeout 5s'])).toMatch(
       /classname="corral try --tls -- go test \(\S+\)" name="#1=late-start"/,
     );

@@ -1,4 +1,5 @@
-// How the page aligns a faulted run with its baseline, finds their first difference, and folds long runs.
+// Tests how the HTML report shows the runs with and without a fault side by side: how it aligns
+// them, finds their first difference, and collapses long runs.
 import { describe, expect, it } from 'vitest';
 import { foldRows } from '../../../src/report/page/folding.js';
 import { findFirstDifference, alignRuns } from '../../../src/report/page/alignment.js';
@@ -10,8 +11,8 @@ function align(faulted: string, baseline: string): readonly Row[] {
   return alignRuns(buildTimeline(parseRun(faulted)), buildTimeline(parseRun(baseline)));
 }
 
-describe('two runs', () => {
-  it('are aligned at requests with the same name', () => {
+describe('the side-by-side view of the runs with and without a fault', () => {
+  it('puts requests with the same name on the same row', () => {
     const rows = align(
       'Get a\nPut b -> taken !answer-lost\nPut b -> taken\nPut d',
       'Get a\nPut b -> taken\nPut c\nPut d',
@@ -29,7 +30,7 @@ describe('two runs', () => {
     ]);
   });
 
-  it('stay mostly aligned if one request has moved', () => {
+  it('keeps the other requests aligned when one request has moved', () => {
     const rows = align('Put a\nPut b\nPut c\nPut d', 'Put d\nPut a\nPut b\nPut c');
 
     expect(
@@ -51,13 +52,13 @@ describe('two runs', () => {
       'Put a occurred only with the fault: OK',
     ],
     [
-      'a missing event, but not in the reopened watch',
+      'a missing event, rather than the reopened watch',
       'Watch a -> watching\nEvent a !watch-ended\nWatch a -> watching',
       'Watch a -> watching\nEvent a -> delivered\nEvent b -> delivered',
       'Event b occurred only without the fault',
     ],
     [
-      'a response',
+      'a changed response',
       'Put a !refused\nGet b -> no such key',
       'Put a -> taken\nGet b -> found',
       '“no such key” instead of “found” for Get b',
@@ -75,15 +76,15 @@ describe('two runs', () => {
       undefined,
     ],
     ['nothing before the fault', 'Put x\nPut a -> taken !answer-lost', 'Put a -> taken', undefined],
-  ])('first differ in %s', (_, faulted, baseline, difference) => {
+  ])('highlights as the first difference %s', (_, faulted, baseline, difference) => {
     expect(findFirstDifference(align(faulted, baseline))?.text).toBe(difference);
   });
 });
 
-describe('a long run', () => {
+describe('the diagram of a long run', () => {
   const puts = Array.from({ length: 400 }, (_, i) => `Put ${i}`);
 
-  it('is unfolded around the fault, the first difference and the end', () => {
+  it('collapses all rows except those near the fault, the first difference and the end', () => {
     const faulted = puts.with(100, 'Put 100 -> taken !answer-lost').with(300, 'Delete 300');
     const rows = align(faulted.join('\n'), puts.join('\n'));
     const sections = foldRows(rows, findFirstDifference(rows)?.row);
@@ -98,7 +99,7 @@ describe('a long run', () => {
     expect(visible.length).toBeLessThan(25);
   });
 
-  it('has one line for a repeated request', () => {
+  it('merges consecutive identical requests into one line', () => {
     const rows = align(`Put a !refused\n${'Get b -> found\n'.repeat(12)}Put c`, '');
     const sections = foldRows(rows, undefined);
 

@@ -1,4 +1,5 @@
-// The layout and accessibility of the HTML report in a browser, at several widths and in both color schemes.
+// Tests the layout and accessibility of the HTML report in a browser, at several widths and in
+// light and dark mode.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +26,7 @@ const crowded = createFinding(requests, {
   baseline: parseRun(requests.replace(/ !\S+/, '')),
 });
 
-describe.skipIf(!hasBrowserFor('the page of corral try'))('the page in a browser', () => {
+describe.skipIf(!hasBrowserFor('the page of corral try'))('the HTML report in a browser', () => {
   const directory = mkdtempSync(join(tmpdir(), 'corral-try-'));
   let browser: Browser;
   beforeAll(async () => {
@@ -49,10 +50,10 @@ describe.skipIf(!hasBrowserFor('the page of corral try'))('the page in a browser
       [400, 1000, 1400].map((width) => [name, width] as const),
     ),
   )(
-    '%s fits %i pixels: no text is clipped, and each arrow ends at its lanes',
+    'shows the %s report at a width of %i pixels without clipped text or misaligned arrows',
     async (name, width) => {
       await using page = await open(name, width);
-      const { scrollWidth, clipped, misaligned, arrowCount } = await page.evaluate(measure);
+      const { scrollWidth, clipped, misaligned, arrowCount } = await page.evaluate(measureLayout);
 
       expect(scrollWidth).toBe(width);
       expect(clipped).toEqual([]);
@@ -62,7 +63,7 @@ describe.skipIf(!hasBrowserFor('the page of corral try'))('the page in a browser
   );
 
   it.each(['recorded', 'crowded'])(
-    '%s has no accessibility violations in either color scheme',
+    'shows the %s report without accessibility violations in light and dark mode',
     async (name) => {
       await using page = await open(name, 400);
       await page.evaluate(axe.source);
@@ -77,7 +78,7 @@ describe.skipIf(!hasBrowserFor('the page of corral try'))('the page in a browser
     },
   );
 
-  it('is printed with dark text, even in dark mode', async () => {
+  it('uses dark text for printing, even in dark mode', async () => {
     await using page = await open('recorded', 1400);
     const readColor = () => page.evaluate(() => getComputedStyle(document.body).color);
     const lightModeColor = await readColor();
@@ -88,7 +89,7 @@ describe.skipIf(!hasBrowserFor('the page of corral try'))('the page in a browser
     expect(await readColor()).toBe(lightModeColor);
   });
 
-  it('can be used with the keyboard', async () => {
+  it('lets the user follow a link and expand the output with the keyboard', async () => {
     await using page = await open('recorded', 1400);
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
@@ -100,8 +101,8 @@ describe.skipIf(!hasBrowserFor('the page of corral try'))('the page in a browser
   });
 });
 
-/** Runs in the page. */
-function measure() {
+/** Finds clipped text and misaligned arrows. This function runs inside the browser. */
+function measureLayout() {
   const isNear = (a: number, b: number): boolean => Math.abs(a - b) < 1.5;
   const arrows = [...document.querySelectorAll('.step > svg')].filter((svg) =>
     svg.checkVisibility(),
@@ -113,11 +114,11 @@ function measure() {
     );
     const { left, right } = svg.getBoundingClientRect();
     const lane = Number(getComputedStyle(svg.parentElement!).getPropertyValue('--lane'));
-    // The arrow of an event ends next to the client's letter.
+    // The arrow of a watch event stops 9 pixels short, to leave room for the client's label.
     const isEvent = svg.parentElement!.querySelector('.client.event') !== null;
     return !isNear(left - (isEvent ? 9 : 0), lanes[lane]!) || !isNear(right, lanes.at(-1)!);
   });
-  // The summary of an output block is clipped on purpose, so it is not checked.
+  // This list omits <summary> elements, because their text is truncated on purpose.
   const texts = [...document.querySelectorAll('h1, h2, h3, p, pre, li, .text, .status, b')];
   const clipped = texts.filter(
     (element) => element.clientWidth > 0 && element.scrollWidth > element.clientWidth + 1,

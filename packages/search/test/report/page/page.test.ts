@@ -1,4 +1,4 @@
-// The content of the HTML report. browser.slow.test.ts checks its layout.
+// Tests the content of the HTML report. browser.slow.test.ts tests its layout.
 import { describe, expect, it } from 'vitest';
 import { buildTimeline } from '../../../src/report/page/timeline.js';
 import type { Arrows } from '../../../src/runs/protocol-wording.js';
@@ -11,14 +11,16 @@ import {
   renderPage,
 } from '../../support/runs.js';
 
-/** Returns the text in the order in which a screen reader reads it. */
+/**
+ * Strips the tags from the page, which leaves the text in the order that a screen reader would use.
+ */
 function extractText(html: string): string {
   const body = html.slice(html.indexOf('<main>'));
   return body.replace(/<[^>]+>/g, ' ').replace(/\s+/g, ' ');
 }
 
-describe('the page of a finding', () => {
-  it('has the failure, its explanation, the diagram and the reproduce command, in that order', () => {
+describe('the HTML report for a finding', () => {
+  it('shows the failure, an explanation, the diagram and the command to reproduce it, in that order', () => {
     const { command, result } = loadRecordedSearch();
     const html = renderPage(result, command);
     const expected = [
@@ -40,7 +42,7 @@ describe('the page of a finding', () => {
     expect(html).not.toMatch(/<script|https?:|url\(|@import|src=|NaN|undefined/);
   });
 
-  it('escapes text from the user', () => {
+  it('escapes HTML in request names, test output and the command', () => {
     const markup = '<img src=x>';
     const output = [`--- FAIL: ${markup}`, markup].map((text, at) => ({ at, text }));
     const run = parseRun(
@@ -55,7 +57,7 @@ describe('the page of a finding', () => {
     expect(html.split('&#60;img src=x&#62;').length).toBeGreaterThan(10);
   });
 
-  it('shows each output line after the request that preceded it', () => {
+  it('shows each line of test output after the request that preceded it', () => {
     const output = [0.5, 1.5].map((at) => ({ at, text: `printed at ${at}` }));
     const html = renderPage(createFinding('Put a -> taken\nPut b !refused\nPut c', { output }));
 
@@ -64,7 +66,7 @@ describe('the page of a finding', () => {
     );
   });
 
-  it('releases an overtaken request after the one that overtook it', () => {
+  it('shows a delayed write being released after the competing write that was applied first', () => {
     const run = parseRun(
       'A: Put stock -> taken !overtaken\nA: Get x\nB: Put stock -> taken\nB: Get y',
     );
@@ -74,7 +76,7 @@ describe('the page of a finding', () => {
     );
   });
 
-  it('gives each client a lane, and shares the last lane among the rest', () => {
+  it('draws one lane per client, and puts all clients from the eighth on into the last lane', () => {
     const letters = 'ABCDEFGHIJ'.split('');
     const run = parseRun(letters.map((letter) => `${letter}: Put ${letter} !refused`).join('\n'));
     const html = renderPage(createFindings([createOutcome(run)]));
@@ -97,7 +99,7 @@ describe('the page of a finding', () => {
   });
 });
 
-it('links to each finding if there are several', () => {
+it('links to each finding when the report has several', () => {
   const html = renderPage(
     createFindings(
       ['Put a !refused', 'Put b !answer-lost'].map((line) => createOutcome(parseRun(line))),
@@ -112,7 +114,7 @@ it('links to each finding if there are several', () => {
   for (const [, id] of links) expect(html).toContain(`<section class="finding" id="${id}"`);
 });
 
-it('shows the verdict and the summary of a search without findings', () => {
+it('shows the verdict and a summary when there are no findings', () => {
   const survived = createOutcome(parseRun('Put a !refused'), { rank: 'survived' });
 
   expect(extractText(renderPage(createFindings([survived])))).toContain(
@@ -125,6 +127,6 @@ it.each<[string, Arrows]>([
   ['overtaken', { request: 'held' }],
   ['killed-before', { request: 'broken', cross: 'client' }],
   ['unknown-kind', { request: 'whole', response: 'whole' }],
-])('selects the arrows for the fault %s', (kind, arrows) => {
+])('draws the request and response arrows that illustrate the fault %s', (kind, arrows) => {
   expect(buildTimeline(parseRun(`Put a -> taken !${kind}`))[0]?.arrows).toEqual(arrows);
 });
