@@ -1,4 +1,4 @@
-// Tests the Cargo runner with the Cargo on PATH.
+// Tests the Cargo runner against the real `cargo` that is on PATH.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,12 +28,12 @@ it.each([
   ['cargo test --doc', false],
   ['cargo test --no-run', false],
   ['cargo test -- --list', false],
-])('%s is recognized: %s', (command, expected) => {
+])('decides whether `%s` is a supported Cargo test command (expected: %s)', (command, expected) => {
   expect(cargoRunner.recognizes(command.split(' '), { cwd: '.', env: {} })).toBe(expected);
 });
 
-describe.skipIf(!hasCargo)('cargo test', () => {
-  it("lists what the command would run in a workspace, and runs a test with Cargo's variables", async () => {
+describe.skipIf(!hasCargo)('the runner for `cargo test`', () => {
+  it('lists the selected tests of a workspace, and runs one with the environment that Cargo would set', async () => {
     const context = createRunnerContext(
       {
         'Cargo.toml': '[workspace]\nmembers = ["a", "b"]',
@@ -88,7 +88,7 @@ mod tests {
     ]);
   });
 
-  it('reports why and where a test failed, with and without backtraces', async () => {
+  it('reports the message and location of each failure, with and without backtraces', async () => {
     const text = `fn put() -> Result<u8, String> { Err("leader changed".into()) }
 #[test] fn asserts() { println!("Error: logged"); assert!(put().is_ok(), "put: {}\\nsecond", 1); }
 #[test] fn unwraps() { put().unwrap(); }
@@ -138,7 +138,7 @@ mod tests {
     }
   });
 
-  it('attributes a panic or an expired wait in test code to the test', async () => {
+  it('blames the test rather than the application for a panic or a timeout in test code', async () => {
     const context = createRunnerContext({
       'Cargo.toml': manifest('a'),
       'src/lib.rs': `#[cfg(test)] use std::{sync::mpsc, time::Duration};
@@ -172,7 +172,7 @@ pub fn put() -> Result<(), u8> { Err(1) }`,
     });
   });
 
-  it('rejects the listing with the compile error', async () => {
+  it('throws the compiler error when the tests do not compile', async () => {
     const context = createRunnerContext({
       'Cargo.toml': manifest('a'),
       'src/lib.rs': 'fn f() { missing() }',
@@ -184,7 +184,7 @@ pub fn put() -> Result<(), u8> { Err(1) }`,
     await expect(listing).rejects.toThrow(/cannot find function `missing`[^]*src\/lib.rs:1/);
   });
 
-  it('rejects a custom harness or target runner without running a test', async () => {
+  it('throws before running any test when the project uses a custom harness or target runner', async () => {
     const write = 'std::fs::write("ran", "").unwrap()';
     const context = createRunnerContext({
       'Cargo.toml': manifest('a', '[[test]]\nname = "own"\nharness = false'),

@@ -1,4 +1,5 @@
-// The source of a Ginkgo suite with every kind of spec that the runner has to distinguish.
+// The Go source of a Ginkgo suite that the runner's tests use. It has one spec for each case that
+// the runner must handle.
 
 export const entrySource = `package p
 
@@ -130,7 +131,7 @@ var _ = Describe("outcome", func() {
 
 func worker() { started <- true; select {} }
 
-// With PAUSES set, pause waits until the test that drives this suite has inspected it.
+// If PAUSES is set, pause blocks until a byte arrives on stdin, so the process can be inspected.
 func pause(name string) {
 	ran(name)
 	if os.Getenv("PAUSES") != "" {

@@ -42,7 +42,7 @@ function findTest(id: string, tests: readonly Test[]): Test {
   return match;
 }
 
-describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', () => {
+describe.skipIf(ginkgo === undefined)('the Ginkgo runner with a precompiled test binary', () => {
   let buildDirectory = '';
   let binary = '';
 
@@ -55,7 +55,10 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
 
   afterAll(() => rmSync(buildDirectory, { recursive: true, force: true }));
 
-  /** Runs in the source directory, so that reported paths are relative. */
+  /**
+   * Creates a context that runs commands in the source directory, so that reported paths are
+   * relative.
+   */
   function createContext(env: RunnerContext['env'] = {}): RunnerContext {
     const context = createRunnerContext({}, env);
     return {
@@ -71,13 +74,16 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     ).result;
   }
 
-  /** Runs a test with its inspector, and calls `onPause` wherever the suite waits for a byte on stdin. */
-  async function drive(
+  /**
+   * Runs one test, and calls `onPause` each time the suite prints that it has paused. The callback
+   * can sample what the process is doing, and resume it by writing a byte to its stdin.
+   */
+  async function runWithPauses(
     id: string,
     env: RunnerContext['env'],
     onPause: (
       line: string,
-      look: () => Promise<Activity | undefined>,
+      sampleActivity: () => Promise<Activity | undefined>,
       child: ChildProcess,
     ) => Promise<void> | void,
   ): Promise<{ result: TestResult; lines: string[] }> {
@@ -99,7 +105,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     return { result: run.read({ code: child.exitCode ?? 137, lines }), lines };
   }
 
-  it('lists each spec and outermost Ordered container as a test that runs only its own specs', async () => {
+  it('lists each spec and each outermost Ordered container as a test that can run on its own', async () => {
     const context = createContext();
     const tests = await list([binary, '-ginkgo.skip', 'outcome'], context);
     expect(existsSync(join(buildDirectory, 'plain-ran'))).toBe(false);
@@ -141,20 +147,23 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     ],
     [['-ginkgo.focus=is paid'], ['order lifecycle later is paid']],
     [['-test.run=Plain'], ['TestPlain']],
-  ])('applies %j and keeps the IDs', async (filters, ids) => {
-    const context = createContext();
+  ])(
+    'lists only the specs that match the flags %j, without changing their IDs',
+    async (filters, ids) => {
+      const context = createContext();
 
-    const tests = await list([binary, '-test.run=Shop', ...filters], context);
+      const tests = await list([binary, '-test.run=Shop', ...filters], context);
 
-    expect(toIds(tests)).toEqual(ids);
-    const { exit, result } = await runAlone(findTest(ids[0] ?? '', tests), context);
-    expect(result.status).toBe('passed');
-    expect(findExecuted(exit).filter((name) => !name.endsWith('Each')).length).toBeLessThanOrEqual(
-      1,
-    );
-  });
+      expect(toIds(tests)).toEqual(ids);
+      const { exit, result } = await runAlone(findTest(ids[0] ?? '', tests), context);
+      expect(result.status).toBe('passed');
+      expect(
+        findExecuted(exit).filter((name) => !name.endsWith('Each')).length,
+      ).toBeLessThanOrEqual(1);
+    },
+  );
 
-  it("finds the suite without its source, and leaves the user's report files alone", async () => {
+  it("runs a spec when the source is unavailable, and does not write the user's report files", async () => {
     const context = createRunnerContext({});
     cpSync(binary, join(context.cwd, 'moved.test'));
     const flags = ['-ginkgo.json-report', 'r.json', '-ginkgo.junit-report=r.xml', '-ginkgo.vv'];
@@ -165,10 +174,11 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     expect(['r.json', 'r.xml'].filter((file) => existsSync(join(context.cwd, file)))).toEqual([]);
   });
 
-  it('does not inspect a binary with the race detector', async () => {
+  it('does not sample stack traces when the binary was built with the race detector', async () => {
     const context = createRunnerContext({});
     cpSync(binary, join(context.cwd, 'race.test'));
-    // A real build with -race takes a minute. This is the name of the detector's runtime.
+    // A real build with -race takes a minute, so fake one by appending the name of the race
+    // detector's runtime, which is what the runner looks for.
     appendFileSync(join(context.cwd, 'race.test'), 'ThreadSanitizer');
 
     const test = findTest('cart adds', await list(['./race.test'], context));
@@ -176,7 +186,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     expect(test.start().inspector).toBeUndefined();
   });
 
-  it('passes a spec with programmatic focus', async () => {
+  it('reports a spec that is focused with FIt as passed, with exit code 0', async () => {
     const context = createContext({ MODE: 'focused' });
 
     const tests = await list([binary], context);
@@ -186,15 +196,21 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     expect([exit.code, result.status]).toEqual([0, 'passed']);
   });
 
-  it.each(['own-focus', 'own-report'])('lists no specs of a suite in mode %s', async (MODE) => {
-    expect(toIds(await list([binary], createContext({ MODE })))).toEqual(['TestPlain', 'TestShop']);
-    await expect(list([binary, '-test.run=Shop'], createContext({ MODE }))).rejects.toThrow(
-      'TestShop calls RunSpecs with a configuration that overrides',
-    );
-    expect(await runById('cart loop 1', MODE)).toEqual({ status: 'not-run' });
-  });
+  it.each(['own-focus', 'own-report'])(
+    "does not list individual specs when the suite overrides Ginkgo's configuration (%s)",
+    async (MODE) => {
+      expect(toIds(await list([binary], createContext({ MODE })))).toEqual([
+        'TestPlain',
+        'TestShop',
+      ]);
+      await expect(list([binary, '-test.run=Shop'], createContext({ MODE }))).rejects.toThrow(
+        'TestShop calls RunSpecs with a configuration that overrides',
+      );
+      expect(await runById('cart loop 1', MODE)).toEqual({ status: 'not-run' });
+    },
+  );
 
-  it("shows Ginkgo's reason for rejecting a filter", async () => {
+  it("throws Ginkgo's error message when a filter is invalid", async () => {
     await expect(list([binary, '-ginkgo.label-filter=a &&'], createContext())).rejects.toThrow(
       /dry run of TestShop exited with 1:.*Syntax Error/s,
     );
@@ -271,14 +287,17 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     ['cart adds', 'after-suite', { phase: 'clean-up', ...locateInEntry('"after-suite"') }],
     ['cart adds', 'fail-after', { message: 'leaked a goroutine' }],
     ['order lifecycle', 'unpaid', locate('"unpaid"')],
-  ])('reports why "%s" fails %s', async (id, mode, failure) => {
-    const result = await runById(id, mode);
+  ])(
+    'reports the cause of the failure of the spec "%s" (suite mode "%s")',
+    async (id, mode, failure) => {
+      const result = await runById(id, mode);
 
-    expect(result).toMatchObject({ status: 'failed', failure });
-    expect(result.failure?.phase).toBe('phase' in failure ? failure.phase : undefined);
-  });
+      expect(result).toMatchObject({ status: 'failed', failure });
+      expect(result.failure?.phase).toBe('phase' in failure ? failure.phase : undefined);
+    },
+  );
 
-  it('reports skipped specs and retries', async () => {
+  it('reports when a spec was skipped or retried', async () => {
     expect(await runById('outcome skips')).toEqual({ status: 'skipped' });
     expect(await runById('cart adds', 'skip-suite')).toEqual({ status: 'skipped' });
     expect(await runById('outcome flakes', 'own-retries')).toMatchObject({
@@ -287,7 +306,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     });
   });
 
-  it('reports when each phase started and when the test failed', async () => {
+  it('reports the start time of each phase and the time of the failure', async () => {
     const before = Date.now();
 
     const { phases = [], failure } = await runById('order lifecycle', 'unpaid');
@@ -298,29 +317,41 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     expect(times).toEqual(times.filter(Number.isFinite).toSorted((a, b) => a - b));
   });
 
-  it.each(['', 'slow-clean-up'])('shows where a stopped spec was waiting %s', async (MODE) => {
-    const { result } = await drive('outcome hangs', { MODE }, async (line, look, child) => {
-      const isPaused = line.startsWith('paused');
-      // The line arrives before the spec has started to wait.
-      const functions = async (): Promise<string> => ((await look())?.stacks ?? []).join();
-      if (isPaused)
-        await vi.waitUntil(async () => (await functions()).includes('waitForGate'), 10_000);
-      child.kill(isPaused ? 'SIGTERM' : 'SIGKILL');
-    });
+  it.each(['', 'slow-clean-up'])(
+    'reports where a hanging spec was waiting when it was stopped (suite mode "%s")',
+    async (MODE) => {
+      const { result } = await runWithPauses(
+        'outcome hangs',
+        { MODE },
+        async (line, sampleActivity, child) => {
+          const isPaused = line.startsWith('paused');
+          // The spec prints "paused" just before it blocks, so poll until its stack shows the blocking
+          // call.
+          const readStackFunctions = async (): Promise<string> =>
+            ((await sampleActivity())?.stacks ?? []).join();
+          if (isPaused)
+            await vi.waitUntil(
+              async () => (await readStackFunctions()).includes('waitForGate'),
+              10_000,
+            );
+          child.kill(isPaused ? 'SIGTERM' : 'SIGKILL');
+        },
+      );
 
-    expect(result.failure).toMatchObject({
-      kind: 'timeout',
-      message:
-        'still waiting in [It] when the run was stopped, at the step "waiting for the invoice"',
-      ...locate('func waitForGate'),
-    });
-  });
+      expect(result.failure).toMatchObject({
+        kind: 'timeout',
+        message:
+          'still waiting in [It] when the run was stopped, at the step "waiting for the invoice"',
+        ...locate('func waitForGate'),
+      });
+    },
+  );
 
-  it('keeps the failure of a spec whose suite is killed during its clean-up', async () => {
-    const { result } = await drive(
+  it('keeps the failure of a spec when the process is killed during the suite cleanup', async () => {
+    const { result } = await runWithPauses(
       'outcome errs',
       { MODE: 'slow-clean-up' },
-      (_line, _look, child) => {
+      (_line, _sampleActivity, child) => {
         child.kill('SIGKILL');
       },
     );
@@ -334,15 +365,15 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     });
   });
 
-  it("shows the stacks of the test's own goroutines, and hides the reports", async () => {
+  it("samples only the test's own goroutines, and removes Ginkgo's progress reports from the output", async () => {
     const stacks: string[][] = [];
 
-    const { result, lines } = await drive(
+    const { result, lines } = await runWithPauses(
       'outcome has goroutines',
       { PAUSES: '1' },
-      async (_line, look, child) => {
+      async (_line, sampleActivity, child) => {
         for (let i = 0; i < 100; i += 1) {
-          const testFrames = (await look())?.stacks.map((stack) =>
+          const testFrames = (await sampleActivity())?.stacks.map((stack) =>
             stack.filter((name) => /\.(?:pause|worker|controller)$/.test(name)),
           );
           if (testFrames !== undefined)
@@ -362,19 +393,26 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   it.each([
     ['', 'set-up body body body body body body body clean-up'],
     ['unpaid', 'set-up body body body body clean-up'],
-  ])('treats the hooks between Ordered specs as the body %s', async (MODE, expected) => {
-    const phases: unknown[] = [];
+  ])(
+    'counts the hooks between Ordered specs as part of the test body (suite mode "%s")',
+    async (MODE, expected) => {
+      const phases: unknown[] = [];
 
-    await drive('order lifecycle', { PAUSES: '1', MODE }, async (_line, look, child) => {
-      phases.push((await look())?.phase);
-      child.stdin?.write('.');
-    });
+      await runWithPauses(
+        'order lifecycle',
+        { PAUSES: '1', MODE },
+        async (_line, sampleActivity, child) => {
+          phases.push((await sampleActivity())?.phase);
+          child.stdin?.write('.');
+        },
+      );
 
-    expect(phases.join(' ')).toBe(expected);
-  });
+      expect(phases.join(' ')).toBe(expected);
+    },
+  );
 });
 
-describe.skipIf(ginkgo === undefined)('packages with Ginkgo suites', () => {
+describe.skipIf(ginkgo === undefined)('the Ginkgo runner with Go source packages', () => {
   const createSuiteSource = (specs: string, head = ''): string => `${head}package p
 import ("flag"; "fmt"; "testing"; . "github.com/onsi/ginkgo/v2")
 var shop = flag.String("shop", "none", "")
@@ -394,7 +432,7 @@ ${specs}`;
       ginkgo?.env,
     );
 
-  it('go test prefixes IDs with the package if there are several', async () => {
+  it('prefixes test IDs with the package name when `go test` covers several packages', async () => {
     const context = project();
 
     const tests = await list('go test -vet=off -tags e2e ./...'.split(' '), context);
@@ -404,7 +442,7 @@ ${specs}`;
   });
 
   it.each(['go test -vet=off ./...', 'ginkgo -r --vet=off'])(
-    '%s keeps a suite that cannot be listed as one Go test',
+    'makes `%s` treat a whole suite as one test when its specs cannot be listed',
     async (command) => {
       const failing = createSuiteSource('').replace(
         'RunSpecs(',
@@ -423,7 +461,7 @@ ${specs}`;
     },
   );
 
-  it('ginkgo -r passes filters and arguments only to the suites, and skips what tags exclude', async () => {
+  it('passes the filters and arguments of `ginkgo -r` only to Ginkgo suites, and respects build tags', async () => {
     const context = project();
     const command = 'ginkgo -r -p --vet off --label-filter !slow -- -shop tea';
 
@@ -436,7 +474,7 @@ ${specs}`;
     expect((await runAlone(findTest('b.TestPlain', tests), context)).result.status).toBe('passed');
   });
 
-  it('ginkgo supports tags, skipped packages and precompiled binaries', async () => {
+  it('supports `ginkgo run` with --tags, --skip-package and precompiled binaries', async () => {
     const context = project();
     await ginkgo?.build(join(context.cwd, 'a'));
     const command = 'ginkgo run --vet=off --tags=e2e --skip-package=./b a/suite.test ./b ./e2e/...';

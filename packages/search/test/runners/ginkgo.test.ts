@@ -1,4 +1,4 @@
-// Tests the Ginkgo runner with command lines and with text in Ginkgo's output format.
+// Tests how the Ginkgo runner parses command lines and Ginkgo's output. No process is started.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../../src/runners/ginkgo/command.js';
@@ -14,7 +14,7 @@ import { TestListingError } from '../../src/runners/runner.js';
 import { detectRunner } from '../../src/execution/detect-runner.js';
 import { createRunnerContext } from './runner-context.js';
 
-describe('the ginkgo command', () => {
+describe('the parsing of a ginkgo command line', () => {
   it.each([
     ['ginkgo', 'ginkgo'],
     ['./bin/ginkgo-v2.28.1 run -r', 'ginkgo'],
@@ -24,11 +24,11 @@ describe('the ginkgo command', () => {
     ['ginkgo watch', undefined],
     ['go run github.com/onsi/ginkgo/ginkgo', undefined],
     ['go run . ginkgo', undefined],
-  ])('%s is run by %s', (command, name) => {
+  ])('maps the command `%s` to the runner %s', (command, name) => {
     expect(detectRunner(command.split(' '), { cwd: '/', env: {} })?.name).toBe(name);
   });
 
-  it('separates build flags from suite flags', () => {
+  it('separates the flags for the Go build from the flags for the test suite', () => {
     const command =
       'go tool ginkgo -r --procs 4 -race --tags e2e --focus=a --junit-report r.xml --skip-package x,y ./a -- -b c';
 
@@ -51,7 +51,7 @@ describe('the ginkgo command', () => {
     ['ginkgo . -v', 'ginkgo accepts -v only before the packages'],
     ['ginkgo ./missing/...', './missing/... is neither a directory nor a test binary'],
     ['ginkgo -r', './old uses Ginkgo 1'],
-  ])('%s cannot be listed', async (command, reason) => {
+  ])('explains why it cannot list the tests of `%s`', async (command, reason) => {
     const context = createRunnerContext({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
 
     await expect(ginkgoRunner.list(command.split(' '), context)).rejects.toEqual(
@@ -61,7 +61,7 @@ describe('the ginkgo command', () => {
 });
 
 describe('parseSuiteFlags', () => {
-  it('drops retries, verbosity and report files', () => {
+  it('drops the flags for retries, verbosity and report files', () => {
     const args =
       '-ginkgo.focus a --ginkgo.seed=7 -ginkgo.flake-attempts 3 -ginkgo.succinct -ginkgo.junit-report r -ginkgo.skip b -own';
 
@@ -72,19 +72,19 @@ describe('parseSuiteFlags', () => {
     });
   });
 
-  it('rejects a dry run', () => {
+  it('throws when the flags include -ginkgo.dry-run', () => {
     expect(() => parseSuiteFlags(['-ginkgo.dry-run'])).toThrow(TestListingError);
   });
 });
 
-describe('Ordered containers', () => {
+describe('the detection of Ordered containers by shuffling the specs', () => {
   const createSpecs = (names: string): Spec[] =>
     names.split(' ').map((name) => {
       const path = name.split('/').map((text) => ({ text, file: 'a_test.go', line: 1 }));
       return { path, key: toSpecKey(path), text: joinTexts(path), state: 'passed' };
     });
 
-  it('are not confused with a container that one shuffle leaves in order', async () => {
+  it('does not treat a container as Ordered when only one shuffle happens to keep its order', async () => {
     const shuffles = ['b/1 b/2 a/1 a/2', 'b/2 a/1 a/2 b/1'];
 
     const units = await findUnits(createSpecs('a/1 a/2 b/1 b/2'), (seed) =>
@@ -95,7 +95,7 @@ describe('Ordered containers', () => {
   });
 });
 
-describe('the inspector', () => {
+describe('ProgressInspector, which samples a running suite by requesting Ginkgo progress reports', () => {
   const delimiter = `  ${'-'.repeat(30)}`;
   const goroutine = (id: number, ...calls: string[]): string[] => [
     `      goroutine ${id} [select]`,
@@ -171,7 +171,7 @@ describe('the inspector', () => {
     });
   });
 
-  it('keeps the log lines within a report, and a report that it did not request', () => {
+  it('removes only the reports that it requested from the output, and keeps log lines inside them', () => {
     const { inspector, print } = startInSuite();
     const logged = ['  12:00 INFO reconciled', '  \t/src/operator.go:9', 'level=info'];
 
@@ -180,28 +180,28 @@ describe('the inspector', () => {
     expect(print([...report('It', ...logged), '    later'])).toEqual([...logged, '    later']);
   });
 
-  it('serves calls made during a probe with the next probe', async () => {
+  it('answers all calls made while a report is pending with one additional report', async () => {
     const { inspector, print, signals } = startInSuite();
 
-    const looks = [inspector.look(), inspector.look(), inspector.look()];
+    const samples = [inspector.look(), inspector.look(), inspector.look()];
     expect(signals).toEqual([42]);
     print([...report('BeforeEach'), ...report('DeferCleanup (Each)')]);
 
-    const phases = (await Promise.all(looks)).map((activity) => activity?.phase);
+    const phases = (await Promise.all(samples)).map((activity) => activity?.phase);
     expect(phases).toEqual(['set-up', 'clean-up', 'clean-up']);
     expect(signals).toEqual([42, 42]);
   });
 
-  it('returns no stacks and the previous phase between nodes', async () => {
+  it('returns the previous phase and no stacks when no spec or hook is running', async () => {
     const { inspector, print } = startInSuite();
-    const looks = [inspector.look(), inspector.look()];
+    const samples = [inspector.look(), inspector.look()];
 
     print([...report('It'), "  You've requested a progress report:", delimiter]);
 
-    expect(await looks[1]).toEqual({ phase: 'body', stacks: [] });
+    expect(await samples[1]).toEqual({ phase: 'body', stacks: [] });
   });
 
-  it('ends a report whose delimiter Ginkgo has merged with that of a spec', async () => {
+  it('detects the end of a report when Ginkgo prints only the delimiter of the next spec', async () => {
     const { inspector, print } = startInSuite();
     const activity = inspector.look();
     const after = [delimiter.trim(), '[AfterSuite]', '    later'];
@@ -210,7 +210,7 @@ describe('the inspector', () => {
     expect((await activity)?.stacks).toEqual([]);
   });
 
-  it('does not resolve a call with the late report of an earlier call', async () => {
+  it('does not answer a call with the late report of an earlier call that timed out', async () => {
     const { clock, inspector, print } = startInSuite();
     const first = inspector.look();
     await clock.advance(1_000);
@@ -222,7 +222,7 @@ describe('the inspector', () => {
     expect((await second)?.phase).toBe('body');
   });
 
-  it('stops waiting after three probes without a report', async () => {
+  it('stops waiting for reports after three requests have timed out', async () => {
     const { clock, inspector } = startInSuite();
     for (let i = 0; i < 3; i += 1) {
       void inspector.look();
@@ -232,21 +232,24 @@ describe('the inspector', () => {
     expect(await inspector.look()).toBeUndefined();
   });
 
-  it('sends no signal before the suite, after it, or after the exit', async () => {
+  it('sends no signal before the suite starts, after it ends, or after the process exits', async () => {
     const [early, ended, exited] = [startInspector(), startInSuite(), startInSuite()];
     ended.print(['Ran 1 of 2 Specs in 0.1 seconds']);
     const pending = [exited.inspector.look(), exited.inspector.look()];
     exited.inspector.detach();
     exited.print(report('It'));
 
-    const looks = [...pending, ...[early, ended, exited].map(({ inspector }) => inspector.look())];
+    const samples = [
+      ...pending,
+      ...[early, ended, exited].map(({ inspector }) => inspector.look()),
+    ];
 
-    expect((await Promise.all(looks)).filter((activity) => activity !== undefined)).toEqual([]);
+    expect((await Promise.all(samples)).filter((activity) => activity !== undefined)).toEqual([]);
     expect([early.signals, ended.signals, exited.signals]).toEqual([[], [], [42]]);
   });
 });
 
-describe('a run without a report', () => {
+describe('findPrintedFailure, which parses the output when Ginkgo wrote no JSON report', () => {
   const roots = { directory: '/src', cwd: '/src' };
 
   it('reports the location of a failure whose message was never printed', () => {
@@ -260,7 +263,7 @@ describe('a run without a report', () => {
     });
   });
 
-  it('classifies a failure without a message by its source line', () => {
+  it('classifies a failure by its line of source code when no message was printed', () => {
     const { cwd } = createRunnerContext({ 'a_test.go': 'Expect(save()).To(Succeed())' });
     const lines = [`  [FAILED] in [It] - ${cwd}/a_test.go:1 @ 01/02/26 10:00:00.1`];
 
@@ -291,7 +294,7 @@ describe('a run without a report', () => {
   });
 });
 
-it("finds the spec's goroutine when Ginkgo has marked the previous node's", () => {
+it("finds the running spec's goroutine even when Ginkgo labels an earlier goroutine as the spec's", () => {
   const node = { name: 'ginkgo/v2/internal.(*Suite).runNode.func3', file: 'suite.go', line: 1 };
   const body = { name: 'shop.init.func1', file: 'shop_test.go', line: 2 };
   const goroutines = [

@@ -24,7 +24,10 @@ func load(t *testing.T) {
 	}
 }`;
 
-/** The body starts at line 2 of `a_test.go`. Without a body, the package has no source. */
+/**
+ * Returns the failure that the runner finds in `output`. `body` is the source of the test function,
+ * and starts at line 2 of `a_test.go`. If it is undefined, no source files exist.
+ */
 function readFailure(
   body: string | undefined,
   output: string[],
@@ -47,17 +50,17 @@ function readFailure(
   return toGoResult('TestA', parseOutput(lines, 'TestA'), { code, lines }, roots).failure;
 }
 
-const entry = (line: number, text: string, file = 'a_test.go'): string =>
+const outputLine = (line: number, text: string, file = 'a_test.go'): string =>
   `    ${file}:${line}: ${text.replaceAll('\n', '\n        ')}`;
 
-describe('the reported failure', () => {
-  it('is the first failed check, without log entries or later failures', () => {
+describe('the failure that is extracted from the output of a Go test', () => {
+  it('is the first failed check, ignoring log messages and later failures', () => {
     const output = [
-      entry(2, 'connecting'),
-      entry(130, '2026-01-02T10:00:00.000Z\tWARN\tlease lost', 'logger.go'),
-      entry(3, 'first'),
+      outputLine(2, 'connecting'),
+      outputLine(130, '2026-01-02T10:00:00.000Z\tWARN\tlease lost', 'logger.go'),
+      outputLine(3, 'first'),
       zapWarning,
-      entry(4, 'second'),
+      outputLine(4, 'second'),
       failLine,
     ];
 
@@ -72,10 +75,10 @@ describe('the reported failure', () => {
     );
   });
 
-  it('is the first failed check of a suite in another package of the module', () => {
+  it('is the first failed check even when the checks are in another package of the module', () => {
     const output = [
-      entry(1, 'update: EOF', 'suite.go'),
-      entry(2, 'wrong token', 'suite.go'),
+      outputLine(1, 'update: EOF', 'suite.go'),
+      outputLine(2, 'wrong token', 'suite.go'),
       failLine,
     ];
 
@@ -86,36 +89,46 @@ describe('the reported failure', () => {
     });
   });
 
-  it("is a helper's failure rather than its log entry", () => {
-    const output = [entry(2, 'loading a'), entry(2, 'empty a'), entry(2, 'loading b'), failLine];
+  it('is the t.Errorf message when a helper calls both t.Logf and t.Errorf', () => {
+    const output = [
+      outputLine(2, 'loading a'),
+      outputLine(2, 'empty a'),
+      outputLine(2, 'loading b'),
+      failLine,
+    ];
 
     expect(readFailure('load(t)', output)?.message).toBe('empty a');
   });
 
-  it('is a log entry if t.FailNow follows it', () => {
-    const failure = readFailure('t.Log(err)\nt.FailNow()', [entry(2, 'EOF'), failLine]);
+  it('is the t.Log message when t.FailNow follows it', () => {
+    const failure = readFailure('t.Log(err)\nt.FailNow()', [outputLine(2, 'EOF'), failLine]);
 
     expect(failure).toMatchObject({ kind: 'error', message: 'EOF' });
   });
 
-  it('has no message if the test only logged', () => {
-    const output = [entry(2, 'EOF'), zapWarning, failLine];
+  it('says "failed without a message" when the test only called t.Log', () => {
+    const output = [outputLine(2, 'EOF'), zapWarning, failLine];
 
     expect(readFailure('t.Log(err)', output)?.message).toBe('TestA failed without a message');
   });
 
-  it('is the entry of a mock that the application called, but not of a logger', () => {
+  it('is the message from a mock when the application calls both a mock and a logger', () => {
     const output = [
-      entry(2, 'Unexpected call', 'app.go'),
-      entry(1, 'put: EOF', 'app.go'),
+      outputLine(2, 'Unexpected call', 'app.go'),
+      outputLine(1, 'put: EOF', 'app.go'),
       failLine,
     ];
 
     expect(readFailure('run()', output)?.message).toBe('Unexpected call');
   });
 
-  it('is the last entry of a test file if the source is missing', () => {
-    const output = [entry(2, 'connecting'), entry(3, 'gone'), entry(9, 'closed', 'a.go'), failLine];
+  it('is the last message from a test file when the source code is unavailable', () => {
+    const output = [
+      outputLine(2, 'connecting'),
+      outputLine(3, 'gone'),
+      outputLine(9, 'closed', 'a.go'),
+      failLine,
+    ];
 
     expect(readFailure(undefined, output)).toMatchObject({
       message: 'gone',
@@ -123,20 +136,23 @@ describe('the reported failure', () => {
     });
   });
 
-  it('is a check that failed before the test was killed', () => {
-    const failure = readFailure('t.Error(err)\n<-done', [entry(2, 'EOF'), zapWarning], 137);
+  it('is the failed check when the process was killed after that check', () => {
+    const failure = readFailure('t.Error(err)\n<-done', [outputLine(2, 'EOF'), zapWarning], 137);
 
     expect(failure).toMatchObject({ kind: 'error', message: 'EOF', line: 2 });
   });
 
-  it.each([1, 137])('quotes no log line of a process that exited with %i', (code) => {
-    const failure = readFailure('t.Log(err)', [entry(2, 'EOF'), zapWarning], code);
+  it.each([1, 137])(
+    'states only the exit code when the process logs messages and then exits with %i',
+    (code) => {
+      const failure = readFailure('t.Log(err)', [outputLine(2, 'EOF'), zapWarning], code);
 
-    expect(failure?.message).toBe(`the test binary exited with ${code}`);
-  });
+      expect(failure?.message).toBe(`the test binary exited with ${code}`);
+    },
+  );
 });
 
-describe('the kind of a failed check', () => {
+describe('the classification of a failed Go check as a returned error or a failed assertion', () => {
   const testify = (text: string): string =>
     `\n\tError Trace:\ta_test.go:2\n\tError:      \t${text.replaceAll('\n', '\n\t            \t')}`;
 
@@ -166,8 +182,8 @@ describe('the kind of a failed check', () => {
       'g.Eventually(put).Should(Succeed())',
       '\nTimed out after 1.0s.\nUnexpected error:',
     ],
-  ])('is %s for %s with %j', (kind, statement, message) => {
-    const failure = readFailure(statement, [entry(2, message), failLine]);
+  ])('is "%s" when the statement `%s` prints %j', (kind, statement, message) => {
+    const failure = readFailure(statement, [outputLine(2, message), failLine]);
 
     expect([failure?.kind, failure?.origin]).toEqual([
       kind,
@@ -181,9 +197,9 @@ describe('the kind of a failed check', () => {
     ['assertion', 'require.NoError(t, ctx.Err())'],
     ['error', 'select {\ncase <-session.Done():\n\tt.Fatalf("no event: %v", session.Err())'],
     ['error', 'for ctx.Err() == nil {\n\tmust(t, put(ctx))'],
-  ])('is %s for an expired context in %j', (kind, code) => {
+  ])('is "%s" when the code %j reports an expired context', (kind, code) => {
     const output = [
-      entry(code.split('\n').length + 1, 'no event: context deadline exceeded'),
+      outputLine(code.split('\n').length + 1, 'no event: context deadline exceeded'),
       failLine,
     ];
 
@@ -197,7 +213,7 @@ describe('the kind of a failed check', () => {
       '... value *errors.errorString = &errors.errorString{} ("EOF")',
     ],
     ['assertion', 'c.Assert(err, NotNil)', '... value = nil'],
-  ])("is %s for gocheck's %s", (kind, statement, message) => {
+  ])('is "%s" for the gocheck statement `%s`', (kind, statement, message) => {
     const output = ['a_test.go:2:', `    ${statement}`, message, 'OOPS: 1 FAILED', failLine];
 
     expect(readFailure(statement, output)).toMatchObject({ kind, message, line: 2 });
@@ -206,7 +222,7 @@ describe('the kind of a failed check', () => {
   it.each([
     ['error', 'So(err, ShouldBeNil)'],
     ['assertion', 'So(value, ShouldBeNil)'],
-  ])("is %s for GoConvey's %s", (kind, statement) => {
+  ])('is "%s" for the GoConvey statement `%s`', (kind, statement) => {
     const output = [
       "  * a_test.go \n  Line 2:\n  Expected: nil\n  Actual:   'EOF'\n1 total",
       failLine,
@@ -220,7 +236,7 @@ describe('the kind of a failed check', () => {
   });
 });
 
-describe('mayIgnoreErrors', () => {
+describe('mayIgnoreErrors, which tells whether a Go test may have discarded an error', () => {
   it.each([
     [true, 'value, _ := store.Get(key)'],
     [true, '_ = store.Put(key)'],
@@ -237,8 +253,8 @@ describe('mayIgnoreErrors', () => {
     [false, 'wg.Add(1)\nmu.Lock()\ncancel()\nclose(done)\ntime.Sleep(1)\nfmt.Println()'],
     [false, 'ops := []Op{\n\tOpPut(a),\n\tOpPut(b),\n}'],
     [false, '// store.Put(key)\ntext := `\nstore.Put(key)\n`'],
-  ])('is %s after %j', (expected, code) => {
-    const output = [entry(code.split('\n').length + 2, 'gone'), failLine];
+  ])('is %s when the code before the failure is %j', (expected, code) => {
+    const output = [outputLine(code.split('\n').length + 2, 'gone'), failLine];
 
     const failure = readFailure(`${code}\nt.Fatal("gone")\nstore.Delete(key)`, output);
 
@@ -250,24 +266,24 @@ describe('mayIgnoreErrors', () => {
     [true, 'v, err := get(); v != "x" || err != nil', 't.Fatal("wrong")', 'wrong'],
     [false, 'err != nil || v != "x"', 't.Fatalf("got %q, %v", v, err)', 'got "", <nil>'],
     [false, 'v == "" || v == "y"', 't.Fatal("wrong")', 'wrong'],
-  ])('is %s for if %s { %s }', (expected, condition, statement, message) => {
+  ])('is %s when the failed check is `if %s { %s }`', (expected, condition, statement, message) => {
     const failure = readFailure(`if ${condition} {\n\t${statement}\n}`, [
-      entry(3, message),
+      outputLine(3, message),
       failLine,
     ]);
 
     expect(failure).toMatchObject({ kind: 'assertion', mayIgnoreErrors: expected });
   });
 
-  it('is true if a later check reports an error', () => {
-    const output = [entry(2, 'wrong'), entry(3, 'EOF'), failLine];
+  it('is true when a later check fails with an error, but not when the error is only logged', () => {
+    const output = [outputLine(2, 'wrong'), outputLine(3, 'EOF'), failLine];
 
     expect(readFailure('t.Errorf("wrong")\nt.Fatal(err)', output)?.mayIgnoreErrors).toBe(true);
     expect(readFailure('t.Errorf("wrong")\nt.Log(err)', output)?.mayIgnoreErrors).toBe(false);
   });
 
-  it('covers the test function if the failing line is in a helper', () => {
-    const output = [entry(14, 'empty a', 'b_test.go'), failLine];
+  it('also considers the calling test function when the failure is inside a helper', () => {
+    const output = [outputLine(14, 'empty a', 'b_test.go'), failLine];
 
     expect(readFailure('load(t)', output)?.mayIgnoreErrors).toBe(false);
     expect(readFailure('store.Put(key)\nload(t)', output)?.mayIgnoreErrors).toBe(true);

@@ -1,4 +1,4 @@
-// Tests the Go runner with the Go on PATH.
+// Tests the Go runner against the real `go` that is on PATH.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -60,8 +60,8 @@ const nested = goFile(
 func TestAB(t *testing.T) {}`,
 );
 
-describe.skipIf(!hasGo)('go test', () => {
-  it('lists the tests of many packages without running any of their code', async () => {
+describe.skipIf(!hasGo)('the runner for `go test`', () => {
+  it('lists the tests of several packages without running any of their code', async () => {
     const context = createRunnerContext({
       ...goMod,
       'a/store/a_test.go': goFile(
@@ -101,7 +101,7 @@ func Example() {
     expect(toIds(inside)).toEqual(['example.com/m/b/store.TestB']);
   });
 
-  it('keeps the flags of the command and of GOFLAGS, and runs a test once', async () => {
+  it('applies the flags from the command and from GOFLAGS, but runs the test only once despite -count', async () => {
     const body = `var word = flag.String("word", "", "")
 func TestFlags(t *testing.T) { fmt.Println("got", *word, testing.Short(), flag.Args()) }
 func TestOther(t *testing.T) {}`;
@@ -125,7 +125,7 @@ func TestOther(t *testing.T) {}`;
     expect(result).toEqual({ status: 'passed' });
   });
 
-  it('reveals the innermost subtests, and runs each alone', async () => {
+  it('discovers the leaf subtests by running their parent, and can then run each one on its own', async () => {
     const context = createRunnerContext({ ...goMod, 'a_test.go': nested });
     const [parent] = await list('go test', context);
 
@@ -154,7 +154,7 @@ func TestOther(t *testing.T) {}`;
     }
   });
 
-  it('runs a prebuilt binary, with the parts of its filter that select subtests', async () => {
+  it('runs a precompiled test binary, and applies its -test.run filter to subtests too', async () => {
     const context = createRunnerContext({ ...goMod, 'a_test.go': nested });
     await context.compile({ words: ['go', 'test', '-c', '-o', 'x.test'] });
     const command = './x.test -test.run A$/bb|TestA$/deep/one|Nothing';
@@ -169,7 +169,7 @@ func TestOther(t *testing.T) {}`;
     await expect(list('./x.test -unknown', context)).rejects.toThrow(/not defined: -unknown/);
   });
 
-  it.skipIf(!hasSkip)('keeps -skip and -C', async () => {
+  it.skipIf(!hasSkip)('respects the -skip and -C flags', async () => {
     const context = createRunnerContext({ 'm/go.mod': goMod['go.mod'], 'm/a_test.go': nested });
 
     const tests = await list('go test -C m -skip AB|A/^[^d]', context);
@@ -182,7 +182,7 @@ func TestOther(t *testing.T) {}`;
     ]);
   });
 
-  it('reports why and where a test failed', async () => {
+  it('reports the kind, message and location of each failure', async () => {
     const text = goFile(
       'fmt log os testing time',
       `func TestMain(m *testing.M) {
@@ -260,40 +260,43 @@ func Example() {
     ['go test -trimpath ./src/notes', 'on'],
     ['go test notes', 'off'],
     ['go test -trimpath notes', 'off'],
-  ])('attributes each panic of `%s` with GO111MODULE=%s', async (command, GO111MODULE) => {
-    const text = goFile(
-      'io testing',
-      `func TestIndex(t *testing.T) { var notes []int; t.Log(notes[0]) }
+  ])(
+    'tells panics in the test from panics in the application for `%s` with GO111MODULE=%s',
+    async (command, GO111MODULE) => {
+      const text = goFile(
+        'io testing',
+        `func TestIndex(t *testing.T) { var notes []int; t.Log(notes[0]) }
 func TestNilArgument(t *testing.T) { io.ReadAll(nil) }
 func TestApplication(t *testing.T) { Read(nil) }
 func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) }`,
-    );
-    const context = createRunnerContext({
-      ...(GO111MODULE === 'on' && goMod),
-      'src/notes/notes.go': goFile('io', 'func Read(r io.Reader) { io.ReadAll(r) }'),
-      'src/notes/a_test.go': text,
-    });
-    const env = { GO111MODULE, ...(GO111MODULE === 'off' && { GOPATH: context.cwd }) };
-    const tests = await list(command, {
-      ...context,
-      compile: (step) => context.compile({ ...step, env: { ...step.env, ...env } }),
-    });
+      );
+      const context = createRunnerContext({
+        ...(GO111MODULE === 'on' && goMod),
+        'src/notes/notes.go': goFile('io', 'func Read(r io.Reader) { io.ReadAll(r) }'),
+        'src/notes/a_test.go': text,
+      });
+      const env = { GO111MODULE, ...(GO111MODULE === 'off' && { GOPATH: context.cwd }) };
+      const tests = await list(command, {
+        ...context,
+        compile: (step) => context.compile({ ...step, env: { ...step.env, ...env } }),
+      });
 
-    const runs = await Promise.all(tests.map((test) => runAlone(test, context)));
+      const runs = await Promise.all(tests.map((test) => runAlone(test, context)));
 
-    expect(runs.map(({ result }) => result.failure)).toMatchObject(
-      ['test', 'test', 'application', 'application'].map((origin, i) => ({
-        kind: 'crash',
-        origin,
-        file: 'src/notes/a_test.go',
-        line: 3 + i,
-      })),
-    );
-    const crashes = runs.map(({ exit }) => hasCrashedOutsideTest(exit.lines));
-    expect(crashes).toEqual([false, false, true, true]);
-  });
+      expect(runs.map(({ result }) => result.failure)).toMatchObject(
+        ['test', 'test', 'application', 'application'].map((origin, i) => ({
+          kind: 'crash',
+          origin,
+          file: 'src/notes/a_test.go',
+          line: 3 + i,
+        })),
+      );
+      const crashes = runs.map(({ exit }) => hasCrashedOutsideTest(exit.lines));
+      expect(crashes).toEqual([false, false, true, true]);
+    },
+  );
 
-  it('does not report an error that the application logs through t.Logf', async () => {
+  it('does not mistake an error that the application logs through t.Logf for the failure', async () => {
     const context = createRunnerContext({
       ...goMod,
       'notes.go': goFile('io', 'func Save(logf func(string, ...any)) { logf("put: %v", io.EOF) }'),
@@ -312,7 +315,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     });
   });
 
-  it('distinguishes a subtest that its parent did not reach from one that no longer exists', async () => {
+  it('reports a subtest as failed or skipped when its parent stops early, and as not run when it is gone', async () => {
     const text = goFile(
       'os testing',
       `func TestA(t *testing.T) {
@@ -345,7 +348,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     expect(subtest!.start().read({ code: 137, lines: [] })).toEqual({ status: 'not-run' });
   });
 
-  it.skipIf(!hasTestify)("reports testify's first failure in GOPATH mode", async () => {
+  it.skipIf(!hasTestify)('reports the first failed testify assertion in GOPATH mode', async () => {
     const text = goFile(
       'errors testing github.com/stretchr/testify/assert',
       `func TestA(t *testing.T) {
@@ -371,7 +374,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     });
   });
 
-  it('rejects the listing with the compile error', async () => {
+  it('throws the compiler error when the tests do not compile', async () => {
     const context = createRunnerContext({
       ...goMod,
       'a_test.go': goFile('testing', 'func TestA(t *testing.T) { missing() }'),

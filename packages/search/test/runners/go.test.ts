@@ -16,7 +16,7 @@ it.each([
   ['go test -exec sudo', false],
   ['./py.test', false],
   ['./missing.test', false],
-])('%s is recognized: %s', (command, expected) => {
+])('decides whether `%s` is a supported Go test command (expected: %s)', (command, expected) => {
   const context = createRunnerContext({ 'py.test': '#!/usr/bin/python3\n' });
 
   expect(goRunner.recognizes(command.split(' '), context)).toBe(expected);
@@ -29,16 +29,19 @@ it.each([
   ['\\ATest[/B]\\z', '', 'TestB'],
   ['', 'A', 'TestB'],
   ['', 'A/x', 'TestA TestB'],
-])('-run %j with -skip %j selects %s', (run, skip, expected) => {
+])('applies the filters -run %j and -skip %j, which select %s', (run, skip, expected) => {
   const filter = parseFilter({ run, skip });
 
   expect(['TestA', 'TestB'].filter((name) => filter.selects(name)).join(' ')).toBe(expected);
 });
 
-it('keeps the levels of a filter that are deeper than the subtest', () => {
+it('keeps the deeper levels of the -run filter when it builds the pattern for a subtest', () => {
   expect(parseFilter({ run: 'A/b/c|B/d/e', skip: '' }).patternFor('TestA/b')).toBe('^TestA$/^b$/c');
 });
 
-it.each(['[[:upper:]]', '\\pL', '('])('rejects the filter %s', (run) => {
-  expect(() => parseFilter({ run, skip: '' })).toThrow(TestListingError);
-});
+it.each(['[[:upper:]]', '\\pL', '('])(
+  'throws for the unsupported or invalid -run pattern %s',
+  (run) => {
+    expect(() => parseFilter({ run, skip: '' })).toThrow(TestListingError);
+  },
+);

@@ -1,4 +1,5 @@
-// The behavior that all JavaScript runners share: the classification of failures, and the hold.
+// Tests the behavior that all JavaScript runners share: how they classify failures, and how they
+// delay a test's cleanup when Corral asks them to.
 import { describe, expect, it } from 'vitest';
 import { jest } from '../../src/runners/javascript/jest.js';
 import { mocha } from '../../src/runners/javascript/mocha.js';
@@ -49,12 +50,12 @@ const applicationError = {
   message: expect.stringContaining('no leader') as unknown,
 };
 
-describe.each(runnerCases)('$runner.name', (runnerCase) => {
+describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
   const { runner, command, fakeTimers, prelude = '', suiteOptions = '' } = runnerCase;
   const createSuite = (code: string, env?: RunnerContext['env']): RunnerContext =>
     createProject({ 'app.js': application, 'a.test.js': `${prelude}${imports}${code}` }, env);
 
-  it('distinguishes failed checks from errors, and finds the origin of an error', async () => {
+  it('tells failed assertions from thrown errors, and reports whether the test or the application threw', async () => {
     const project = createSuite(`
       it('asserts', () => { console.error('lease lost'); assert.ok(false, 'no lock'); });
       it('rejects', () => app.put());
@@ -81,7 +82,7 @@ describe.each(runnerCases)('$runner.name', (runnerCase) => {
     });
   });
 
-  it('attributes errors of test helpers, and of built-in modules, to their caller', async () => {
+  it('blames the calling code for an error thrown by a test helper or a built-in module', async () => {
     const project = createProject({
       'app.js': `exports.decode = () => Buffer.from(undefined);`,
       'test/helpers.js': `exports.waitFor = async () => { throw new Error('no event'); };`,
@@ -98,7 +99,7 @@ describe.each(runnerCases)('$runner.name', (runnerCase) => {
     });
   });
 
-  it('starts the message of a programming error with its name', async () => {
+  it('prefixes the message of a TypeError or ReferenceError with the error name', async () => {
     const project = createProject({
       'app.js': `exports.read = (reply) => reply.value; exports.call = async () => missing();`,
       'a.test.js': `${prelude}${imports}
@@ -115,7 +116,7 @@ describe.each(runnerCases)('$runner.name', (runnerCase) => {
   });
 
   if (runner === jest || runner === vitest) {
-    it('classifies the failures of `expect`', async () => {
+    it('classifies each kind of failed `expect` as an assertion or as an application error', async () => {
       const project = createSuite(`
         expect.extend({ toBeLocked: () => ({ pass: false, message: () => 'not locked' }) });
         it('resolves', () => expect(app.put()).resolves.toBe(1));
@@ -141,9 +142,10 @@ describe.each(runnerCases)('$runner.name', (runnerCase) => {
     ['passed', ''],
     ['failed', 'assert.ok(false);'],
   ])(
-    'holds the cleanup of a %s test beyond its timeout, despite fake timers',
+    'delays the cleanup of a %s test for longer than its timeout, even with fake timers',
     async (status, check) => {
-      // The test's own timer removes the hold file, so the hold must leave the event loop running.
+      // The cleanup is delayed while the file `hold` exists. A timer in the test deletes that file,
+      // so this also checks that the delay does not block the event loop.
       const project = createSuite(
         `const fs = require('fs'), realSetTimeout = setTimeout, now = Date.now;
       describe('lock', ${suiteOptions} () => {

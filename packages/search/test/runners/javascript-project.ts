@@ -24,7 +24,10 @@ export function createProject(
   return project;
 }
 
-/** Returns code for the project's tests that appends `text` to a log, to show what has run. */
+/**
+ * Returns a JavaScript statement that appends `text` to calls.log. Fixtures use it to record which
+ * tests and hooks have run.
+ */
 export const logCall = (text: string): string =>
   `process.getBuiltinModule('fs').appendFileSync('calls.log', ${JSON.stringify(`${text}\n`)})`;
 
@@ -35,7 +38,10 @@ export function readLog(project: RunnerContext): readonly string[] {
 
 export const listIds = (tests: readonly Test[]): readonly string[] => tests.map(({ id }) => id);
 
-/** Runs each test alone. The results are keyed by the test's own title. */
+/**
+ * Runs each test in its own process. Returns the results by test title, without file and suite
+ * names.
+ */
 export async function runEachTest(
   runner: Runner,
   command: readonly string[],

@@ -14,8 +14,8 @@ const command = ['node_modules/.bin/jest'];
 const formatConfig = (overrides: object = {}): string =>
   JSON.stringify({ transform: {}, cacheDirectory: '<rootDir>/.cache', ...overrides });
 
-describe('jest', () => {
-  it('lists what the command would run, and runs exactly one test', async () => {
+describe('the runner for jest', () => {
+  it('lists the tests that the command selects, and runs exactly one of them', async () => {
     const project = createProject({
       'jest.config.json': formatConfig({
         setupFilesAfterEnv: ['./set-up.js'],
@@ -56,7 +56,7 @@ describe('jest', () => {
     expect(readLog(project)).toEqual(['loaded b', 'set-up', 'second']);
   });
 
-  it("adds no frames to the stack in jest's output", async () => {
+  it('does not add its own frames to the stack traces that jest prints', async () => {
     const project = createProject({
       'jest.config.json': formatConfig(),
       'a.test.js': `it('throws', () => { throw new Error('put'); });`,

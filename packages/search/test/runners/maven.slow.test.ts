@@ -1,4 +1,5 @@
-// Tests the Maven runner with the Maven on PATH and Debian's offline repository.
+// Tests the Maven runner against the real `mvn` that is on PATH, using Debian's offline Maven
+// repository.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,7 +54,7 @@ const junit4 = (more = ''): string =>
   `<dependencies>${dependency('junit', 'junit')}${more}</dependencies>`;
 const junit5 = (): string =>
   `<dependencies>${dependency('org.junit.jupiter', 'junit-jupiter')}</dependencies>`;
-// Debian's Surefire waits for ten seconds after a JVM that it has forked.
+// Forking is disabled, because Debian's Surefire waits ten seconds after each forked JVM.
 const list = (args: string, context: RunnerContext): Promise<readonly Test[]> =>
   mavenRunner.list(
     `mvn -q -o -Dmaven.repo.local=${repository} -DforkCount=0 ${args}`.split(' '),
@@ -75,8 +76,8 @@ async function runById(
   ).result;
 }
 
-describe.skipIf(!hasMaven)('mvn test', () => {
-  it('lists the methods of JUnit 5 without running them, and reports why and where each failed', async () => {
+describe.skipIf(!hasMaven)('the runner for `mvn test`', () => {
+  it('lists JUnit 5 tests without running them, and reports the message and location of each failure', async () => {
     const file = 'src/test/java/p/LockTest.java';
     const context = createRunnerContext(
       {
@@ -137,7 +138,7 @@ class LockTest extends BaseTest {
     expect(readdirSync(reports)).toEqual([]);
   });
 
-  it('runs JUnit 4 in a module, reports retries, and reveals the methods of a @RunWith class', async () => {
+  it('supports JUnit 4 in a multi-module project, including retries and parameterized classes', async () => {
     const context = createRunnerContext(
       {
         'pom.xml': pom(
@@ -180,7 +181,7 @@ public class ATest {
     expect(await runById('EachTest#other', subtests, context)).toEqual({ status: 'passed' });
   });
 
-  it('reports a forked JVM that exits as a crash', async () => {
+  it('reports a crash when a test exits the forked JVM', async () => {
     const context = createRunnerContext(
       {
         'pom.xml': pom('a', junit4(), '<forkCount>1</forkCount>'),
@@ -199,7 +200,7 @@ public class ATest {
     expect(tests[0]!.start().read({ code: 137, lines: [] })).toEqual({ status: 'not-run' });
   });
 
-  it('rejects the listing with the compile error', async () => {
+  it('throws the compiler error when the tests do not compile', async () => {
     const context = createRunnerContext(
       { 'pom.xml': pom('a', ''), 'src/test/java/ATest.java': 'class ATest { Missing m; }' },
       env,

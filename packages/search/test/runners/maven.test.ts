@@ -13,7 +13,7 @@ it.each([
   ['mvn test exec:java', false],
   ['mvn -pl test compile', false],
   ['gradle test', false],
-])('%s is recognized: %s', (command, expected) => {
+])('decides whether `%s` is a supported Maven test command (expected: %s)', (command, expected) => {
   expect(mavenRunner.recognizes(command.split(' '), { cwd: '.', env: {} })).toBe(expected);
 });
 
@@ -37,7 +37,7 @@ it.each<[Partial<Execution>, string]>([
   [{ test: ['?IT', 'p.ATest#g*+other'], excludes: ['CIT'] }, 'p.ATest#get p.CIT#put'],
   [{ test: ['#put', '!p/q/*'] }, 'p.ATest#put p.CIT#put'],
   [{ test: ['!ATest#put'] }, 'p.ATest#get p.q.TestB#put p.CIT#put'],
-])('%j selects %s', (patterns, expected) => {
+])('applies the Surefire patterns %j, which select %s', (patterns, expected) => {
   const selected = ['p.ATest#put', 'p.ATest#get', 'p.q.TestB#put', 'p.CIT#put'].filter((id) => {
     const [name = '', method = ''] = id.split('#');
     const selection = selectTests(createExecution(patterns), name, name);
@@ -51,7 +51,7 @@ it.each([
   ['test', ['java.base/java.util.ArrayList.get', 'ATest.reads']],
   ['application', ['java.base/java.util.ArrayList.get', 'Store.get', 'ATest.reads']],
   ['application', ['ATest.reads', 'Caused by: java.io.IOException', 'Store.get']],
-])('attributes an exception to the %s with the frames %j', (origin, frames) => {
+])('blames the %s for an exception with the stack frames %j', (origin, frames) => {
   const lines = frames.map((name) => (name.includes(' ') ? name : `\tat ${name}(A.java:1)`));
   const problem = { isAssertion: false, type: 'E', trace: ['E', ...lines].join('\n') };
   const testClass = { name: 'ATest', annotations: [], isAbstract: false, parents: [], methods: [] };
@@ -70,7 +70,7 @@ it.each([
   expect(failure).toMatchObject({ kind: 'error', origin });
 });
 
-it('rejects a regular expression', () => {
+it('throws when a Surefire test pattern is a regular expression', () => {
   expect(() => selectTests(createExecution({ test: ['%regex[.*]'] }), 'A', 'A')).toThrow(
     TestListingError,
   );

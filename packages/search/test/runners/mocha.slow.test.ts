@@ -28,18 +28,18 @@ const suite = {
   });`,
 };
 
-describe('mocha', () => {
+describe('the runner for mocha', () => {
   it.each([
     ['mocha test', true],
     ['./node_modules/mocha/bin/_mocha --exit', true],
     ['node -r esm node_modules/mocha/bin/mocha.js', true],
     ['node scripts/mocha.js', false],
     ['echo mocha', false],
-  ])('recognizes %s: %s', (line, expected) => {
+  ])('decides whether `%s` is a mocha command (expected: %s)', (line, expected) => {
     expect(mocha.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
   });
 
-  it('lists tests without running them, and runs exactly one test with the root hooks of other files', async () => {
+  it('lists tests without running them, and runs a single test together with the root hooks of all files', async () => {
     const project = createProject(suite);
 
     const tests = await mocha.list(command, project);
@@ -58,7 +58,7 @@ describe('mocha', () => {
     expect(readLog(project)).toEqual(['before lock', 'root hook', 'second']);
   });
 
-  it('applies filters and .only, without changing the IDs', async () => {
+  it('respects --grep and .only without changing the test IDs', async () => {
     const project = createProject({
       'test/a.js': `it('a', () => {}); specify.only('a', () => {}); specify.only('b', () => {});`,
     });
@@ -69,7 +69,7 @@ describe('mocha', () => {
     expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
-  it('turns off the watch and parallel modes of a configuration file', async () => {
+  it('turns off watch mode and parallel mode when the configuration file enables them', async () => {
     const project = createProject({ ...suite, '.mocharc.json': '{"watch":true,"parallel":true}' });
 
     const [test] = await mocha.list(command, project);
@@ -108,7 +108,7 @@ describe('mocha', () => {
     });
   });
 
-  it('throws the load error of a suite that cannot be listed', async () => {
+  it('throws the original error when a test file fails to load', async () => {
     const listing = mocha.list(
       command,
       createProject({ 'test/a.js': 'throw new Error("broken")' }),

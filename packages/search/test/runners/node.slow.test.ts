@@ -37,13 +37,13 @@ const suite = {
     test('closes it', () => clearInterval(timer));`,
 };
 
-describe('node --test', () => {
+describe('the runner for `node --test`', () => {
   it.each([
     ['node --test', true],
     ['/usr/bin/node --import tsx --test a.js', true],
     ['node a.test.js', false],
     ['node a.js --test', false],
-  ])('recognizes %s: %s', (line, expected) => {
+  ])('decides whether `%s` runs the Node.js test runner (expected: %s)', (line, expected) => {
     expect(nodeTest.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
   });
 
@@ -73,7 +73,7 @@ describe('node --test', () => {
     expect(readLog(project)).toContain('inner');
   });
 
-  it("applies the user's files and name patterns", async () => {
+  it('lists only the tests that match the files and name patterns in the command', async () => {
     const project = createProject(suite);
 
     const tests = await nodeTest.list(
@@ -85,7 +85,7 @@ describe('node --test', () => {
     expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
-  it('does not hold the cleanup if a timeout covers the whole file', async () => {
+  it('does not delay the cleanup on Node.js versions whose --test-timeout covers the whole file', async () => {
     const project = createProject({ 'a.test.js': `require('node:test')('puts', () => {});` });
     const [test] = await nodeTest.list([...command, '--test-timeout=60000'], project);
 
@@ -98,29 +98,33 @@ describe('node --test', () => {
   it.each([
     ['node --test', nodeTest],
     ['npm test', createPackageScriptRunner([nodeTest])],
-  ])('has finished in `%s` when only a leftover process keeps it alive', async (line, runner) => {
-    // The leftover process shares the runner's stdout, and exits once the file `alive` is gone.
-    const project = createProject({
-      'package.json': '{ "scripts": { "test": "node --test" } }',
-      alive: '',
-      'a.test.js': `const { after, test } = require('node:test');
+  ])(
+    'reports a run of `%s` as finished even while a child process of the test keeps it from exiting',
+    async (line, runner) => {
+      // The test spawns a child process that inherits stdout, which keeps the runner from exiting.
+      // The child exits when the file `alive` is deleted.
+      const project = createProject({
+        'package.json': '{ "scripts": { "test": "node --test" } }',
+        alive: '',
+        'a.test.js': `const { after, test } = require('node:test');
         after(() => ${logCall('after')});
         test('leaks', () => {
           const script = 'while [ -e alive ]; do sleep 0.05; done';
           require('child_process').spawn('sh', ['-c', script], { stdio: 'inherit' }).unref();
         });`,
-    });
-    const run = (await runner.list(line.split(' '), project))[0]!.start();
-    expect(run.hasFinished?.()).toBe(false);
+      });
+      const run = (await runner.list(line.split(' '), project))[0]!.start();
+      expect(run.hasFinished?.()).toBe(false);
 
-    const exit = project.exec(run.invocation);
-    await expect.poll(() => run.hasFinished?.(), { timeout: 30_000 }).toBe(true);
+      const exit = project.exec(run.invocation);
+      await expect.poll(() => run.hasFinished?.(), { timeout: 30_000 }).toBe(true);
 
-    expect(readLog(project)).toEqual(['after']);
-    expect(run.read({ code: 143, lines: [] })).toEqual(passedResult);
-    rmSync(join(project.cwd, 'alive'));
-    await exit;
-  });
+      expect(readLog(project)).toEqual(['after']);
+      expect(run.read({ code: 143, lines: [] })).toEqual(passedResult);
+      rmSync(join(project.cwd, 'alive'));
+      await exit;
+    },
+  );
 
   it('reports the kind, message, location and phase of a failure', async () => {
     const project = createProject({

@@ -22,7 +22,7 @@ function createPackage(scripts: Record<string, string>, overrides: object = {}):
   });
 }
 
-describe('a runner in a package script', () => {
+describe('the runner for test commands that go through npm, yarn or pnpm', () => {
   it.each([
     ['npm test', true],
     ['npm t', true],
@@ -38,7 +38,7 @@ describe('a runner in a package script', () => {
     ['npm install mocha', false],
     ['npx eslint', false],
     ['mocha', false],
-  ])('is recognized in %s: %s', (line, expected) => {
+  ])('decides whether `%s` leads to a supported test runner (expected: %s)', (line, expected) => {
     const project = createPackage({
       test: 'npm run unit',
       unit: 'mocha',
@@ -48,7 +48,7 @@ describe('a runner in a package script', () => {
     expect(runner.recognizes(line.split(' '), project)).toBe(expected);
   });
 
-  it('runs the preceding steps once, and starts the runner without npm', async () => {
+  it('runs the build steps of a script once, and then starts the test runner directly without npm', async () => {
     const project = createPackage({
       pretest: 'echo pre >> calls.log',
       test: 'mkdir dist && cp src/a.js dist && A="a b" npm run unit --',
@@ -64,7 +64,7 @@ describe('a runner in a package script', () => {
     expect(readLog(project)).toEqual(['pre']);
   });
 
-  it('expands the variables of an assignment in each run, and preloads what nyc would', async () => {
+  it('expands shell variables separately for each run, and preloads the modules configured for nyc', async () => {
     const test = 'A=${ETCD_ENDPOINTS%%,*} nyc --reporter text mocha src';
     const project = createPackage({ test }, { nyc: { require: ['./preload.js'] } });
     const subdirContext = { ...project, cwd: join(project.cwd, 'src') };
@@ -76,7 +76,7 @@ describe('a runner in a package script', () => {
     expect(failure).toMatchObject({ message: 'one,,shop,test,true', file: 'a.js', line: 3 });
   });
 
-  it('runs the locally installed program for npx', async () => {
+  it('uses the locally installed test runner when the command starts with npx', async () => {
     const tests = await runner.list(['npx', 'mocha', 'src', '-g', 'another'], createPackage({}));
 
     expect(listIds(tests)).toEqual(['src/a.js > is another']);
@@ -92,7 +92,7 @@ describe('a runner in a package script', () => {
     ['npm run test', 'calls itself'],
     ['npx --workspaces mocha', 'npx is called with --workspaces'],
     ['ls missing && mocha', '"ls missing", which runs before the tests, exited with'],
-  ])('rejects the script %s', async (test, reason) => {
+  ])('explains why it cannot list the tests of the script `%s`', async (test, reason) => {
     const project = createPackage({ test });
     expect(runner.recognizes(['npm', 'test'], project)).toBe(true);
 

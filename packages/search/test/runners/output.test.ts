@@ -1,4 +1,4 @@
-// Tests how failures are found in the output of commands that no runner recognizes.
+// Tests how failures are extracted from the output of a command that uses no known test runner.
 import { describe, expect, it } from 'vitest';
 import {
   extractFailureMessage,
@@ -16,15 +16,17 @@ describe('findFailedTests', () => {
     ['not ok 2 - takes each job once', 'takes each job once'],
     ['✖ takes each job once (12.3ms)', 'takes each job once'],
     ['test queue::pop ... FAILED', 'queue::pop'],
-  ])('%s', (line, name) => expect(findFailedTests(['ok', line, line])).toEqual([name]));
+  ])('finds the test name in the line %j', (line, name) =>
+    expect(findFailedTests(['ok', line, line])).toEqual([name]),
+  );
 });
 
 describe('extractFailureMessage', () => {
-  it('returns the last lines of an unknown format', () => {
+  it('returns the last lines when the output format is unknown', () => {
     expect(extractFailureMessage(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
   });
 
-  it('returns an uncaught error of Node.js without its stack', () => {
+  it('returns the message of an uncaught Node.js error without its stack trace', () => {
     const lines = [
       'file:///a.mjs:3',
       '    ^',
@@ -38,7 +40,7 @@ describe('extractFailureMessage', () => {
     expect(extractFailureMessage(lines, 1)).toEqual(['TypeError: no slot']);
   });
 
-  it('returns the message of a Go test without the client’s log', () => {
+  it('returns the message of a failed Go test without the log lines of the etcd client', () => {
     const log = '{"level":"warn","msg":"retrying of unary invoker failed"}';
     const lines = [log, '--- FAIL: TestLetters (0.28s)', '    jobs_test.go:25: sent ["to Bob"]'];
 
@@ -60,12 +62,12 @@ describe('extractFailureMessage', () => {
   it.each([
     [['--- FAIL: TestA (0.1s)', ...goLog, '--- FAIL: TestB (0.1s)', '    a_test.go:9: other']],
     [['=== RUN   TestA', ...goLog, '--- FAIL: TestA (0.1s)', 'FAIL']],
-  ])('returns only the last entry from a Go test file in %j', (lines) => {
+  ])('returns only the last message that a Go test file printed, given the output %j', (lines) => {
     expect(extractFailureMessage(lines, 9)).toEqual(goLog.slice(1, 3));
     expect(findFailureLocation(lines)).toEqual({ file: 'a_test.go', line: 5 });
   });
 
-  it('returns the error after a Python traceback', () => {
+  it('returns the error message that follows a Python traceback', () => {
     const lines = [
       'Traceback (most recent call last):',
       '  File "test_jobs.py", line 30, in test_letters',
@@ -80,7 +82,7 @@ describe('extractFailureMessage', () => {
     expect(extractFailureMessage(lines, 9)).toEqual([lines[3], lines[5]]);
   });
 
-  it('returns the error field of TAP, with short arrays on one line', () => {
+  it('returns the error field of TAP output, and joins short arrays into one line', () => {
     const message = ['Expected:', '', '[', "  'a',", "  'b'", ']', 'should equal', '[]'];
     const before = ['not ok 1 - a slot', '  ---', '  error: |-'];
     const after = ["  code: 'ERR_ASSERTION'", '  ...', '1..1', '# pass 0', '# fail 1'];
@@ -111,7 +113,9 @@ describe('findFailureLocation', () => {
       '/x/a.test.js',
       8,
     ],
-  ])('%j', (lines, file, line) => expect(findFailureLocation(lines)).toEqual({ file, line }));
+  ])('finds the file and line of the failure in the output %j', (lines, file, line) =>
+    expect(findFailureLocation(lines)).toEqual({ file, line }),
+  );
 });
 
 describe('hasCrashedOutsideTest', () => {
@@ -123,7 +127,7 @@ describe('hasCrashedOutsideTest', () => {
     [false, 'example.com/shop/test/utils.Load', '/shop/test/utils/utils.go'],
     [false, 'net/http.(*Client).Do', 'net/http/client.go'],
     [false, 'github.com/stretchr/testify/assert.Len', '/mod/assert/assertions.go'],
-  ])('is %s for a panic in %s', (expected, name, file) => {
+  ])('returns %s for a panic in the function %s', (expected, name, file) => {
     const lines = [
       'panic: nil map',
       'goroutine 6 [running]:',
@@ -138,7 +142,7 @@ describe('hasCrashedOutsideTest', () => {
     expect(hasCrashedOutsideTest(lines)).toBe(expected);
   });
 
-  it('is false for a timeout', () => {
+  it('returns false when the panic is a test timeout', () => {
     expect(hasCrashedOutsideTest(['panic: test timed out after 1s'])).toBe(false);
   });
 });

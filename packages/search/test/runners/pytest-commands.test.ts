@@ -16,7 +16,7 @@ it.each([
   ['python3 -c -m unittest', undefined],
   ['python3 -m coverage run -m pytest', undefined],
   ['python3 -m', undefined],
-])('detects the runner of `%s` as %s', (command, name) => {
+])('maps the command `%s` to the runner %s', (command, name) => {
   const context = { cwd: '/', env: {} };
   const runner = pythonRunners.find((candidate) =>
     candidate.recognizes(command.split(' '), context),

@@ -28,7 +28,7 @@ class TestB:
   'tests/test_b.py': 'print("imported b")\ndef test_three(): pass',
 };
 
-describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
+describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('the runner for pytest', () => {
   it.each([
     [[], ['a.py::test_one', 'a.py::TestB::test_two', 'b.py::test_three']],
     [['-m', 'slow'], ['a.py::test_slow']],
@@ -36,7 +36,7 @@ describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
       ['-k', 'not one', '--', 'tests/test_b.py::test_three', 'tests/test_a.py'],
       ['b.py::test_three', 'a.py::TestB::test_two'],
     ],
-  ])('lists what %j selects', async (args, ids) => {
+  ])('lists the tests that the arguments %j select', async (args, ids) => {
     const listedIds = await listTestIds(
       [...pytest, ...args],
       createRunnerContext(project, pytestEnv),
@@ -44,7 +44,7 @@ describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
     expect(listedIds).toEqual(ids.map((id) => `tests/test_${id}`));
   });
 
-  it('collects one file for one test, keeps the usual output, and does not affect --lf', async () => {
+  it("imports only the selected test's file, prints pytest's usual output, and leaves the --lf cache alone", async () => {
     const context = createRunnerContext(project, pytestEnv);
     const tests = await listTests([...pytest, '-s', 'tests'], context);
     expect(tests.map(({ group }) => group)).toEqual([
@@ -58,7 +58,7 @@ describe.runIf(hasModules(['pytest'], 'The pytest adapter'))('pytest', () => {
     expect(existsSync(join(context.cwd, '.pytest_cache/v/cache/lastfailed'))).toBe(false);
   });
 
-  it('selects exactly one set of parameters', async () => {
+  it('runs each case of a parametrized test on its own', async () => {
     const source = `
 import os, pytest
 @pytest.mark.parametrize("text", ["a b", "a b]::[c", "größe", os.getcwd() + "/data"])
@@ -130,7 +130,7 @@ def call():
     );
   });
 
-  it('starts the IDs of an installed package with its name', async () => {
+  it('prefixes test IDs with the package name when the tests are in an installed package', async () => {
     const files = {
       'lib/site-packages/pkg/__init__.py': '',
       'lib/site-packages/pkg/test_x.py': 'def test(): pass',
@@ -146,7 +146,7 @@ def call():
     [[...pytest, 'tests', '-k', 'nothing'], /found no tests/],
     [[...pytest, 'tests', '--collect-only'], /runs no tests/],
     [[python, '-I', '-m', 'pytest'], /ignores PYTHONPATH/],
-  ])('explains why it cannot list %j', async (command, reason) => {
+  ])('explains why it cannot list the tests of the command %j', async (command, reason) => {
     const context = createRunnerContext(
       { ...project, 'test_broken.py': 'import absent' },
       pytestEnv,
@@ -172,7 +172,7 @@ def test():
   it.each([
     ['pytest_rerunfailures', 'pytest.mark.flaky(reruns=1)'],
     ['flaky.flaky_pytest_plugin', 'flaky.flaky'],
-  ])('reports a retry by %s', async (plugin, decorator) => {
+  ])('reports that the plug-in %s retried a test', async (plugin, decorator) => {
     const context = createRunnerContext(
       { 'test_x.py': flakySource.replace('DECORATOR', decorator) },
       pytestEnv,
@@ -182,7 +182,7 @@ def test():
     });
   });
 
-  it('runs one test without workers and without coverage', async () => {
+  it('disables xdist workers and coverage when it runs a single test', async () => {
     const context = createRunnerContext({
       'pytest.ini': '[pytest]\naddopts = -n 2 --cov=. --cov-fail-under=100 -p no:flaky',
       'test_x.py': `
@@ -198,13 +198,16 @@ def unused():
     expect(readdirSync(context.cwd)).not.toContain('.coverage');
   });
 
-  it.each(['signal', 'thread'])('reports a timeout by the %s method', async (method) => {
-    const source = 'import threading\ndef test(): threading.Event().wait()';
-    const command = [...pytest, '-p', 'pytest_timeout', '-o', 'timeout_func_only=true'];
-    const timeoutArgs = ['--timeout=0.1', `--timeout-method=${method}`];
-    const context = createRunnerContext({ 'test_x.py': source }, pytestEnv);
-    expect(await runEachTest([...command, ...timeoutArgs], context)).toMatchObject({
-      'test_x.py::test': { status: 'failed', failure: { kind: 'timeout' } },
-    });
-  });
+  it.each(['signal', 'thread'])(
+    'reports a timeout when pytest-timeout stops the test with its %s method',
+    async (method) => {
+      const source = 'import threading\ndef test(): threading.Event().wait()';
+      const command = [...pytest, '-p', 'pytest_timeout', '-o', 'timeout_func_only=true'];
+      const timeoutArgs = ['--timeout=0.1', `--timeout-method=${method}`];
+      const context = createRunnerContext({ 'test_x.py': source }, pytestEnv);
+      expect(await runEachTest([...command, ...timeoutArgs], context)).toMatchObject({
+        'test_x.py::test': { status: 'failed', failure: { kind: 'timeout' } },
+      });
+    },
+  );
 });

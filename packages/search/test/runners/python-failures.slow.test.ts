@@ -13,7 +13,7 @@ def parse(): __import__('json').loads(None)
 async def save_async(): save(1)
 `;
 
-describe.each(['unittest', 'pytest'])('a failure under %s', (runner) => {
+describe.each(['unittest', 'pytest'])('the failure report of the %s runner', (runner) => {
   const hasRunner = hasModules([runner], `The ${runner} adapter`);
   const prefix = runner === 'pytest' ? 'test_x.py::T::' : 'test_x.T.';
   const runTests = (source: string): ReturnType<typeof runEachTest> => {
@@ -25,8 +25,10 @@ describe.each(['unittest', 'pytest'])('a failure under %s', (runner) => {
     return runEachTest([python, '-m', runner], createRunnerContext(files, pytestEnv), prefix);
   };
 
-  it.runIf(hasRunner)('has the kind, the origin and the line in the test file', async () => {
-    const source = `
+  it.runIf(hasRunner)(
+    'includes the kind of failure, whose code raised it, and the line in the test file',
+    async () => {
+      const source = `
 import unittest, app
 from tests import helpers
 class T(unittest.TestCase):
@@ -37,26 +39,27 @@ class T(unittest.TestCase):
     def test_invariant(self): app.check_invariant() # invariant
     def test_helper(self): helpers.wait_for_key() # helper
 `;
-    const failure = (mark: string, kind: string, origin?: string): object => ({
-      status: 'failed',
-      failure: {
-        kind,
-        origin,
-        message: expect.any(String) as unknown,
-        file: 'test_x.py',
-        line: findLine(source, mark),
-      },
-    });
-    expect(await runTests(source)).toEqual({
-      test_own_error: failure('own', 'error', 'test'),
-      test_first_request: failure('save', 'error', 'application'),
-      test_second_request: failure('save', 'error', 'application'),
-      test_invariant: failure('invariant', 'error', 'application'),
-      test_helper: failure('helper', 'assertion'),
-    });
-  });
+      const failure = (mark: string, kind: string, origin?: string): object => ({
+        status: 'failed',
+        failure: {
+          kind,
+          origin,
+          message: expect.any(String) as unknown,
+          file: 'test_x.py',
+          line: findLine(source, mark),
+        },
+      });
+      expect(await runTests(source)).toEqual({
+        test_own_error: failure('own', 'error', 'test'),
+        test_first_request: failure('save', 'error', 'application'),
+        test_second_request: failure('save', 'error', 'application'),
+        test_invariant: failure('invariant', 'error', 'application'),
+        test_helper: failure('helper', 'assertion'),
+      });
+    },
+  );
 
-  it.runIf(hasRunner)('of an async test comes from the code that it awaited', async () => {
+  it.runIf(hasRunner)('blames the awaited code when an async test raises an error', async () => {
     const source = `
 import asyncio, unittest, app
 class T(unittest.IsolatedAsyncioTestCase):
@@ -74,8 +77,10 @@ class T(unittest.IsolatedAsyncioTestCase):
     });
   });
 
-  it.runIf(hasRunner)('in the standard library comes from the code that called it', async () => {
-    const source = `
+  it.runIf(hasRunner)(
+    'blames the calling code when the standard library raises an error',
+    async () => {
+      const source = `
 import json, os, queue, signal, subprocess, threading, unittest, app
 class T(unittest.TestCase):
     def test_waits(self): queue.Queue().get(timeout=0)
@@ -88,19 +93,20 @@ class T(unittest.TestCase):
         thread.join()
         os.kill(os.getpid(), signal.SIGTERM)
 `;
-    const from = (origin: string): object => ({ failure: { kind: 'error', origin } });
-    expect(await runTests(source)).toMatchObject({
-      test_waits: from('test'),
-      test_parses: from('test'),
-      test_application_parses: from('application'),
-      test_runs_application: from('application'),
-      test_thread_waits: from('test'),
-    });
-  });
+      const from = (origin: string): object => ({ failure: { kind: 'error', origin } });
+      expect(await runTests(source)).toMatchObject({
+        test_waits: from('test'),
+        test_parses: from('test'),
+        test_application_parses: from('application'),
+        test_runs_application: from('application'),
+        test_thread_waits: from('test'),
+      });
+    },
+  );
 
   const hasTesttools = hasModules([runner, 'testtools', 'fixtures'], `testtools under ${runner}`);
 
-  it.runIf(hasTesttools)('of a testtools test contains no captured logs or output', async () => {
+  it.runIf(hasTesttools)('omits the logs and output that testtools has captured', async () => {
     const source = `
 import fixtures, logging, testtools, app
 class Server(fixtures.Fixture):
@@ -135,8 +141,10 @@ class T(testtools.TestCase):
     });
   });
 
-  it.runIf(hasRunner)('is the exception of a dead thread only if the test hangs', async () => {
-    const source = `
+  it.runIf(hasRunner)(
+    "shows a background thread's exception only when the test is killed without a failure of its own",
+    async () => {
+      const source = `
 import os, signal, threading, unittest, app
 class T(unittest.TestCase):
     def setUp(self):
@@ -150,21 +158,22 @@ class T(unittest.TestCase):
         self.addCleanup(os.kill, os.getpid(), signal.SIGKILL)
         self.fail("own")
 `;
-    const ownFailure = { failure: { kind: 'assertion', message: 'AssertionError: own' } };
-    expect(await runTests(source)).toMatchObject({
-      test_is_killed: {
-        status: 'failed',
-        failure: { kind: 'error', origin: 'application', message: 'OSError: first request' },
-      },
-      test_passes: { status: 'passed' },
-      test_fails: ownFailure,
-      test_fails_and_is_killed: ownFailure,
-    });
-  });
+      const ownFailure = { failure: { kind: 'assertion', message: 'AssertionError: own' } };
+      expect(await runTests(source)).toMatchObject({
+        test_is_killed: {
+          status: 'failed',
+          failure: { kind: 'error', origin: 'application', message: 'OSError: first request' },
+        },
+        test_passes: { status: 'passed' },
+        test_fails: ownFailure,
+        test_fails_and_is_killed: ownFailure,
+      });
+    },
+  );
 });
 
 it.runIf(hasModules(['pytest'], 'The pytest adapter'))(
-  'pytest.fail() is an assertion without captured output, and pytest.skip() is no failure',
+  'reports pytest.fail() as a failed assertion without captured output, and pytest.skip() as a skip',
   async () => {
     const source = `
 import logging, pytest

@@ -1,4 +1,5 @@
-// Checks the hold before a test's cleanup, and the end of a run, for both Python runners.
+// Tests how both Python runners delay a test's cleanup on request, and how they detect that a run
+// has finished.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -6,7 +7,10 @@ import { holdFileVariable } from '../../src/runners/runner.js';
 import { hasModules, listTests, pytestEnv, python } from './python.js';
 import { runAlone, createRunnerContext } from './runner-context.js';
 
-/** Removes the hold file from a thread or a task once the plug-in waits, and logs the events. */
+/**
+ * A Python module for the fixtures. Corral's plug-in delays the cleanup while the file `hold`
+ * exists. This module deletes the file once the plug-in is waiting, and logs the order of events.
+ */
 const holdObserver = `
 import asyncio, os, signal, sys, threading, time, traceback
 def log(text):
@@ -61,7 +65,10 @@ ${signature}:
     observer.${start}()
     assert False
 `;
-/** Runs async tests as pytest-asyncio does: on the loop of a fixture, if the test has one. */
+/**
+ * A conftest.py that imitates pytest-asyncio. It runs an async test on the test's `event_loop`
+ * fixture if there is one, and on a new loop otherwise.
+ */
 const asyncConftest = `
 import asyncio
 def pytest_pyfunc_call(pyfuncitem):
@@ -71,7 +78,7 @@ def pytest_pyfunc_call(pyfuncitem):
         return True
 `;
 
-describe('the hold', () => {
+describe('the delay between the body of a Python test and its cleanup', () => {
   const testCases = [
     ['a passing TestCase', 'unittest', testCase('unittest', 'pass'), 'passed'],
     ['a failing TestCase', 'unittest', testCase('unittest', 'self.fail()'), 'failed'],
@@ -87,7 +94,7 @@ describe('the hold', () => {
     const cases = runner === 'pytest' ? [...testCases, ...functions] : testCases;
     for (const [subject, module, source, status] of cases) {
       it.runIf(hasModules([runner, module], `The hold of ${subject} under ${runner}`))(
-        `delays the cleanup of ${subject} under ${runner}, and pauses its alarm`,
+        `postpones the cleanup of ${subject} under ${runner}, and suspends the alarm timer meanwhile`,
         async () => {
           const context = createProject(source);
           const [test] = await listTests([python, '-m', runner], context);
@@ -108,7 +115,7 @@ describe('the hold', () => {
   }
 
   it.runIf(hasModules(['pytest'], 'The pytest adapter'))(
-    'is left out, with the phases, for a coroutine whose loop is unknown',
+    'is skipped, and no phases are reported, when the event loop of an async test is unknown',
     async () => {
       const context = createProject('async def test(): pass');
       const [test] = await listTests([python, '-m', 'pytest'], context);
@@ -121,8 +128,10 @@ describe.each(['unittest', 'pytest'])('hasFinished() under %s', (runner) => {
   it.runIf(hasModules([runner], `The ${runner} adapter`)).each([
     ['pass', 'passed'],
     ['self.fail()', 'failed'],
-  ])('waits for all teardown, and the result of `%s` survives a kill', async (body, status) => {
-    const context = createProject(`
+  ])(
+    'turns true only after all teardown, and a later kill does not change the result of `%s`',
+    async (body, status) => {
+      const context = createProject(`
 import os, threading, time, unittest
 def tearDownModule():
     with open("pid", "w") as file: file.write(str(os.getpid()))
@@ -133,20 +142,21 @@ class T(unittest.TestCase):
         threading.Thread(target=threading.Event().wait).start()
         ${body}
 `);
-    const [test] = await listTests([python, '-m', runner], context);
-    const run = test!.start();
-    const exited = context.exec(run.invocation);
-    const pidFile = join(context.cwd, 'pid');
-    await expect.poll(() => existsSync(pidFile)).toBe(true);
-    expect(run.hasFinished?.()).toBe(false);
+      const [test] = await listTests([python, '-m', runner], context);
+      const run = test!.start();
+      const exited = context.exec(run.invocation);
+      const pidFile = join(context.cwd, 'pid');
+      await expect.poll(() => existsSync(pidFile)).toBe(true);
+      expect(run.hasFinished?.()).toBe(false);
 
-    writeFileSync(join(context.cwd, 'resume'), '');
-    await expect.poll(() => run.hasFinished?.()).toBe(true);
-    process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGTERM');
-    const exit = await exited;
-    expect([exit.code, run.read(exit).status]).toEqual([143, status]);
-    expect(exit.lines.at(-1)).toMatch(/^OK|^FAILED|1 (passed|failed)/);
-  });
+      writeFileSync(join(context.cwd, 'resume'), '');
+      await expect.poll(() => run.hasFinished?.()).toBe(true);
+      process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGTERM');
+      const exit = await exited;
+      expect([exit.code, run.read(exit).status]).toEqual([143, status]);
+      expect(exit.lines.at(-1)).toMatch(/^OK|^FAILED|1 (passed|failed)/);
+    },
+  );
 });
 
 function createProject(source: string): ReturnType<typeof createRunnerContext> {

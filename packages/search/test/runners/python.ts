@@ -5,17 +5,20 @@ import { pythonRunners } from '../../src/runners/python/runners.js';
 import type { Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone } from './runner-context.js';
 
-/** CORRAL_TEST_PYTHON selects an interpreter with other versions of Python and its test runners. */
+/** Set CORRAL_TEST_PYTHON to run these tests with another Python installation. */
 export const python = process.env['CORRAL_TEST_PYTHON'] ?? '/usr/bin/python3';
 
-/** Loading every installed pytest plug-in would take most of the time. */
+/** Stops pytest from loading every installed plug-in, which would dominate the run time. */
 export const pytestEnv = { PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' };
 
-/** Reports the subject as not tested if the interpreter lacks one of the modules. */
+/**
+ * Returns whether all the Python modules are installed. If not, prints that `subject` is not
+ * tested.
+ */
 export function hasModules(modules: readonly string[], subject: string): boolean {
-  const probe =
+  const importCheck =
     'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))';
-  if (spawnSync(python, ['-c', probe, ...modules]).status === 0) return true;
+  if (spawnSync(python, ['-c', importCheck, ...modules]).status === 0) return true;
   reportNotTested(`${subject} is not tested: it needs ${python} with ${modules.join(', ')}`);
   return false;
 }
@@ -36,7 +39,10 @@ export async function listTestIds(
   return (await listTests(command, context)).map(({ id }) => id);
 }
 
-/** Runs each test alone. Returns the results without their times, by test ID without `prefix`. */
+/**
+ * Runs each test in its own process, and returns the results by test ID. `prefix` is removed from
+ * each ID, and timestamps are removed from each result.
+ */
 export async function runEachTest(
   command: readonly string[],
   context: RunnerContext,
@@ -56,7 +62,7 @@ export function omitTimes(result: TestResult): TestResult {
   return JSON.parse(json) as TestResult;
 }
 
-/** Returns the number of the line that ends with the comment `# mark`. */
+/** Returns the number of the line in `source` that ends with the Python comment `# <mark>`. */
 export function findLine(source: string, mark: string): number {
   return source.split('\n').findIndex((line) => line.endsWith(`# ${mark}`)) + 1;
 }

@@ -72,7 +72,7 @@ async function run(
   for (const [name, value] of Object.entries(prepend)) {
     env[name] = env[name] ? `${value}${delimiter}${env[name]}` : value;
   }
-  // One file for both streams keeps their lines in order.
+  // Send stdout and stderr to the same file, so that their lines stay in order.
   const output = openSync(outputFile, 'a');
   const stdout = stdoutFile === undefined ? output : openSync(stdoutFile, 'w');
   const child = spawn(program, args, {

@@ -1,4 +1,5 @@
-// A search rejects files that exceed their size limits. The test files are sparse.
+// Tests that Corral refuses to read files above their size limits. The oversized files are sparse,
+// so they use no disk space.
 import { existsSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -25,14 +26,14 @@ it.each<[string, number, (directory: string, path: string) => unknown]>([
   ['A.class', 64, (directory) => readClassFiles(directory)],
   ['TEST-A-run.xml', 256, (directory) => takeReports(directory, 'run')],
   ['ginkgo.json', 256, (_, path) => takeReport(path)],
-])('rejects a %s above %i MiB', (name, limitMiB, read) => {
+])('refuses to read the file %s when it is larger than %i MiB', (name, limitMiB, read) => {
   const { cwd } = createRunnerContext({});
   const path = createOversizeFile(join(cwd, name), limitMiB);
 
   expect(() => read(cwd, path)).toThrow(`${path}: larger than the limit of ${limitMiB} MiB`);
 });
 
-it("removes an oversized report from the user's project", () => {
+it("deletes a Surefire report from the user's project even when it is too large to read", () => {
   const { cwd } = createRunnerContext({});
   const path = createOversizeFile(join(cwd, 'TEST-A-run.xml'), 256);
 
@@ -40,7 +41,7 @@ it("removes an oversized report from the user's project", () => {
   expect(existsSync(path)).toBe(false);
 });
 
-it("rejects a plugin's events above 256 MiB", () => {
+it("refuses to read a plug-in's event file when it is larger than 256 MiB", () => {
   const channel = openChannel(createRunnerContext({}));
   createOversizeFile(
     (JSON.parse(channel.env['CORRAL_TEST_REQUEST']!) as { path: string }).path,
@@ -53,7 +54,7 @@ it("rejects a plugin's events above 256 MiB", () => {
 it.each([
   ['yes a | head -c 16777217', /--list command .* larger than the limit of 16 MiB/],
   ['seq 100001', /--list command .* more than the limit of 100,000 tests/],
-])('rejects the list of `%s`', async (command, error) => {
+])('rejects the --list command `%s`, which prints too much', async (command, error) => {
   const listing = templateRunner(command).list(['true'], createRunnerContext({}));
 
   await expect(listing.then(({ length }) => length)).rejects.toThrow(error);

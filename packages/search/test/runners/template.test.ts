@@ -4,8 +4,8 @@ import { TestListingError } from '../../src/runners/runner.js';
 import { templateRunner } from '../../src/runners/template.js';
 import { runAlone, createRunnerContext } from './runner-context.js';
 
-describe('templateRunner', () => {
-  it('reads one name per line of stdout, however long the list is', async () => {
+describe('templateRunner, which gets the test names from a shell command', () => {
+  it('reads one test name per line of stdout, even from a very long list', async () => {
     const context = createRunnerContext({
       names: '\uFEFFa::one\r\n\r\na::two\r\na::one\n  \nb c\n',
     });
@@ -19,7 +19,7 @@ describe('templateRunner', () => {
     ]);
   });
 
-  it('derives the result from the exit code', async () => {
+  it('reports a test as passed or failed according to its exit code', async () => {
     const context = createRunnerContext({});
     const tests = await templateRunner('echo a; echo b').list(
       ['test', '{test}', '=', 'a'],
@@ -39,7 +39,7 @@ describe('templateRunner', () => {
     [['env', '-i', '/bin/sh', '-c', 'printf "%s\\n" "<{test}>"']],
     [['sh', '-c', 'printf "%s\\n" "<$1>"', 'sh', '{test}']],
     [['sh', '-c', 'printf "%s\\n" "<$CORRAL_TEST>"']],
-  ])('passes a name literally through %j', async (command) => {
+  ])('passes a test name with special characters unchanged to the command %j', async (command) => {
     const context = createRunnerContext({ names: name });
     const [test] = await templateRunner('cat names').list(command, context);
     expect((await runAlone(test!, context)).exit.lines).toEqual([`<${name}>`]);
@@ -53,9 +53,12 @@ describe('templateRunner', () => {
     ['echo a', 'eval run {test}', /write "\$CORRAL_TEST"/],
     ['echo a', 'bash -c "run {test}"', /write "\$CORRAL_TEST"/],
     ['echo a', 'echo "$(run {test})"', /write "\$CORRAL_TEST"/],
-  ])('rejects the list command `%s` with the script `%s`', async (list, script, reason) => {
-    const listing = templateRunner(list).list(['sh', '-c', script], createRunnerContext({}));
-    await expect(listing).rejects.toThrow(TestListingError);
-    await expect(listing).rejects.toThrow(reason);
-  });
+  ])(
+    'explains why it cannot use the list command `%s` with the test script `%s`',
+    async (list, script, reason) => {
+      const listing = templateRunner(list).list(['sh', '-c', script], createRunnerContext({}));
+      await expect(listing).rejects.toThrow(TestListingError);
+      await expect(listing).rejects.toThrow(reason);
+    },
+  );
 });

@@ -20,7 +20,7 @@ const project = {
   'tests/check_c.py': createFailingModule('test_one'),
 };
 
-describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () => {
+describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('the runner for unittest', () => {
   it.each([
     [[], ['test_a.T.test_one', 'test_a.T.test_one_more', 'test_b.T.test_größe']],
     [['-k', 'more'], ['test_a.T.test_one_more']],
@@ -29,7 +29,7 @@ describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () 
       ['-v', 'tests/test_b.py', 'tests.test_a.T.test_one', 'tests.test_b'],
       ['test_b.T.test_größe', 'test_a.T.test_one'],
     ],
-  ])('lists what %j selects, and runs each of them', async (args, ids) => {
+  ])('lists the tests that the arguments %j select, and runs each of them', async (args, ids) => {
     const results = await runEachTest(
       [...unittest, ...args],
       createRunnerContext(project),
@@ -40,7 +40,7 @@ describe.runIf(hasModules(['unittest'], 'The unittest adapter'))('unittest', () 
     );
   });
 
-  it('imports one module for one test, keeps the usual output, and writes nothing', async () => {
+  it("imports only the selected test's module, prints unittest's usual output, and creates no files", async () => {
     const context = createRunnerContext(project);
     const [test] = await listTests(unittest, context);
     const { exit } = await runAlone(test!, context);
@@ -125,7 +125,7 @@ def call():
     });
   });
 
-  it("gives a test the same environment as the user's command", async () => {
+  it('runs a test with the same sys.path, arguments and flags as the original command', async () => {
     const context = createRunnerContext({
       'test_x.py': `
 import multiprocessing, os, sys, unittest, __main__
@@ -149,7 +149,7 @@ class T(unittest.TestCase):
     );
   });
 
-  it('keeps the result of a process that is killed while it exits', async () => {
+  it('keeps the test result when the process is killed during shutdown', async () => {
     const context = createRunnerContext({
       'test_x.py': `
 import atexit, os, unittest
@@ -160,7 +160,7 @@ class T(unittest.TestCase):
     expect(await runEachTest(unittest, context)).toEqual({ 'test_x.T.test': { status: 'passed' } });
   });
 
-  it('supports load_tests with duplicate IDs, imported tests and custom suites', async () => {
+  it('supports load_tests functions, duplicate test IDs, imported test classes and custom suites', async () => {
     const context = createRunnerContext({
       'cases.py': `
 import unittest
@@ -189,7 +189,7 @@ def load_tests(loader, tests, pattern):
     });
   });
 
-  it('lists a module that cannot be imported as a failing test among the others', async () => {
+  it('lists a module that fails to import as one test, next to the tests of other modules', async () => {
     const context = createRunnerContext({
       'test_a.py': createFailingModule('test'),
       'test_b.py': 'import absent',
@@ -200,7 +200,7 @@ def load_tests(loader, tests, pattern):
     ]);
   });
 
-  it('reports a test that no longer exists as not run', async () => {
+  it('reports a test as not run when it was removed after being listed', async () => {
     const context = createRunnerContext({ 'test_a.py': createFailingModule('test_old') });
     const [test] = await listTests(unittest, context);
     writeFileSync(join(context.cwd, 'test_a.py'), createFailingModule('test_new'));
@@ -211,7 +211,7 @@ def load_tests(loader, tests, pattern):
     [['absent'], /No module named 'absent'/],
     [['--nonsense'], /exited with 2[^]*--nonsense/],
     [['-k', 'nothing'], /found no tests/],
-  ])('explains why it cannot list %j', async (args, reason) => {
+  ])('explains why it cannot list the tests for the arguments %j', async (args, reason) => {
     const listing = listTests([...unittest, ...args], createRunnerContext(project));
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
@@ -220,8 +220,8 @@ def load_tests(loader, tests, pattern):
 
 const hasTesttools = hasModules(['testtools', 'testscenarios'], 'testtools');
 
-describe.runIf(hasTesttools)('unittest with testtools', () => {
-  it('runs each scenario alone, and reports exceptions instead of formatted text', async () => {
+describe.runIf(hasTesttools)('the runner for unittest with the testtools library', () => {
+  it('runs each scenario as a separate test, and reports the original exception of each failure', async () => {
     const source = `
 import testscenarios, testtools
 from testtools.matchers import Equals

@@ -14,16 +14,16 @@ const command = ['node_modules/.bin/vitest'];
 const formatConfig = (test: object): string =>
   `export default ${JSON.stringify({ cacheDir: '.cache', test: { globals: true, ...test } })}`;
 
-describe('vitest', () => {
+describe('the runner for vitest', () => {
   it.each([
     ['vitest', true],
     ['node node_modules/vitest/vitest.mjs run', true],
     ['vitest bench', false],
-  ])('recognizes %s: %s', (line, expected) => {
+  ])('decides whether `%s` is a vitest test command (expected: %s)', (line, expected) => {
     expect(vitest.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
   });
 
-  it('lists what the command would run, and runs exactly one test', async () => {
+  it('lists the tests that the command selects, and runs exactly one of them', async () => {
     const project = createProject({
       'vitest.config.mjs': formatConfig({
         watch: true,
@@ -67,7 +67,7 @@ describe('vitest', () => {
     expect(readLog(project)).toEqual(['loaded', 'set-up', 'second']);
   });
 
-  it('lists and runs a test separately for each project', async () => {
+  it('treats a test that belongs to two vitest projects as two separate tests', async () => {
     const defineProject = (name: string): object => ({
       test: { name, globals: true, env: { NAME: name } },
     });
@@ -84,7 +84,7 @@ describe('vitest', () => {
     expect(exit.lines.join('\n')).toMatch(/Tests +1 failed \(1\)/);
   });
 
-  it('throws the error of vitest if there are no test files', async () => {
+  it("throws vitest's own error when there are no test files", async () => {
     await expect(vitest.list(command, createProject({}))).rejects.toThrow('No test files found');
   });
 
