@@ -8,10 +8,13 @@ it.each([
   ['Put test_antelope/config', 'test_app.T.test_ant', 'Put test_antelope/config'],
   ['Put shop/config', 'shop.TestLock', 'Put shop/config'],
   ['Put jobs/17', undefined, 'Put jobs/*'],
-])('generalizes %s in the test %s to %s', (name, testId, expected) => {
-  expect(generalizeName(name, testId)).toBe(expected);
-});
+])(
+  'replaces test names and numbers with wildcards: "%s" in the test %s becomes "%s"',
+  (name, testId, expected) => {
+    expect(generalizeName(name, testId)).toBe(expected);
+  },
+);
 
-it('keeps two directories of a key in the shape of a request', () => {
+it('shortens the key of a request to its first two path segments', () => {
   expect(getRequestShape('Put /jobs/running/mail/a', undefined)).toBe('Put /jobs/running/');
 });
