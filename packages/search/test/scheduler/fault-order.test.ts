@@ -14,7 +14,7 @@ import type { SimulatedTest } from '../support/simulated-search.js';
 
 const dropKind = (run: string): string => run.replace('#1=answer-lost', '');
 
-it('tries writes before reads, spreads over the tests, and tries shared setup once and last', async () => {
+it('injects faults into writes first, then reads, and finally once into the setup that all tests share', async () => {
   const tests = createTests('a b c', (key) => surviving(`Delete all\nGet ${key}\nPut ${key}`, 5));
 
   const { faultedRuns } = await searchSuite({ ...tests, idle: surviving('Delete all') });
@@ -30,13 +30,13 @@ it('tries writes before reads, spreads over the tests, and tries shared setup on
   ]);
 });
 
-it('visits every group before it returns to one', async () => {
+it('runs one test from each group before it runs a second test from any group', async () => {
   const { runs } = await searchSuite(createTests('x.1 x.2 y.1', () => surviving('Put a')));
 
   expect([...new Set(runs)].slice(0, 3)).toEqual(['x.1', 'y.1', 'x.2']);
 });
 
-it('tries a new request in the cheapest test that sends it', async () => {
+it('starts with the fastest test when several tests send the same request', async () => {
   const tests = { slow: surviving('Put a', 900), quick: surviving('Put a', 10) };
 
   const { faultedRuns } = await searchSuite(tests);
@@ -44,7 +44,7 @@ it('tries a new request in the cheapest test that sends it', async () => {
   expect(faultedRuns.map(dropKind)).toEqual(['quick: Put a', 'slow: Put a']);
 });
 
-it('tries a request in every test that sends it', async () => {
+it('injects the fault in every test that sends the request', async () => {
   const others = createTests('a b c', () => surviving('Txn lock'));
 
   const { result } = await searchSuite({ ...others, d: buggyLock });
@@ -52,7 +52,7 @@ it('tries a request in every test that sends it', async () => {
   expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'd' } } }]);
 });
 
-it('tries a conditional write in every test, even if it looks like shared setup', async () => {
+it('injects a fault into a conditional write in every test, even if all tests start with that write', async () => {
   const createTest =
     (key: string): SimulatedTest =>
     ({ fault }) => {
@@ -67,7 +67,7 @@ it('tries a conditional write in every test, even if it looks like shared setup'
   expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'd' } } }]);
 });
 
-it("recognizes shared setup whose keys start with each test's name", async () => {
+it('injects only one fault into a setup request whose key differs only by the test name', async () => {
   const tests = createTests('test_ant test_bee test_cat test_dog', (name) =>
     surviving(`Put ${name}/config\nPut ${name}/${name.slice(5)}-data`),
   );
@@ -78,7 +78,7 @@ it("recognizes shared setup whose keys start with each test's name", async () =>
   expect(faultedRuns.filter((run) => run.includes('config'))).toHaveLength(1);
 });
 
-it('tries faults before a slow suite has had all its baseline runs', async () => {
+it('starts injecting faults after the first test when the tests are slow', async () => {
   const { runs } = await searchSuite(
     createTests('a b c', (key) => surviving(`Put ${key}`, 30_000)),
   );
@@ -86,16 +86,16 @@ it('tries faults before a slow suite has had all its baseline runs', async () =>
   expect(runs.slice(0, 3).map(dropKind)).toEqual(['a', 'a: Put a', 'b']);
 });
 
-describe('faults on similar requests', () => {
+describe('low-priority faults on requests that resemble one already tried', () => {
   const selection = { cases: [refusePut('a')], similar: [refusePut('b'), refusePut('c')] };
 
-  it('get the time that is left', async () => {
+  it('are tried when there is time left', async () => {
     const { result } = await searchCommand(({ fault }) => fault?.name === 'Put c', selection);
 
     expect(result.findings).toMatchObject([{ outcome: { failure: refusePut('c') } }]);
   });
 
-  it('wait until the findings are fixed, and the report says so', async () => {
+  it('are postponed with a note in the report while there are unfixed findings', async () => {
     const { result } = await searchCommand(({ fault }) => fault?.name === 'Put a', selection);
 
     expect(renderFindings(result, [])).toMatch(
@@ -103,7 +103,7 @@ describe('faults on similar requests', () => {
     );
   });
 
-  it('are counted and named if no time is left', async () => {
+  it('are listed as not tried when the search ends early', async () => {
     const { result } = await searchCommand(({ fault, interrupt }) => {
       if (fault?.name === 'Put b') interrupt();
       return false;
@@ -118,13 +118,13 @@ describe('faults on similar requests', () => {
   });
 });
 
-describe('a second fault in a row', () => {
+describe('injecting the same fault twice in a row', () => {
   const retrying: SimulatedTest = ({ fault }) => ({ requests: 'Put a\n'.repeat(fault ? 2 : 1) });
 
   it.each<[string, SimulatedTest, number]>([
-    ['follows a successful retry', retrying, 1],
-    ['does not follow without a retry', surviving('Put a'), 0],
-    ['does not follow a finding', buggyLock, 0],
+    ['is tried when the application retried successfully', retrying, 1],
+    ['is not tried when the application did not retry', surviving('Put a'), 0],
+    ['is not tried when a single fault already exposed a bug', buggyLock, 0],
   ])('%s', async (_, test, count) => {
     const { faultedRuns } = await searchSuite({ test });
 

@@ -1,4 +1,4 @@
-// Tests the runs that rules ask for.
+// Tests how the scheduler handles the extra runs that classification rules request.
 import { describe, expect, it } from 'vitest';
 import type { FollowUp, Rule } from '../../src/classifier/rule.js';
 import { buggyLock, refusePut, searchCommand, searchSuite } from '../support/simulated-search.js';
@@ -7,7 +7,7 @@ const [a, b, c] = [refusePut('a'), refusePut('b'), refusePut('c')];
 const listKeys = (runs: readonly string[]): string =>
   runs.map((run) => /Put (\w+)/.exec(run)?.[1]).join(' ');
 
-describe('a probe', () => {
+describe('a comparison run with a different fault, requested by a rule', () => {
   const probing: Rule = {
     name: 'probing',
     check({ run, findProbe }) {
@@ -17,7 +17,7 @@ describe('a probe', () => {
     },
   };
 
-  it('runs once for all faults that need it, and is not reported as a fault', async () => {
+  it('is shared by all faults that need it, and does not appear in the report', async () => {
     const { result, faultedRuns, progress } = await searchCommand(
       ({ fault }) => fault?.name === c.name,
       { cases: [a, b], rules: [probing] },
@@ -28,7 +28,7 @@ describe('a probe', () => {
     expect(progress).not.toContain('Put c');
   });
 
-  it('does not run if its fault has already been tried', async () => {
+  it('is not repeated when its fault has already been tried', async () => {
     const selection = { cases: [c, a], rules: [probing] };
 
     const { result, faultedRuns } = await searchCommand(() => false, selection);
@@ -40,18 +40,21 @@ describe('a probe', () => {
 it.each([
   [true, 4],
   [false, 12],
-])('gives up on follow-ups that miss their fault (urgent: %s)', async (isUrgent, count) => {
-  const next: FollowUp = { purpose: 'probe', fault: refusePut('gone'), isUrgent };
-  const rules: Rule[] = [
-    { name: 'x', check: () => ({ category: 'undecided', message: '', next }) },
-  ];
+])(
+  'stops repeating a requested run when its fault can never be injected (urgent: %s)',
+  async (isUrgent, count) => {
+    const next: FollowUp = { purpose: 'probe', fault: refusePut('gone'), isUrgent };
+    const rules: Rule[] = [
+      { name: 'x', check: () => ({ category: 'undecided', message: '', next }) },
+    ];
 
-  const { result, faultedRuns } = await searchCommand(() => false, { cases: [a], rules });
+    const { result, faultedRuns } = await searchCommand(() => false, { cases: [a], rules });
 
-  expect([faultedRuns.length, result.undecided?.length]).toEqual([1 + count, 1]);
-});
+    expect([faultedRuns.length, result.undecided?.length]).toEqual([1 + count, 1]);
+  },
+);
 
-it('passes a hold to the environment, and extends the timeout by it', async () => {
+it('pauses the test when a rule requests it, and extends the timeout by the maximum pause', async () => {
   const hold = { maxMs: 5_000, until: () => true };
   const holding: Rule = {
     name: 'holding',
@@ -77,7 +80,7 @@ it('passes a hold to the environment, and extends the timeout by it', async () =
   ]);
 });
 
-it('confirms a cause in only one of the tests that show it', async () => {
+it('reruns only one test to confirm a bug that several tests expose', async () => {
   const { result, faultedRuns } = await searchSuite({ a: buggyLock, b: buggyLock });
 
   expect(faultedRuns.map((run) => run[0]).join('')).toBe('aaab');
