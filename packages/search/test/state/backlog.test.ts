@@ -1,11 +1,12 @@
-// Tests which faults are skipped because their error would only be propagated again.
+// Tests that Corral skips faults whose error the application would most likely just pass on to the
+// test again.
 import { expect, it } from 'vitest';
 import { getVerdict } from '../../src/index.js';
 import { createTests, propagating, searchSuite, surviving } from '../support/simulated-search.js';
 
 const tests = createTests('a b c d', (key) => propagating(`Put jobs/${key}`));
 
-it('skips a kind of request that has propagated its error twice, and reports that', async () => {
+it('skips similar requests once the application has passed the injected error on to two tests', async () => {
   const { result, faultedRuns } = await searchSuite({ ...tests, e: propagating('Get jobs/e') });
 
   expect(faultedRuns.map((run) => run[0]).sort()).toEqual(['a', 'b', 'e']);
@@ -20,7 +21,7 @@ it('skips a kind of request that has propagated its error twice, and reports tha
   expect(getVerdict(result)).toBe('passed-up');
 });
 
-it('skips nothing after a single propagated error', async () => {
+it('skips no faults when the application has passed the injected error on to only one test', async () => {
   const others = createTests('b c d', (key) => surviving(`Put jobs/${key}`));
 
   const { result } = await searchSuite({ ...tests, ...others });
@@ -28,7 +29,7 @@ it('skips nothing after a single propagated error', async () => {
   expect([result.coverage?.tried, result.redundant]).toEqual([4, []]);
 });
 
-it('skips nothing in strict mode', async () => {
+it('skips no faults in strict mode', async () => {
   const { result } = await searchSuite(tests, { isStrict: true });
 
   expect([result.coverage?.tried, result.redundant]).toEqual([4, []]);

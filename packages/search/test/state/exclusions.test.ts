@@ -1,4 +1,4 @@
-// Tests which tests a search excludes, and what it does with flaky ones.
+// Tests when Corral excludes a test from fault injection, and how it handles flaky tests.
 import { describe, expect, it } from 'vitest';
 import { getVerdict, renderFindings, withAccepted } from '../../src/index.js';
 import { renderJunit } from '../support/runs.js';
@@ -14,7 +14,7 @@ import type { SimulatedTest } from '../support/simulated-search.js';
 
 const failing: SimulatedTest = () => ({ requests: 'Put a', failure: { message: 'always wrong' } });
 
-it('excludes the unsuitable tests, says why, and searches the others', async () => {
+it('excludes failing, flaky, retried, skipped and slow tests, and gives the reason for each', async () => {
   const { result } = await searchSuite({
     red: failing,
     flaky: ({ runNumber }) => ({ requests: 'Put b', failure: runNumber === 2 ? {} : undefined }),
@@ -37,7 +37,7 @@ it('excludes the unsuitable tests, says why, and searches the others', async () 
   );
 });
 
-it('excludes a test that turns out to be flaky while a failure is being confirmed', async () => {
+it('excludes a test as flaky when it starts to fail without the fault too', async () => {
   const late: SimulatedTest = (context) =>
     context.fault || context.runNumber <= 4 ? buggyLock(context) : failing(context);
 
@@ -46,7 +46,7 @@ it('excludes a test that turns out to be flaky while a failure is being confirme
   expect([listExclusions(result), result.findings]).toEqual([['late flaky'], []]);
 });
 
-it('excludes a test that fails three times before its fault', async () => {
+it('excludes a test as flaky when it fails three times before the fault is injected', async () => {
   const { result, faultedRuns } = await searchSuite({
     a: ({ fault }) =>
       fault ? { requests: '', failure: {} } : { requests: 'Put a\nPut b\nPut c\nPut d' },
@@ -55,7 +55,7 @@ it('excludes a test that fails three times before its fault', async () => {
   expect([listExclusions(result), faultedRuns.length]).toEqual([['a flaky'], 3]);
 });
 
-it("keeps a failure that the runner's retries did not hide", async () => {
+it('reports a bug when the test still fails after the test runner has retried it', async () => {
   const retried: SimulatedTest = (context) => ({
     ...buggyLock(context),
     result: { isRetried: context.fault !== undefined },
@@ -64,16 +64,16 @@ it("keeps a failure that the runner's retries did not hide", async () => {
   expect(getVerdict((await searchSuite({ retried })).result)).toBe('broken');
 });
 
-it('does not report success if most tests were excluded', async () => {
+it('does not report success when most tests were excluded', async () => {
   const tests = { x: failing, y: failing, a: surviving('Put a\nPut b\nPut c') };
 
   expect(getVerdict((await searchSuite(tests)).result)).toBe('untested');
 });
 
-describe('a command that fails without a fault', () => {
+describe('a test command that fails even without a fault', () => {
   const race = { ...refusePut('a'), kind: 'overtaken' } as const;
 
-  it('gets only races, even if its first three runs fail', async () => {
+  it('is tested only with faults that reorder requests, provided that it passes at least once', async () => {
     const { result } = await searchCommand(
       ({ fault, runNumber }) => fault !== undefined || runNumber < 4,
       { cases: [refusePut('a')], races: [race] },
@@ -89,12 +89,15 @@ describe('a command that fails without a fault', () => {
   it.each([
     ['twice', []],
     ['5 times', [race]],
-  ])('is rejected after it has failed %s, given the races %j', async (count, races) => {
-    await expect(searchCommand(() => true, { races })).rejects.toThrow(`${count} in a row`);
-  });
+  ])(
+    'is rejected after failing %s in a row, when the available reordering faults are %j',
+    async (count, races) => {
+      await expect(searchCommand(() => true, { races })).rejects.toThrow(`${count} in a row`);
+    },
+  );
 });
 
-it('stops trying a reused server once two tests have needed a new one', async () => {
+it('stops reusing servers once two tests have failed on a reused server', async () => {
   const needsNewServer: SimulatedTest = ({ options }) =>
     options.needsNewServer === true
       ? { requests: 'Put a' }

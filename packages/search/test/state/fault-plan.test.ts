@@ -1,4 +1,5 @@
-// Tests how the faults of a slow test are named, given that it gets only one baseline run.
+// Tests how Corral detects the random parts of keys in a slow test, which it runs only once without
+// a fault.
 import { expect, it } from 'vitest';
 import { searchSuite } from '../support/simulated-search.js';
 import type { SimulatedTest } from '../support/simulated-search.js';
@@ -10,13 +11,13 @@ function createSlowTest(getKey: (runNumber: number) => string): SimulatedTest {
   });
 }
 
-it('assumes that a UUID in a key is random', async () => {
+it('replaces a UUID in a key with a wildcard after a single run', async () => {
   const a = createSlowTest((runNumber) => `jobs/0000000${runNumber}-aaaa-4bbb-8ccc-123456789abc`);
 
   expect((await searchSuite({ a })).runs).toEqual(['a', 'a: Put jobs/*#1=answer-lost']);
 });
 
-it('learns from a missed fault that another key is random', async () => {
+it('retries a fault with a wildcard when the key turns out to change between runs', async () => {
   const a = createSlowTest((runNumber) => `jobs/${'xyz'[runNumber - 1]}`);
 
   const { result, runs } = await searchSuite({ a });
@@ -25,7 +26,7 @@ it('learns from a missed fault that another key is random', async () => {
   expect([result.survived.length, result.missed.length]).toEqual([1, 0]);
 });
 
-it('finds a reported fault again with --only, although that makes more baseline runs', async () => {
+it('can inject a reported fault again with --only when its wildcard stands for a constant key', async () => {
   const tests = { a: createSlowTest(() => 'jobs/constant1') };
   const fault = (await searchSuite(tests)).result.survived[0]!.failure;
 

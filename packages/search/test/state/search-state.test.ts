@@ -1,4 +1,5 @@
-// Tests that the log is the only state of a search: `deriveState` and `scheduleRun` are pure.
+// Tests that `deriveState` and `scheduleRun` are pure functions, so that the log of runs is the
+// only state of a search.
 import { expect, it } from 'vitest';
 import { formatFaultId } from '../../src/index.js';
 import type { Test, TestResult } from '../../src/runners/runner.js';
@@ -32,7 +33,10 @@ const categories = [
   'c Txn lock#1=answer-lost finding',
 ];
 
-/** Runs a whole search. The log is deeply frozen, so that any attempt to change it throws. */
+/**
+ * Simulates a complete search and returns its log of runs. The log is deeply frozen, so any attempt
+ * to modify it throws.
+ */
 function recordLog(): RunLog {
   let log: RunLog = [];
   for (let spec; (spec = scheduleRun(deriveState(settings, log), [], 0));) {
@@ -63,7 +67,7 @@ function listCategories(log: RunLog, overrides?: Partial<SearchSettings>): reado
   );
 }
 
-it('gives a run the same category wherever time runs out', () => {
+it('classifies each run the same way no matter how early the search is stopped', () => {
   const log = recordLog();
 
   const lines = new Set(log.flatMap((_, i) => listCategories(log.slice(0, i + 1))));
@@ -71,7 +75,7 @@ it('gives a run the same category wherever time runs out', () => {
   expect([...lines].sort()).toEqual(categories.toSorted());
 });
 
-it('gives a run the same category for any --time, and without the runs of other tests', () => {
+it('classifies each run the same way regardless of the time limit and of other tests', () => {
   const log = recordLog();
 
   const separately = ['a', 'b', 'c'].flatMap((id) =>
@@ -82,7 +86,7 @@ it('gives a run the same category for any --time, and without the runs of other 
   expect(listCategories(log, { timeMs: 1 })).toEqual(categories);
 });
 
-it('schedules the same run again for each prefix of a log', () => {
+it('makes the same scheduling decisions when a log of runs is replayed', () => {
   const log = recordLog();
 
   const specs = log.map((_, i) => scheduleRun(deriveState(settings, log.slice(0, i)), [], 0));
@@ -92,13 +96,13 @@ it('schedules the same run again for each prefix of a log', () => {
   );
 });
 
-it('does not reuse what it derived with other settings', () => {
+it('does not return cached state when the settings have changed', () => {
   const log = recordLog();
 
   expect(listCategories(log, { isStrict: true })).toContain('a Put a#1=answer-lost finding');
 });
 
-it('does not reuse what it derived from another log with the same last entry', () => {
+it('does not return cached state for a different log that ends with the same entry', () => {
   const log = recordLog().filter(({ spec }) => spec.fault?.name !== 'Put b');
 
   expect(listCategories(log)).toEqual(categories.filter((line) => !line.includes('Put b')));

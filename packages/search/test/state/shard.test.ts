@@ -28,13 +28,16 @@ it.each([
     },
   ],
   ['the faults of few tests', { a: surviving(manyWrites), b: propagating('Put b'), buggyLock }],
-])('splits %s, and gives each fault the category of an unsharded search', async (_, tests) => {
-  const expected = listCategories(await searchSuite(tests));
+])(
+  'splits %s across shards, with the same results as a search without shards',
+  async (_, tests) => {
+    const expected = listCategories(await searchSuite(tests));
 
-  const shards = await Promise.all(
-    [1, 2, 3].map((index) => searchSuite(tests, { shard: { index, count: 3 } })),
-  );
+    const shards = await Promise.all(
+      [1, 2, 3].map((index) => searchSuite(tests, { shard: { index, count: 3 } })),
+    );
 
-  expect(shards.flatMap(listCategories).sort()).toEqual(expected.toSorted());
-  expect(shards.map(({ faultedRuns }) => faultedRuns.length)).not.toContain(0);
-});
+    expect(shards.flatMap(listCategories).sort()).toEqual(expected.toSorted());
+    expect(shards.map(({ faultedRuns }) => faultedRuns.length)).not.toContain(0);
+  },
+);

@@ -9,29 +9,29 @@ const tests = {
 };
 const failsAlone: SimulatedTest = () => ({ requests: '', failure: {} });
 
-it('searches subtests instead of their parent', async () => {
+it('injects faults into each subtest instead of into the parent test', async () => {
   const { faultedRuns } = await searchSuite(tests);
 
   expect(faultedRuns).toEqual(['a/x: Put x#1=answer-lost', 'a/y: Put y#1=answer-lost']);
 });
 
-it('searches only the subtest that --test names', async () => {
+it('injects faults only into the subtest that --test selects', async () => {
   const { faultedRuns } = await searchSuite(tests, { test: 'a/y' });
 
   expect(faultedRuns).toEqual(['a/y: Put y#1=answer-lost']);
 });
 
-it('rejects --test with a subtest that does not exist', async () => {
+it('fails when --test selects a subtest that does not exist', async () => {
   await expect(searchSuite(tests, { test: 'a/z' })).rejects.toThrow('no such test');
 });
 
-it('searches the parent of a subtest that needs its siblings', async () => {
+it('falls back to the parent test when a subtest fails on its own', async () => {
   const { result } = await searchSuite({ ...tests, a: buggyLock, 'a/y': failsAlone });
 
   expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'a' } } }]);
 });
 
-it('leaves the rest of an ordered group to its parent once two tests fail alone', async () => {
+it('runs an ordered group as a whole once two of its tests have failed on their own', async () => {
   const group = { a: buggyLock, 'a>1': failsAlone, 'a>2': failsAlone, 'a>3': failsAlone };
 
   const { runs } = await searchSuite(group);
