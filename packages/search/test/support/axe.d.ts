@@ -1,4 +1,4 @@
-// The judge of accessibility, where a test has put it into a page.
+// Declares `window.axe`, the accessibility checker that browser tests inject into a page.
 import type axe from 'axe-core';
 
 declare global {

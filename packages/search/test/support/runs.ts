@@ -1,4 +1,4 @@
-// Builds runs, outcomes and findings from a short notation, and renders reports of them.
+// Test helpers that build runs and findings from a compact text notation, and render reports.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,10 @@ const requestTypes: Readonly<Record<string, RequestType>> = {
   Event: 'event',
 };
 
-/** Each line is a request, such as `A: Put stock -> taken !answer-lost`. Requests are 1 ms apart. */
+/**
+ * Builds a run from text with one request per line, in the form `CLIENT: REQUEST -> RESPONSE
+ * !FAULT`. Only REQUEST is required. The requests are 1 ms apart.
+ */
 export function parseRun(
   text: string,
   overrides: Partial<TestRun> = {},
@@ -72,7 +75,10 @@ export function parseRun(
 
 const failingCategories: readonly Category[] = ['finding', 'to-review', 'passed-up', 'expected'];
 
-/** Returns an outcome for the fault in `run`, by default a confirmed finding. A run without a fault gets a late start. */
+/**
+ * Builds the outcome of the fault in `run`. By default, the outcome is a confirmed finding. If no
+ * request has a fault, the fault is `late-start` (etcd starts late).
+ */
 export function createOutcome(
   run: TestRun,
   classification: Partial<Classification> = {},
@@ -102,7 +108,7 @@ export function createFindings(
   return collectFindings(outcomes, new Set(), details);
 }
 
-/** Returns the result of a search in which this run is the only finding. */
+/** Builds a search result whose only finding is a run with these requests. */
 export function createFinding(requests: string, overrides: Partial<TestRun> = {}): Findings {
   return createFindings([createOutcome(parseRun(requests, overrides))]);
 }
@@ -115,7 +121,7 @@ export function renderJunit(result: Findings, options: readonly string[] = []): 
   return captureFile((path) => writeJunit(path, result, ['go', 'test'], options));
 }
 
-/** Returns what `corral try` found in examples/jobs/node. */
+/** Loads a saved result of running `corral try` on examples/jobs/node. */
 export function loadRecordedSearch(): { command: readonly string[]; result: Findings } {
   const path = join(import.meta.dirname, '../report/page/jobs.json');
   const { command, found: recorded } = JSON.parse(readFileSync(path, 'utf8')) as {

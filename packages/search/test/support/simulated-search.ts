@@ -1,4 +1,5 @@
-// Runs whole searches without processes: a simulated test maps its fault to its requests and its result.
+// Runs complete fault searches without starting processes. Each simulated test is a function that
+// receives the injected fault and returns its requests and its result.
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { RequestFault } from '@corral/witness';
@@ -10,37 +11,40 @@ import type { FaultSelection } from '../../src/state/protocol.js';
 import { parseRun } from './runs.js';
 
 export type Behavior = {
-  /** In the notation of `parseRun`. The trace ends at the fault if `failure` is `injectedError`. */
+  /**
+   * The requests that the test sends, in the notation of `parseRun`. If `failure` is
+   * `injectedError`, the requests after the faulted one are dropped.
+   */
   readonly requests: string;
   readonly failure?: Partial<TestFailure> | undefined;
   readonly result?: Partial<TestResult>;
-  /** Whether the run lasts until the search aborts it. */
+  /** If true, the run does not end until the search aborts it. */
   readonly blocks?: boolean;
   readonly overrides?: Partial<TestRun>;
 };
 
 export type SimulatedTest = (context: {
   readonly fault: RequestFault | undefined;
-  /** Counts the runs of this test from 1. */
+  /** How many times this test has been run, including this run. */
   readonly runNumber: number;
   /** Whether another run is in progress. */
   readonly isConcurrent: boolean;
   readonly options: RunOptions;
-  /** Acts like Ctrl-C. */
+  /** Interrupts the search, as if the user had pressed Ctrl-C. */
   readonly interrupt: () => void;
 }) => Behavior;
 
 export type SimulationOptions = Partial<SearchOptions> & {
   /** The kinds of etcd faults to try. Default: `answer-lost`. */
   readonly kinds?: readonly string[];
-  /** Overrides what the etcd protocol selects. */
+  /** Overrides the faults and rules that `etcdProtocol` would select. */
   readonly selection?: Partial<FaultSelection>;
   readonly test?: string;
 };
 
 export type Simulation = {
   readonly result: Findings;
-  /** `TEST` for each run without a fault, and `TEST: FAULT` for the others. */
+  /** One entry per run: the test ID, followed by `: ` and the fault ID if the run had a fault. */
   readonly runs: readonly string[];
   readonly faultedRuns: readonly string[];
   readonly progress: string;
@@ -57,7 +61,10 @@ export function propagating(requests: string): SimulatedTest {
   return ({ fault }) => ({ requests, failure: fault && injectedError });
 }
 
-/** Retries after a lost response, and mistakes its own write for that of another client. */
+/**
+ * A test with a locking bug. After a lost response it retries, finds the lock that it has just
+ * acquired, and wrongly concludes that another client holds it.
+ */
 export const buggyLock: SimulatedTest = ({ fault }) =>
   fault === undefined
     ? { requests: 'Txn lock -> condition held' }
@@ -82,7 +89,11 @@ export function listExclusions({ coverage }: Findings): readonly string[] | unde
   return coverage?.setAside.map(({ shown: run, reason }) => `${run.test} ${reason}`);
 }
 
-/** In `tests`, `a/b` is a subtest of `a`, `a>b` is listed instead of `a`, and `x.b` is in the group `x`. */
+/**
+ * Runs a fault search on simulated tests. The keys of `tests` encode the structure of the suite:
+ * `a/b` is a subtest of `a`, `a>b` is a step of the ordered group `a`, and `x.b` is a test in the
+ * group `x`.
+ */
 export async function searchSuite(
   tests: Readonly<Record<string, SimulatedTest>>,
   { kinds = ['answer-lost'], selection, test, ...overrides }: SimulationOptions = {},
@@ -131,7 +142,10 @@ export async function searchSuite(
   return { result, runs, faultedRuns, progress, concurrencyMax };
 }
 
-/** Searches a whole command that writes the keys a, b and c. It gets only the selected faults, and no rules. */
+/**
+ * Runs a fault search on a simulated command that writes the keys a, b and c. Only the faults and
+ * rules in `selection` are used.
+ */
 export function searchCommand(
   shouldFail: (context: Parameters<SimulatedTest>[0]) => boolean,
   selection: Partial<FaultSelection>,
@@ -162,7 +176,10 @@ export function createProtocol(
   };
 }
 
-/** The run's only line of output is its result, for the simulated runner to read. */
+/**
+ * Builds the run that `behavior` describes. The test result is written to the output as one line of
+ * JSON, which the simulated runner parses.
+ */
 export function simulateRun(behavior: Behavior, options: RunOptions): TestRun {
   const { failure: fault, vocabulary } = options;
   const failure = behavior.failure && { kind: 'assertion', message: 'wrong', ...behavior.failure };
