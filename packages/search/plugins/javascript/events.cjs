@@ -1,6 +1,6 @@
-// The plug-in's end of the channel to Corral (see src/runners/javascript/events.ts). The request
-// arrives in an environment variable. Each event is appended to a file synchronously, so that it
-// survives the death of the process.
+// Connects a test runner plug-in to Corral (see src/runners/javascript/events.ts). Corral passes
+// its request in an environment variable. The plug-in replies by appending events to a file. The
+// writes are synchronous, so no event is lost if the process dies.
 //
 // The CommonJS files that mocha and jest load avoid `?.`, `??` and the `node:` prefix, because old
 // projects run them with old versions of Node or with the `esm` loader.
@@ -8,7 +8,7 @@
 
 /** @import { PluginEvent, PluginRequest } from '../../src/runners/javascript/events.js' */
 
-// These are captured at startup, because tests may replace them with stubs.
+// Save these at startup, because tests may replace the originals with stubs.
 const { appendFileSync } = require('fs');
 const exit = process.exit.bind(process);
 const now = Date.now;
@@ -23,8 +23,9 @@ function emit(event) {
 }
 
 /**
- * Returns a function that makes a test's titles fit for its ID. Each title becomes one line without
- * the project's absolute path, and a title that repeats within `scope` gets a number.
+ * Returns a function that normalizes a test's titles for use in its ID. It removes line breaks and
+ * the project's absolute path. If a title occurs more than once in `scope`, it appends a number,
+ * such as `#2`.
  *
  * @returns {(scope: string, titles: readonly unknown[]) => string[]}
  */

@@ -9,7 +9,7 @@ const { emit } = require('./events.cjs');
 
 const errorsMax = 10;
 
-/** These match the messages of checks that failed only because the checked code threw or rejected. */
+/** Messages of assertions that failed only because the code under test threw or rejected. */
 const wrappedErrorPatterns = [
   // `ifError`, `doesNotThrow` and `doesNotReject` of node:assert
   /^(ifError got|Got) unwanted (exception|rejection)/,
@@ -24,8 +24,9 @@ const wrappedErrorPatterns = [
 ];
 
 /**
- * A failed check overrides `details.kind`. For example, a check that fails in a callback reaches the
- * runner as an uncaught exception, but is still an assertion.
+ * Emits a `failed` event for the error. If the error comes from an assertion, `details.kind` is
+ * ignored. For example, an assertion that fails in a callback reaches the runner as an uncaught
+ * exception, but must not be reported as a crash.
  *
  * @param {unknown} error @param {FailureDetails} details
  */
@@ -33,7 +34,8 @@ function emitFailure(error, details) {
   if (!isFailedCheck(error)) emitFailedEvent(error, details);
   else if (!wrapsError(error)) emitFailedEvent(error, { ...details, kind: 'assertion' });
   else {
-    // jest keeps only the text of the wrapped error, and so does vitest for node:assert.
+    // The original error may be unavailable: jest keeps only its text, and vitest does the same for
+    // node:assert. In that case, report the assertion's message.
     const wrappedError = [readField(error, 'cause'), readField(error, 'actual')].find((value) =>
       readString(value, 'stack'),
     );
@@ -99,7 +101,8 @@ function formatMessage(error) {
   const message = readField(error, 'message');
   if (typeof message !== 'string') return inspect(error);
   const name = readString(error, 'name');
-  // The `crashed` rule recognizes programming errors by these names.
+  // Keep the name in the message, because Corral's `crashed` rule looks for it to recognize
+  // programming errors.
   if (name === 'TypeError' || name === 'ReferenceError') return `${name}: ${message}`;
   return message || String(readField(error, 'code') || readField(error, 'name'));
 }
@@ -115,7 +118,7 @@ function readField(value, name) {
 }
 
 /**
- * Returns an empty string if the property is not a string.
+ * Reads a string property of a thrown value. Returns '' if the property is not a string.
  *
  * @param {unknown} value @param {string} name
  */

@@ -1,19 +1,20 @@
-// Delays a test's cleanup while Corral's hold file exists, so that Corral can watch the application
-// before the hooks shut it down.
+// Delays a test's cleanup, so that Corral can observe the application for longer before the hooks
+// shut it down. Corral requests the delay by creating a file (the "hold file"), and ends it by
+// deleting that file.
 'use strict';
 
-// These are captured at startup, because tests may replace them with fakes.
+// Save these at startup, because tests may replace the originals with fakes.
 const { existsSync } = require('fs');
 const { setTimeout } = require('timers');
 const { emit, now } = require('./events.cjs');
 
-/** The name of the variable is `holdFileVariable` in src/runners/runner.ts. */
+/** The variable's name must match `holdFileVariable` in src/runners/runner.ts. */
 const holdFile = process.env['CORRAL_TRY_HOLD'];
 const pollIntervalMs = 20;
 const holdMsMax = 60000;
 
 /**
- * Waits while the hold file exists, emits the start of the cleanup, and then calls `startCleanup`.
+ * Waits until Corral deletes `holdFile`, then emits a `cleanup` event and calls `startCleanup`.
  *
  * @param {(value?: undefined) => void} startCleanup
  */

@@ -1,5 +1,5 @@
-// The module for jest's `--filter`. It narrows the user's files to that of the selected test, so
-// that Corral need not understand the rest of the command line.
+// Corral passes this module to jest's `--filter` option. It keeps only the file that contains the
+// selected test, so Corral does not have to parse the file patterns in the user's command.
 'use strict';
 const { request } = require('./events.cjs');
 

@@ -1,5 +1,6 @@
-// The module for jest's `--testRunner`. It wraps jest-circus to receive its events, because a
-// reporter or a setup file on the command line would replace those of the user's configuration.
+// Corral passes this module to jest's `--testRunner` option. It wraps jest-circus to receive the
+// test events. A reporter or a setup file would not work, because passing one on the command line
+// replaces those in the user's configuration.
 'use strict';
 const { createTitleNormalizer, emit, isSelected, now, request } = require('./events.cjs');
 const { emitFailure } = require('./failures.cjs');
@@ -27,7 +28,8 @@ const circusModule = require(circusPath);
 const runCircus = circusModule.default || circusModule;
 
 /**
- * This function is not async, because its frame would then appear in the stacks in jest's output.
+ * This function is deliberately not async. Otherwise it would appear in the stack traces that jest
+ * prints.
  *
  * @type {TestRunner}
  */
@@ -38,7 +40,8 @@ module.exports = (globalConfig, config, environment, runtime, file, ...rest) => 
   environment.handleTestEvent = (event, state) => {
     const userResult = userHandler && userHandler.call(environment, event, state);
     handleEvent(event, state);
-    // jest awaits the handler of these events, and no timeout is running at that point.
+    // Delay the cleanup here, because jest awaits the handler for these two events and no test
+    // timeout is running.
     const hasBodyEnded = event.name === 'test_fn_success' || event.name === 'test_fn_failure';
     return hasBodyEnded ? Promise.all([userResult, new Promise(holdCleanup)]) : userResult;
   };
@@ -58,7 +61,8 @@ function createEventHandler(file, project) {
   /** @type {Circus.TestEntry | undefined} */
   let target;
   /**
-   * Failures are emitted at the end of the run, because a retry discards them.
+   * The failures of the current attempt. They are not emitted until the run ends, because a retry
+   * discards them.
    *
    * @type {[unknown, FailureDetails][]}
    */
@@ -111,8 +115,8 @@ function createEventHandler(file, project) {
 }
 
 /**
- * Skips all tests but the selected one, and returns that test if it is in the file. In a listing,
- * emits the tests that jest would have run.
+ * Skips all tests except the selected one, and returns that test if it is in this file. If no test
+ * is selected, Corral is only listing tests, so this emits each test that jest would run.
  *
  * @param {Circus.State} state @param {string} file @param {string | undefined} project
  */

@@ -1,5 +1,5 @@
-// The module for mocha's `--require`. It acts once the tree of tests is complete, and leaves the
-// user's reporter in place.
+// Corral passes this module to mocha's `--require` option. After mocha has loaded all tests, it
+// either lists them or runs the selected one. The user's reporter keeps working.
 'use strict';
 const fs = require('fs');
 const path = require('path');
@@ -15,7 +15,7 @@ const {
 const { emitFailure, readField, readString } = require('./failures.cjs');
 const { holdCleanup } = require('./hold.cjs');
 
-// mocha ships no types. These describe the parts that versions 3 and later have in common.
+// mocha has no type definitions. These typedefs cover the API that all versions since 3 share.
 /** @typedef {{ type: string, title: string }} Runnable */
 /** @typedef {Runnable & { file?: string, fullTitle(): string, isPending(): boolean }} Test */
 /** @typedef {{ title: string, file?: string, tests: Test[], suites: Suite[] }} Suite */
@@ -47,7 +47,8 @@ runBefore(MochaClass.prototype, 'run', (/** @type {Mocha} */ mocha) => {
   if (major < 6 && process.argv.some((arg) => /^(-w|--watch)$/.test(arg))) modes.push('watch');
   emit({ type: 'runner', major, modes });
   if (modes.length > 0) exit(0);
-  // Skip the global setup, because a listing exits before the global teardown could undo it.
+  // Skip the global setup when only listing tests, because the process exits before the global
+  // teardown would run.
   if (!mocha.options['delay']) mocha.options['enableGlobalSetup'] = false;
 });
 
@@ -56,10 +57,11 @@ runBefore(MochaClass.prototype, 'loadFilesAsync', (/** @type {Mocha} */ mocha) =
 });
 
 runBefore(MochaClass.Runner.prototype, 'run', (/** @type {Runner} */ runner) => {
-  // A test may start a runner of its own.
+  // Attach only to the first runner, because a test may start a mocha runner of its own.
   if (isAttached) return;
   isAttached = true;
-  // Name the tests before `.only` removes some, and again for those that `--delay` adds.
+  // Name the tests now, before `.only` removes some of them. Name them again at the start of the
+  // run, because `--delay` can add more.
   nameTests(runner.suite);
   runner.prependListener('start', () => {
     nameTests(runner.suite);
@@ -68,7 +70,10 @@ runBefore(MochaClass.Runner.prototype, 'run', (/** @type {Runner} */ runner) => 
   });
 });
 
-/** Finds the copy of mocha that is running, which need not be the one nearest to the tests. */
+/**
+ * Finds the directory of the running mocha, which may differ from the one that the tests would
+ * resolve.
+ */
 function findMochaDir() {
   let dir = fs.realpathSync(require.resolve(String(process.argv[1])));
   while (dir !== path.dirname(dir)) {
@@ -80,7 +85,8 @@ function findMochaDir() {
 }
 
 /**
- * Calls `action` before each call of a method. Does nothing if this version lacks the method.
+ * Patches a method so that `action` runs before each call. Does nothing if this version of mocha
+ * lacks the method.
  *
  * @template T
  * @param {Record<string, ((this: T, ...args: unknown[]) => unknown) | undefined>} prototype
@@ -134,7 +140,7 @@ function listTests(runner) {
 
 /** @param {Runner} runner */
 function runSelectedTest(runner) {
-  // mocha skips the hooks of suites that have no tests left.
+  // Remove all other tests. mocha then also skips the hooks of the suites that are left empty.
   forEachSuite(runner.suite, (suite) => {
     suite.tests = suite.tests.filter((test) => isSelected(nameByTest.get(test)));
   });
@@ -153,14 +159,14 @@ function runSelectedTest(runner) {
 }
 
 /**
- * mocha calls `hookUp` after the body of a test, even if there are no hooks. No timeout is running
- * at that point.
+ * Delays the `afterEach` hooks by wrapping `hookUp`. mocha calls that method after every test body,
+ * even if there are no hooks, and no timeout is running at that point.
  *
  * @param {Runner} runner
  */
 function holdAfterEachHooks(runner) {
   const hookUp = runner.hookUp.bind(runner);
-  // If a hook fails, mocha calls `hookUp` again for the outer suites.
+  // Delay only once per test. If a hook fails, mocha calls `hookUp` again for the outer suites.
   let hasHeld = false;
   runner.on('test', () => (hasHeld = false));
   runner.hookUp = (hookName, done) => {

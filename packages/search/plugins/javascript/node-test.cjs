@@ -1,9 +1,9 @@
 // The module that `node --test` preloads into the process of each test file.
 //
-// Node has no dry run, and its name patterns cannot distinguish repeated titles. A wrapper around
-// `node:test` would change the source locations in the output. This plug-in therefore obtains the
-// runner's internal objects, which are async resources, and decides in `createSubtest` which tests
-// exist. Node still applies the user's filters to them.
+// Node cannot list tests without running them, and its name patterns cannot tell tests with the
+// same title apart. Wrapping `node:test` would change the source locations in the output. So this
+// plug-in uses an async hook to get the runner's internal test objects, and patches their
+// `createSubtest` method to control which tests are created. Node still applies the user's filters.
 'use strict';
 const { createHook: createAsyncHook } = require('node:async_hooks');
 const { setInterval } = require('node:timers');
@@ -41,7 +41,7 @@ const file = String(process.argv[1]);
 const major = parseInt(process.versions.node, 10);
 const isWholeFile = selected?.titles.length === 0;
 const normalizeTitles = createTitleNormalizer();
-/** Includes the root test. @type {Map<Test, string[]>} */
+/** The titles that lead to each suite. The root test counts as a suite. @type {Map<Test, string[]>} */
 const titlesBySuite = new Map();
 /** @type {Test[]} */
 const createdTests = [];
@@ -56,7 +56,8 @@ let target;
 /** The titles of the suite that is being constructed. @type {string[] | undefined} */
 let pendingSuiteTitles;
 
-// Stay inactive in the parent process, and in the threads and processes that a test starts.
+// Start only in the process of a test file. The parent process also loads this module, and so do
+// the threads and processes that a test starts.
 if (request.path && process.env['NODE_TEST_CONTEXT'] && isMainThread) start();
 
 function start() {
@@ -126,7 +127,8 @@ function patchTestClass(rootTest) {
     const titles = normalizeTitles('', [...parentTitles, name]);
     if (isExcluded(titles)) return { root: rootTest, start: async () => {} };
     if (TestClass !== rootTest.constructor) {
-      // A suite's function runs inside its constructor, so the titles must be known by then.
+      // Node runs a suite's callback inside the suite's constructor, so store the titles before
+      // creating it.
       pendingSuiteTitles = titles;
       return create();
     }
@@ -145,19 +147,20 @@ function patchTestClass(rootTest) {
 
 /** @param {Test} suite The parent of the selected test. */
 function holdAfterEachHooks(suite) {
-  // Node calls `runHook` after the body only if the suite has a hook.
+  // Add an empty hook, because Node calls `runHook` after the test body only if the suite has one.
   suite.createHook('afterEach', () => {});
   const runHook = suite.runHook.bind(suite);
   suite.runHook = async (name, args) => {
     if (name === 'afterEach') await new Promise(holdCleanup);
     return runHook(name, args);
   };
-  // The timeout of a suite would include the hold. The test has already inherited that timeout.
+  // Disable the timeouts of the enclosing suites, because the delay would count against them. The
+  // test keeps the timeout that it has already inherited.
   for (let ancestor = suite; ancestor.parent; ancestor = ancestor.parent) ancestor.timeout = null;
 }
 
 /**
- * Whether the titles belong to neither the selected test nor a suite around it.
+ * Returns true unless the titles identify the selected test or one of its enclosing suites.
  *
  * @param {readonly string[]} titles
  */
@@ -167,16 +170,17 @@ function isExcluded(titles) {
 }
 
 /**
- * Exits even if handles are open, because the code that closes a connection may be in a test or
- * hook that does not run.
+ * Exits the process when the tests are done, even if handles are still open. The code that would
+ * close them may be in a test or hook that was skipped.
  *
  * @param {Test} rootTest
  */
 function exitWhenDone(rootTest) {
-  // Only a CommonJS entry point sets `process.mainModule`. A preloaded module has no `require.main`.
+  // A CommonJS test file has already been loaded at this point. Detect that case through
+  // `process.mainModule`, because `require.main` is not set in a preloaded module.
   let isLoaded = readField(process, 'mainModule') !== undefined;
   const markLoaded = () => (isLoaded = true);
-  // The module is already in the cache, so the import only waits for its top-level awaits.
+  // Importing an ES module test file again does not rerun it, but waits for its top-level awaits.
   if (!isLoaded) import(pathToFileURL(file).href).then(markLoaded, markLoaded);
   const intervalMs = 50;
   let doneMs = 0;
@@ -190,13 +194,14 @@ function exitWhenDone(rootTest) {
     const isDone = isLoaded && isCleanedUp && haveTestsFinished;
     doneMs = isDone ? doneMs + intervalMs : 0;
     if (isDone && !selected) exit();
-    // Wait a second for errors that follow the test, and then let the runner write its report.
+    // Wait one second in case an error is thrown after the test. Then emit `beforeExit`, which
+    // makes Node's runner write its report.
     if (doneMs === 1000) process.emit('beforeExit', 0);
     if (doneMs === 1200) exit();
   }, intervalMs).unref();
 }
 
-/** A file that defines no test, or fails to load, is listed as one unit. */
+/** Lists the whole file as a single test if it fails to load or defines no tests. */
 function listFileIfBroken() {
   const hasBrokenSuite = createdTests.some(
     (test) => titlesBySuite.has(test) && test.error?.failureType === 'testCodeFailure',
@@ -207,13 +212,14 @@ function listFileIfBroken() {
 }
 
 /**
- * Emits causes before their effects: Node also fails the tests around a failed one, and cancels
- * those below it.
+ * Emits the result of the selected test. The original errors are emitted first, because Node also
+ * fails the parents of a failed test and cancels its children.
  *
  * @param {number | string} exitCode
  */
 function emitResult(exitCode) {
-  // `t.skip()` does not stop the body, which may still throw.
+  // Ignore the errors of a skipped test. `t.skip()` does not stop the test body, so it may still
+  // throw.
   if (target?.skipped) {
     emit({ type: 'skipped' });
     emit({ type: 'ended' });

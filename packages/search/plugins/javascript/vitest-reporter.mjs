@@ -1,11 +1,11 @@
-// The module for vitest's `--reporter`. It narrows the run to the file of the selected test, and
-// installs vitest-runner.mjs in the workers.
+// Corral passes this module to vitest's `--reporter` option. It restricts the run to the file that
+// contains the selected test, and makes the workers use vitest-runner.mjs.
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
 /** @import { TestProject, Vitest } from 'vitest/node' */
 
-// vitest transforms the modules that this file imports, and cannot do that for CommonJS.
+// Use `require`, because vitest transforms imported modules and cannot transform CommonJS.
 const require = createRequire(import.meta.url);
 /** @type {typeof import('./events.cjs')} */
 const { emit, exit, request } = require('./events.cjs');
@@ -36,14 +36,15 @@ export default class CorralReporter {
     }
   }
 
-  /** The name of `onTestRunEnd` before vitest 3. */
+  /** Versions before vitest 3 call this method instead of `onTestRunEnd`. */
   onFinished() {
     this.onTestRunEnd();
   }
 }
 
 /**
- * Returns the configured reporters that write for people, or else the default one.
+ * Returns the configured reporters that print to the terminal, or the default reporter if there are
+ * none.
  *
  * @param {Vitest & { server?: Vitest['vite'] }} vitest `vite` is named `server` before vitest 3.
  */

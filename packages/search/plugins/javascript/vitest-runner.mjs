@@ -1,5 +1,6 @@
-// The test runner in vitest's workers. It extends the user's runner or the built-in one, skips all
-// collected tests but the selected one, and reports on that test.
+// A custom test runner that runs in vitest's workers. It extends the user's runner, or the built-in
+// one if there is none. It skips all tests except the selected one, and reports that test's result
+// to Corral.
 import { createRequire } from 'node:module';
 import * as vitest from 'vitest';
 
@@ -8,7 +9,7 @@ import * as vitest from 'vitest';
 
 /** @typedef {{ retry: number, repeats: number }} Attempt */
 
-// vitest transforms the modules that this file imports, and cannot do that for CommonJS.
+// Use `require`, because vitest transforms imported modules and cannot transform CommonJS.
 const require = createRequire(import.meta.url);
 /** @type {typeof import('./events.cjs')} */
 const { createTitleNormalizer, emit, isSelected, now, request } = require('./events.cjs');
@@ -35,17 +36,18 @@ const BaseRunner = custom
   : (vitest.TestRunner ?? (await import(builtIn)).VitestTestRunner);
 
 export default class CorralRunner extends BaseRunner {
-  /** The selected test, or its file if that is the unit. @type {RunnerTask | undefined} */
+  /** The selected test, or the file if all of it is selected. @type {RunnerTask | undefined} */
   #target;
   #hasBodyPassed = false;
-  /** When the body or a `beforeEach` hook first failed. @type {number | undefined} */
+  /** The time of the first failure in the body or in `beforeEach`. @type {number | undefined} */
   #failedAt;
 
   /** @param {unknown} config */
   constructor(config) {
     super(config);
-    // vitest replaces `onCollected` with a wrapper that sends the tests to the reporters. The
-    // accessor selects the test before that wrapper runs, so that they see which tests are skipped.
+    // vitest replaces `onCollected` with a wrapper that sends the collected tests to the reporters.
+    // Intercept that assignment and select the test first, so that the reporters see the other
+    // tests as skipped.
     let onCollected = this.onCollected;
     const visitedFiles = new WeakSet();
     Object.defineProperty(this, 'onCollected', {
@@ -75,12 +77,13 @@ export default class CorralRunner extends BaseRunner {
   /** @override @param {RunnerTestCase} test @param {Attempt} attempt */
   async onAfterTryTask(test, attempt) {
     await super.onAfterTryTask?.(test, attempt);
-    // `expect.soft` fails a test without throwing.
+    // Check the state, because `expect.soft` fails a test without throwing.
     this.#hasBodyPassed = test.result?.state !== 'fail';
   }
 
   /**
-   * vitest awaits this method between the body and the cleanup. No timeout is running at that point.
+   * Delays the cleanup when Corral requests it. vitest awaits this method between the test body and
+   * the cleanup, while no timeout is running.
    *
    * @override @param {RunnerTestCase} test
    */
@@ -100,7 +103,7 @@ export default class CorralRunner extends BaseRunner {
   #emitResult(file) {
     const test = this.#target;
     const suites = test && test !== file ? getTaskPath(test).slice(0, -1) : [file];
-    // A hook that threw stays in the state `run`.
+    // vitest leaves a hook in the state `run` if it throws, so that state identifies a failed hook.
     for (const suite of suites) {
       if (!test || suite.result?.hooks?.beforeAll === 'run') emitErrors(suite, { phase: 'set-up' });
     }
@@ -118,8 +121,8 @@ export default class CorralRunner extends BaseRunner {
 }
 
 /**
- * Skips all tests but the selected one, and returns that test if it is in the file. In a listing,
- * emits the tests that vitest would have run.
+ * Skips all tests except the selected one, and returns that test if it is in this file. If no test
+ * is selected, Corral is only listing tests, so this emits each test that vitest would run.
  *
  * @param {RunnerTestFile} testFile
  */
@@ -156,7 +159,7 @@ function collectTests(suite, suiteTitles = []) {
 }
 
 /**
- * Returns the file, the suites around the task, and the task itself.
+ * Returns the path to a task: its file, its enclosing suites, and the task itself.
  *
  * @param {RunnerTask} task
  * @returns {RunnerTask[]}

@@ -1,4 +1,4 @@
-"""Describes an exception as the `TestFailure` of src/runners/runner.ts."""
+"""Converts an exception to the `TestFailure` type that src/runners/runner.ts defines."""
 import inspect
 import os
 import re
@@ -9,21 +9,21 @@ TEST_FRAMEWORKS = {
     "unittest", "doctest", "mock", "testtools", "testscenarios", "fixtures", "_pytest", "pluggy",
     "flaky", "pytest_asyncio", "pytest_timeout", "runpy", "__main__", "corral_pytest_plugin",
 }
-# These modules sit between a framework and a test, so their lines never locate a failure.
+# These modules only pass control to a test, so they are never reported as a failure's location.
 CONTROL_FLOW_MODULES = {"asyncio", "contextlib", "threading"}
 # Matches a directory, package or module that holds tests or their helpers.
 TEST_CODE_NAME = re.compile(r"_?(tests?|testing|conftest|test_?utils?|tests?_\w+|\w+_tests?)$")
 # These exceptions of unittest, testtools and pytest end a test without failing it.
 NON_FAILURES = {"SkipTest", "TestSkipped", "_ExpectedFailure", "_ShouldStop", "Skipped", "XFailed"}
-# With these exceptions, the standard library passes on the failure of another process.
+# The standard library raises these exceptions to report that another process has failed.
 RELAYED_ERRORS = {"CalledProcessError", "ConnectionError", "HTTPException", "URLError"}
 
-# The files that define the one test that this process runs.
+# The source files of the single test that this process runs.
 test_files = set()
 
 
 def register_test(function, module_file):
-    """A test that is inherited is defined in another file than its module. Both files count."""
+    """Records the files of a test. There are two if the test is inherited from another module."""
     code = getattr(inspect.unwrap(function), "__code__", None)
     files = (code and code.co_filename, module_file)
     test_files.update(os.path.abspath(file) for file in files if file)
@@ -36,7 +36,7 @@ def is_failure(error):
 def describe_failure(error, traceback, assertion_type=AssertionError):
     failure = {"message": format_message(error, set())}
     frames = list_frames(traceback)
-    # The first member of a group stands for the group.
+    # For an exception group, use the first exception in it.
     while list_members(error):
         error = list_members(error)[0]
         frames += list_frames(error.__traceback__)
@@ -47,8 +47,8 @@ def describe_failure(error, traceback, assertion_type=AssertionError):
     is_from_application = bool(user_frames) and not is_test_code(user_frames[-1])
     failure["kind"] = classify(error, assertion_type)
     if failure["kind"] == "assertion" and is_from_application:
-        # An `assert` statement of the application is not a check of the test. A helper that calls
-        # the framework's assertions, or is named like one, is a check wherever it is defined.
+        # A failed `assert` in the application counts as an error, not as a test assertion.
+        # Assertion helpers are exempt: those call the framework, or have "assert" in their name.
         innermost = frames[-1][0]
         if not is_framework(innermost) and "assert" not in innermost.f_code.co_name.lower():
             failure["kind"] = "error"
@@ -69,7 +69,7 @@ def classify(error, assertion_type):
 
 
 def class_names(error):
-    """Exceptions are recognized by name, because their frameworks may not be installed."""
+    """Returns the names of the error's classes. Importing a framework's classes could fail."""
     return {cls.__name__ for cls in type(error).__mro__}
 
 
@@ -86,9 +86,10 @@ def list_members(error):
 
 def format_message(error, visited):
     visited.add(id(error))
-    # Includes a context that `from None` hides, because that context may be the injected error.
+    # Include `__context__` even if `raise ... from None` hides it, because it may be the injected
+    # error.
     causes = list_members(error) + [error.__cause__, error.__context__]
-    # The text of MultipleExceptions and of SetupError contains a fixture's captured logs.
+    # Omit the text of MultipleExceptions and SetupError, because it contains captured logs.
     has_logs = "MultipleExceptions" in class_names(error) or is_fixture_setup_error(error)
     messages = [] if has_logs else [format_exception(error)]
     for cause in causes:
@@ -127,8 +128,8 @@ def find_location(frames):
         for frame, line in frames
         if not is_framework(frame) and module_path(frame)[0] not in CONTROL_FLOW_MODULES
     ]
-    # A fixture or a base class may be in another file than the test. Then the file that the
-    # framework called takes the place of the test's file.
+    # Prefer a location in the test's own file. If there is none, as when a fixture in another file
+    # fails, use the first file that the framework called into.
     candidates = [location for location in locations if location["file"] in test_files] or [
         location for location in locations if location["file"] == locations[0]["file"]
     ]

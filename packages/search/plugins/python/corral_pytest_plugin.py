@@ -25,7 +25,8 @@ OPTIONS_THAT_RUN_NO_TESTS = (
 CACHE_PLUGINS = (
     "lfplugin", "lfplugin-collwrapper", "lfplugin-collskip", "nfplugin", "stepwiseplugin",
 )
-# Maps the id() of an item to its selector, recorded before other plug-ins can rename the item.
+# Maps the id() of each pytest item to the file and name that identify it. They are recorded early,
+# because other plug-ins may rename the item.
 selectors = {}
 attempt = {}
 
@@ -47,7 +48,7 @@ report_thread_errors()
 def pytest_load_initial_conftests(early_config):
     # Disables pytest-cov, because a single test cannot reach a coverage threshold.
     early_config.known_args_namespace.cov_source = []
-    # Cleanups run in reverse order, so this one follows those of all other plug-ins.
+    # pytest runs cleanups in reverse order, so this one runs after those of all other plug-ins.
     early_config.add_cleanup(report_finished)
     yield
 
@@ -60,7 +61,7 @@ def pytest_cmdline_main(config):
     if hasattr(option, "numprocesses"):
         vars(option).update(numprocesses=0, dist="no", distload=False, tx=[], looponfail=False)
     if option.basetemp:
-        # pytest empties this directory at startup, while another run may be using it.
+        # Use a private directory, because pytest empties it at startup and runs may overlap.
         option.basetemp = os.path.join(REQUEST["directory"], "tmp")
     if SELECTOR is None:
         option.collectonly = True
@@ -71,12 +72,14 @@ def pytest_sessionstart(session):
     if SELECTOR is None:
         return
     config = session.config
-    # A failure under a fault must not change what --lf and --sw select.
+    # Disable the cache plug-ins, so that an injected failure does not change which tests the user's
+    # next `--lf` or `--sw` run selects.
     for name in CACHE_PLUGINS:
         if config.pluginmanager.has_plugin(name):
             config.pluginmanager.unregister(name=name)
     path = os.path.relpath(SELECTOR["file"], CWD)
-    # pytest would parse a bracket as the start of parameters.
+    # Collect only the test's file, unless its path has a "[", which pytest would read as the start
+    # of test parameters.
     if "[" not in path and os.path.isfile(path):
         config.args = [os.path.join(os.curdir, path)]
 
@@ -127,7 +130,8 @@ def pytest_runtest_setup(item):
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_call(item):
-    # This hook includes the set-up and cleanup of a TestCase, which reports its own phases.
+    # For a unittest.TestCase, this hook also covers setUp() and tearDown(), so the phase is unknown
+    # here. corral_test_case.py reports it instead.
     enter_phase("unknown" if is_test_case(item) else "body")
     yield
 
@@ -135,7 +139,8 @@ def pytest_runtest_call(item):
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_teardown(item):
     loop = find_event_loop((getattr(item, "funcargs", None) or {}).values())
-    # Without its loop, the tasks of an async test would stand still during the hold.
+    # Do not delay the cleanup of an async test whose event loop is unknown, because its tasks could
+    # not run during the delay. A TestCase has already been delayed.
     if is_test_case(item) or (is_async(item) and loop is None):
         enter_phase("clean-up")
     else:
@@ -145,18 +150,18 @@ def pytest_runtest_teardown(item):
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_makereport(call):
-    # Taken first, because pytest may need a long time to format the traceback.
+    # Read the clock first, because pytest may take a long time to format the traceback.
     at = now_ms()
     report = (yield).get_result()
     if report.failed:
         attempt["status"] = "failed"
         if call.excinfo is None:
-            # A test with xfail(strict=True) has passed.
+            # A failure without an exception means that a test marked xfail(strict=True) passed.
             report_failure({"kind": "assertion", "message": str(report.longrepr)}, at)
         else:
             report_failure(describe_failure(call.excinfo.value, call.excinfo.tb), at)
     elif call.when != "teardown" and attempt.get("status") != "failed":
-        # Subtests report before their test, so the test's own outcome is the last one.
+        # Overwrite the status, because the test reports its own outcome after its subtests.
         attempt["status"] = report.outcome
     if call.when == "teardown":
         emit("end", status=attempt["status"])
@@ -176,7 +181,7 @@ def is_test_case(item):
 
 
 def is_async(item):
-    """Checks every wrapper, because async plug-ins wrap the test in a synchronous function."""
+    """Looks through decorators, because async plug-ins wrap the test in a synchronous function."""
     function = getattr(item, "function", None)
     return inspect.iscoroutinefunction(inspect.unwrap(function, stop=inspect.iscoroutinefunction))
 

@@ -19,7 +19,8 @@ __unittest = True
 HOLD_POLL_SECONDS = 0.02
 HOLD_MAX_SECONDS = 60
 
-# Tests mock these functions. freezegun also replaces module-level aliases, but not attributes.
+# Save the real functions, because tests may mock them. They are stored in an object, because
+# freezegun also replaces copies in module-level variables.
 real = types.SimpleNamespace(
     access=os.access, dumps=json.dumps, monotonic=time.monotonic, setitimer=signal.setitimer,
     sleep=time.sleep, time=time.time, write=os.write,
@@ -29,8 +30,8 @@ real = types.SimpleNamespace(
 with open(os.environ.pop("CORRAL_PYTHON_REQUEST"), encoding="utf-8") as request_file:
     REQUEST = json.load(request_file)
 HOLD_FILE = os.environ.get(REQUEST["holdFileVariable"])
-# The file is opened early because tests mock open(), and is unbuffered because the process may be
-# killed.
+# Open the file now, because tests may mock open(). Writes are unbuffered, so no event is lost if
+# the process is killed.
 EVENTS_FD = os.open(REQUEST["events"], os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 
 state = types.SimpleNamespace(phase=None, cancel_timeout=None)
@@ -63,7 +64,7 @@ def report_failure(failure, at=None):
 
 
 def report_finished():
-    """Corral may kill the process after this event, so the output is flushed first."""
+    """Flushes the output and emits "finished", after which Corral may kill the process."""
     for stream in (sys.stdout, sys.stderr):
         try:
             stream.flush()
@@ -101,10 +102,10 @@ def report_thread_errors():
 
 
 def hold_before_clean_up(loop=None):
-    """Waits while the hold file exists. The test's asyncio loop, if any, runs in the meantime."""
+    """Delays the cleanup until Corral deletes HOLD_FILE. Keeps running `loop`, if one is given."""
     if is_held():
-        # The wait must not count against the test's time limit. pytest-timeout and
-        # fixtures.Timeout use the alarm timer, and pytest-timeout may use a thread instead.
+        # Suspend the test's timeout during the wait. fixtures.Timeout uses the alarm timer.
+        # pytest-timeout uses either that timer or a thread, which has to be canceled.
         timer = real.setitimer(signal.ITIMER_REAL, 0)
         if state.cancel_timeout and not timer[0]:
             state.cancel_timeout()
@@ -125,14 +126,14 @@ def sleep(seconds, loop):
         loop.run_forever()
         stop.cancel()
     elif str(getattr(time.sleep, "__module__", "")).startswith(("eventlet", "gevent")):
-        # Green threads run only during the monkey-patched sleep().
+        # Use the monkey-patched sleep(), because only that lets other green threads run.
         time.sleep(seconds)
     else:
         real.sleep(seconds)
 
 
 def find_event_loop(values):
-    """Returns an open asyncio loop that is one of the values, or belongs to an asyncio.Runner."""
+    """Searches the values for an open asyncio loop, including the loop of an asyncio.Runner."""
     asyncio = sys.modules.get("asyncio")
     for value in list(values) if asyncio else ():
         loop = getattr(value, "_loop", None) if type(value).__name__ == "Runner" else value

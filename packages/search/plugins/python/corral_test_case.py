@@ -1,7 +1,8 @@
 """Instruments a unittest.TestCase class, whether unittest or pytest runs it.
 
-A TestCase runs its set-up, body and cleanup in one call, and testtools and Python before 3.11
-report failures only at the end of that call. So this module observes the phases from inside.
+A TestCase runs its setup, body and cleanup in a single call. With testtools, and before Python
+3.11, failures are reported only when that call ends. So this module wraps the methods of the class
+to see each phase and failure as it happens.
 """
 import functools
 import inspect
@@ -36,7 +37,7 @@ def report_exception(test, exc_info):
 
 
 def wrap_method(cls, name, observer):
-    """Makes the method call `observer(test, call, *args)`, where `call()` runs the original."""
+    """Replaces a method with `observer(test, call, *args)`, where `call()` runs the original."""
     method = inspect.getattr_static(cls, name, None)
     if not inspect.isfunction(method):
         return
@@ -58,7 +59,7 @@ def observe_set_up(test, call, *_):
 def observe_body(test, call, *_):
     enter_phase("body")
     result = call_or_end_test(test, call)
-    # A Twisted test returns a Deferred before its body has ended.
+    # Skip Twisted tests, which return a Deferred while their body is still running.
     if not hasattr(result, "addCallback"):
         report_delayed_failures(test)
         hold(test)
@@ -82,14 +83,14 @@ def hold(test):
 
 
 def observe_testtools_exception(test, call, exc_info, *_):
-    """testtools passes only formatted text to the result, with the captured logs in it."""
+    """Reports the exception now, because testtools later provides only text mixed with logs."""
     report_delayed_failures(test)
     report_exception(test, exc_info)
     return call()
 
 
 def report_delayed_failures(test):
-    """Reports the checks that failed without ending the test."""
+    """Reports failed assertions that did not stop the test, such as those in subtests."""
     # Python before 3.11 collects the failures of subtests in this list.
     for _, exc_info in getattr(getattr(test, "_outcome", None), "errors", ()):
         if exc_info is not None:

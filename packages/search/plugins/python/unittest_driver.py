@@ -1,4 +1,4 @@
-"""Takes the place of `-m unittest`, and lists the tests or runs one of them.
+"""Runs instead of `python -m unittest`, and either lists the tests or runs one of them.
 
 unittest itself still parses the arguments, loads the tests and prints the results.
 """
@@ -25,7 +25,7 @@ original_match_path = unittest.TestLoader._match_path
 
 
 def main():
-    # As with -m, the first entry is the working directory, unless -I or -P leaves it out.
+    # Put the working directory first on the path, as `python -m` does unless -I or -P is given.
     if not (sys.flags.isolated or getattr(sys.flags, "safe_path", False)):
         sys.path[0] = os.getcwd()
     unittest.TestProgram.runTests = run_selected_test if SELECTOR else list_tests
@@ -52,14 +52,14 @@ def list_tests(program):
         for index in range(len(tests))
     ])
     sys.stdout.flush()
-    # An import may have started a thread that never ends.
+    # Force the exit if an imported module has started a thread, because it may never end.
     if sum(not thread.daemon for thread in threading.enumerate()) > 1:
         os._exit(0)
     sys.exit(0)
 
 
 def load_selected_test(program, *args, **kwargs):
-    """Imports only the modules that the test ID names, or all modules if that misses the test."""
+    """Imports only the modules named in the test ID. If the test is not there, imports all."""
     unittest.TestProgram.createTests = original_create_tests
     test_id = SELECTOR["id"]
     names = getattr(program, "testNames", None)
@@ -78,7 +78,7 @@ def load_selected_test(program, *args, **kwargs):
 
 
 def run_selected_test(program):
-    # The test may call unittest.main() itself.
+    # Restore the original method, because the test may call unittest.main() itself.
     unittest.TestProgram.runTests = original_run_tests
     candidates = group_tests_by_id(program.test).get(SELECTOR["id"], [])
     if len(candidates) <= SELECTOR["index"]:
@@ -94,7 +94,7 @@ def run_selected_test(program):
 
 
 def group_tests_by_id(suite):
-    """A class that two modules import is loaded twice, but its tests count once."""
+    """Groups tests by ID, dropping the duplicates that arise when two modules import a class."""
     tests_by_id = {}
     for test in flatten(suite):
         tests = tests_by_id.setdefault(test.id(), [])
@@ -110,7 +110,7 @@ def flatten(suite):
 
 
 def expand_scenarios(suite):
-    """testscenarios multiplies a test at run time. Expanding it now makes each scenario a test."""
+    """Yields a separate test for each scenario, which testscenarios would only do at run time."""
     scenarios = sys.modules.get("testscenarios")
     for member in suite:
         if scenarios and isinstance(member, scenarios.WithScenarios):
@@ -131,7 +131,7 @@ def is_duplicate(test, other):
 
 
 def keep_only(suite, test):
-    """Prunes the suite in place, because a subclass of TestSuite may set up what its tests need."""
+    """Removes all other tests. Keeps the suite objects, because they may contain setup code."""
     for member in suite:
         if member is test or (is_suite(member) and keep_only(member, test)):
             suite._tests = [member]
@@ -140,14 +140,14 @@ def keep_only(suite, test):
 
 
 class ReportingResult(unittest.TextTestResult):
-    """May repeat a failure that corral_test_case has reported. Only the first report counts."""
+    """Reports failures to Corral, which ignores any that corral_test_case has already reported."""
 
     def startTestRun(self):
         start_attempt()
         super().startTestRun()
 
     def startTest(self, test):
-        # A class with its own run(), such as Twisted's, never reports its phases.
+        # The phase stays unknown for a class that overrides run(), such as Twisted's TestCase.
         enter_phase("unknown")
         super().startTest(test)
 
@@ -184,12 +184,13 @@ class ReportingRunner(unittest.TextTestRunner):
 
     def run(self, test):
         result = super().run(test)
-        # stopTestRun() cannot report this, because it is also called after an interrupt.
+        # Report the end here and not in stopTestRun(), which also runs after an interrupt.
         emit("end", status=result.status())
         report_finished()
         return result
 
 
-# multiprocessing imports the file of __main__ in its children, unless that is a package's __main__.
+# Pose as unittest.__main__, so that multiprocessing does not import this file again in its child
+# processes. It skips that import for the __main__ module of a package.
 __spec__ = importlib.util.find_spec("unittest.__main__")
 main()
