@@ -1,70 +1,100 @@
-// The interface between a search and a test runner: list the tests, start one, and read its result.
+// The interface that Corral uses to drive a test runner: list the tests, start one, and read its
+// result.
 
 /**
- * The environment variable that names the hold file of a run. While that file exists, a runner
- * plug-in waits between the body of the test and its cleanup.
+ * The environment variable that holds the path of the "hold file". While that file exists, the
+ * runner's plug-in delays the test's cleanup, which gives the application more time to recover.
  */
 export const holdFileVariable = 'CORRAL_TRY_HOLD';
 
-/** A process to start. It always gets the cluster's environment variables. */
+/** Describes a process to start. The variables for connecting to the cluster are always added. */
 export type Invocation = {
   /** The program and its arguments. */
   readonly words: readonly string[];
-  /** Defaults to the directory of the user's command. */
+  /** The working directory. Defaults to that of the user's command. */
   readonly cwd?: string;
-  /** Added to the environment of the user's command. */
+  /** Variables to add to the environment of the user's command. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Values to prepend to variables such as PATH, whose final value only the test environment knows. */
+  /**
+   * Entries to prepend to list variables such as PATH. They cannot go into `env`, because the
+   * runner does not know the rest of the list.
+   */
   readonly prepend?: Readonly<Record<string, string>>;
-  /** A file that receives all of stdout, which is then missing from `Exit.lines`. */
+  /** If set, stdout is written to this file instead of being included in `Exit.lines`. */
   readonly stdoutFile?: string;
 };
 
 export type Exit = {
   readonly code: number;
-  /** The last 2,000 lines of stdout and stderr, without colors and empty lines, each truncated to 2,000 characters. */
+  /**
+   * The last 2,000 non-empty lines of stdout and stderr. Color codes are removed, and each line is
+   * truncated to 2,000 characters.
+   */
   readonly lines: readonly string[];
 };
 
 export type RunnerContext = {
-  /** The directory of the user's command. */
+  /** The working directory of the user's command. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** An empty directory for binaries, plug-ins and result files. It is removed after the search. */
   readonly scratch: string;
-  /** Runs a process that executes the user's code, such as a listing. It counts against `--time`. */
+  /**
+   * Runs a process that executes the user's code, for example to list the tests. Its duration
+   * counts toward the `--time` limit.
+   */
   exec(invocation: Invocation): Promise<Exit>;
-  /** Runs a build step, which does not count against `--time`. */
+  /** Runs a build step. Its duration does not count toward the `--time` limit. */
   compile(invocation: Invocation, options?: { readonly mayWaitForServer?: boolean }): Promise<Exit>;
 };
 
 export type Runner = {
   /** The display name, such as `go test`. */
   readonly name: string;
-  /** Decides from the command line and small files, without starting a process. */
+  /**
+   * Returns whether this runner supports the command. It may read small files, but must not start a
+   * process.
+   */
   recognizes(command: readonly string[], context: Pick<RunnerContext, 'cwd' | 'env'>): boolean;
-  /** Lists the tests that the command would run, with its filters applied, in the runner's order. Throws TestListingError. */
+  /**
+   * Lists the tests that the command would run, in the runner's order, respecting the command's
+   * filters. Throws TestListingError if they cannot be listed.
+   */
   list(command: readonly string[], context: RunnerContext): Promise<readonly Test[]>;
 };
 
 export type Test = {
-  /** The value for `--test`. It is unique in the suite, and independent of the machine and of filters. */
+  /**
+   * The ID that users pass to `--test`. It is unique within the suite, and does not depend on the
+   * machine or on filters.
+   */
   readonly id: string;
-  /** The test's file, class or `describe` block. A search visits every group before it repeats one. */
+  /**
+   * The test's file, class or `describe` block. Corral runs one test from each group before it runs
+   * a second test from any group.
+   */
   readonly group: string;
-  /** This test together with the tests that it may depend on. A search uses it if this test fails alone. */
+  /**
+   * A larger test that contains this one and the tests that it may depend on. Corral runs the
+   * parent instead if this test fails on its own.
+   */
   readonly parent?: Test | undefined;
-  /** Prepares a run of only this test. Runs may overlap, so each has its own result file. */
+  /**
+   * Prepares a run of only this test. Each run gets its own result file, because runs may overlap.
+   */
   start(): PreparedRun;
 };
 
 export type PreparedRun = {
   readonly invocation: Invocation;
-  /** Reads the result, even if the process crashed or was killed. Throws only for a report above the size limit. */
+  /**
+   * Reads the result, even if the process crashed or was killed. Throws only if the runner's report
+   * file exceeds the size limit.
+   */
   read(exit: Exit): TestResult;
   /**
-   * Polled while the process runs. True once the runner has reported its final result and has run
-   * all cleanup, so that only leftover threads or handles can keep the process alive.
+   * Returns true once the runner has reported its final result and finished all cleanup. Corral
+   * polls this to detect a process that only leftover threads or handles keep alive.
    */
   hasFinished?(): boolean;
   /** Set if the running process can report what its test is doing. */
@@ -73,49 +103,69 @@ export type PreparedRun = {
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
 
-/** Queries the process of one run. */
+/** Asks a running test process what it is currently doing. */
 export interface Inspector {
-  /** Called when the invocation has started. */
+  /** Called when the process has started. */
   attach(pid: number): void;
-  /** Called when the process has exited, because its pid may be reused. */
+  /**
+   * Called when the process has exited. The pid must not be used afterward, because it may be
+   * reused.
+   */
   detach(): void;
-  /** Called with each line of stdout. Returns false for responses to `look`, which are not part of the output. */
+  /**
+   * Returns whether a line of stdout belongs in the test's output. Lines that the process printed
+   * in response to `look()` do not.
+   */
   keeps(line: string): boolean;
-  /** Samples the activity after the call, or resolves to undefined if that is not possible now. Never rejects. */
+  /**
+   * Takes a fresh sample of what the test is doing. Resolves to undefined if that is currently
+   * impossible, and never rejects.
+   */
   look(): Promise<Activity | undefined>;
 }
 
 export type Activity = {
   readonly phase: Phase;
-  /** The function names of each thread that runs the test's own code, innermost first. */
+  /** One stack for each thread that runs test code, as function names with the innermost first. */
   readonly stacks: readonly (readonly string[])[];
 };
 
 export type TestResult = {
-  /** `not-run`: the runner selected no such test, or exited before it reported the test. */
+  /**
+   * `not-run` means that the runner did not find the test, or exited before reporting its result.
+   */
   readonly status: 'passed' | 'failed' | 'skipped' | 'not-run';
-  /** The runner ran the test more than once, so a pass proves nothing. */
+  /** Whether the runner retried the test. If so, a pass may hide a failed attempt. */
   readonly isRetried?: boolean;
   /** The first failure of a failed test. */
   readonly failure?: TestFailure;
-  /** Tests that only a run reveals, such as Go's subtests. A search uses them instead of this test. */
+  /**
+   * Subtests that were discovered during the run, as with Go's `t.Run`. Corral injects faults into
+   * these instead of into this test.
+   */
   readonly subtests?: readonly Test[];
-  /** The wall time in milliseconds at which each phase started, in order, if the runner reports it. */
+  /**
+   * The start time of each phase in order, in milliseconds since the epoch. Not every runner
+   * reports it.
+   */
   readonly phases?: readonly { readonly phase: Phase; readonly at: number }[];
 };
 
 export type TestFailure = {
   /**
-   * `assertion`: a check of the test did not hold. `error`: an exception or a returned error reached the test.
-   * `timeout`: the runner's own limit. `crash`: a panic, a signal or an uncaught exception outside the test's own flow.
+   * - `assertion`: one of the test's checks failed.
+   * - `error`: an exception or a returned error reached the test.
+   * - `timeout`: the test exceeded the runner's time limit.
+   * - `crash`: a panic, a signal, or an uncaught exception outside the test's call stack.
    */
   readonly kind: 'assertion' | 'error' | 'timeout' | 'crash';
-  /** Includes the messages of the error's causes, but no stack frames. */
+  /** The error message, followed by the messages of its causes. It contains no stack frames. */
   readonly message: string;
   /**
-   * Whose code raised the error or panicked, judged by the innermost stack frame that belongs to
-   * neither the test framework, an assertion library nor the standard library. A returned error that the test reports
-   * comes from the `application`. Undefined for assertions, and if the runner cannot tell.
+   * Whether the test or the application raised the error or panicked. The innermost stack frame
+   * decides, ignoring test frameworks, assertion libraries and the standard library. An error that
+   * was returned to the test counts as `application`. Undefined for assertions, and if the runner
+   * cannot tell.
    */
   readonly origin?: 'test' | 'application';
   /**
@@ -124,17 +174,21 @@ export type TestFailure = {
    */
   readonly mayIgnoreErrors?: boolean;
   /**
-   * For JavaScript and Python, the test's own file, even if a helper failed. Python falls back to
-   * the file of a failed fixture. Otherwise, the file of the failed check or of the panic or
-   * exception. Relative if inside the user's directory.
+   * The file in which the test failed, as a relative path if it is inside the working directory.
+   * For JavaScript and Python, this is the test's own file even if a helper failed (in Python, it
+   * can also be the file of a failed fixture). For other languages, it is the file of the failed
+   * check, panic or exception.
    */
   readonly file?: string;
   readonly line?: number;
   /** Set if the runner reports that a hook or fixture failed, rather than the test's body. */
   readonly phase?: Exclude<Phase, 'body'>;
-  /** The wall time in milliseconds at which the test failed, if the runner reports it. */
+  /** The time of the failure, in milliseconds since the epoch. Not every runner reports it. */
   readonly at?: number;
 };
 
-/** The tests cannot be run one at a time. The search prints the reason, and runs the whole command. */
+/**
+ * Thrown if the tests cannot be run one at a time. Corral prints the message, and falls back to
+ * running the whole command.
+ */
 export class TestListingError extends Error {}

@@ -1,10 +1,10 @@
-// Derives the result of one Rust test from the output of a binary that ran it alone.
+// Derives the result of a Rust test from the output of a test binary that ran only that test.
 import { resolve } from 'node:path';
 import { readProjectFile } from '../files.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { toSourceLocation } from '../toolchain.js';
 
-/** The root of Cargo's workspace, and the user's directory. */
+/** The root of the Cargo workspace, and the working directory of the user's command. */
 export type SourceRoots = { readonly workspace: string; readonly cwd: string };
 
 type Panic = {
@@ -17,13 +17,13 @@ type Panic = {
 
 const lastLinesMax = 5;
 const summary = /^test result: \w+\. (\d+) passed; (\d+) failed; (\d+) ignored/;
-/** Matches the first line after a message. */
+/** Matches the line that follows a panic or error message, and so marks where the message ends. */
 const messageEnd =
   /\n(?:[Ss]tack backtrace:|note: |thread '|failures:$|FAILED$|test \S+ .*\.\.\. )/m;
 const panicStart = /thread '(.*?)'(?: \(\d+\))? panicked at /;
 const panicForms = [
   /^(?<file>[^'\n].*):(?<line>\d+):(?<column>\d+):\n?(?<message>[^]*)/,
-  // The format before Rust 1.73.
+  // Rust versions before 1.73 print the message first, in quotes.
   /^'(?<message>[^]*)', (?<file>.+):(?<line>\d+):(?<column>\d+)$/m,
 ];
 /** Matches the errors of `recv_timeout` and of Tokio's `timeout`. */
@@ -58,7 +58,7 @@ function findFailure(text: string, name: string, roots: SourceRoots): TestFailur
       file && toSourceLocation(resolve(roots.workspace, file), Number(line), roots.cwd);
     return { kind: 'assertion', message: 'test did not panic as expected', ...location };
   }
-  // Older versions of Rust add a panic of their own to an error that the test returned.
+  // When a test returns an error, older versions of Rust also print a panic. Ignore that panic.
   const panics = parsePanics(text).filter(
     ({ message }) => !message.includes('returned a termination value'),
   );
@@ -69,7 +69,8 @@ function findFailure(text: string, name: string, roots: SourceRoots): TestFailur
     .at(-1);
   if (testPanic === undefined && returned !== undefined)
     return { kind: 'error', origin: 'application', message: takeMessage(returned) };
-  // A test that joins a thread or a task only propagates its panic.
+  // If the test only panicked because it joined a thread or task that had panicked, report the
+  // original panic.
   const panic =
     testPanic === undefined || /Any \{ \.\. \}|JoinError::Panic/.test(testPanic.message)
       ? panics[0]
@@ -98,7 +99,8 @@ function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
   const file = resolve(workspace, panic.file);
   const { before, code } = readSourceAt(file, panic);
   const kind = classifyPanic(panic, code);
-  // Any other error that a test unwraps was returned by the application.
+  // Only a crash or a timeout can originate in the test code. Any other error that the test unwraps
+  // is assumed to come from the application.
   const mayBeOwn = kind === 'crash' || (kind === 'error' && expiredWait.test(panic.message));
   const isOwn = mayBeOwn && (testPath.test(panic.file) || endsInTestItem(before));
   return {
@@ -110,17 +112,21 @@ function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
   };
 }
 
-/** `expect("put")` and `assert!(ok, "put")` print alike, so the code at the panic's location decides. */
+/**
+ * Classifies a panic using the source code at its location. The message is not enough, because
+ * `expect("put")` and `assert!(ok, "put")` print similar text.
+ */
 function classifyPanic({ message }: Panic, code: string): TestFailure['kind'] {
   if (message.startsWith('called `Result::unwrap()` on an `Err`')) return 'error';
-  // On an Option, no error follows the text.
+  // On a Result, `expect` appends ": " and the error to its message. On an Option, it appends
+  // nothing.
   if (/^expect\(/.test(code) && message.includes(': ')) return 'error';
   const isCheck =
     /^(?:[\w:]+!|(?:expect|unwrap)(?:_err)?\()/.test(code) || message.startsWith('assertion ');
   return isCheck ? 'assertion' : 'crash';
 }
 
-/** Whether an item with `#[cfg(test)]` or `#[test]` is still open at the end of `source`. */
+/** Returns whether `source` ends inside an item that is marked `#[cfg(test)]` or `#[test]`. */
 function endsInTestItem(source: string): boolean {
   const code = source.replace(literalOrComment, '');
   return [...code.matchAll(testAttribute)].some(({ index }) => {

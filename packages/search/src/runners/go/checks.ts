@@ -1,5 +1,6 @@
-// Judges the statement that printed a message: whether it fails the test, and whether it reports an
-// error that the test got back. Go prints `t.Log` and `t.Error` alike, so only the source can tell.
+// Analyzes the Go statement that printed a message, to decide whether it fails the test and whether
+// it reports a returned error. This needs the source code, because the output of `t.Log` and
+// `t.Error` looks the same.
 import type { TestFailure } from '../runner.js';
 import { isInTestFile } from '../go-panic.js';
 import { findStatementEnd, findTestFunction, readSourceLine } from './source.js';
@@ -25,20 +26,20 @@ const errorArgument = new RegExp(
 const errorCondition = new RegExp(
   String.raw`\b(?:if|case) (?:.*[; ])?(?<!\|\| )(?:${errorValue}) ([!=])= nil(?: && [^|{]*)? ?[{:]`,
 );
-/** Matches code that reports the end of the test's own context. */
+/** Matches code that checks whether the test's own context has expired or been canceled. */
 const expiredContext = /(?:ctx|context)\w*(?:\(\))?\.(?:Err\(\)(?! == nil)|Done\(\):)/i;
 const errorAlternative = new RegExp(
   String.raw`\b(?:${errorValue}) != nil \|\||\|\| (?:${errorValue}) != nil`,
 );
 const expectsNoError =
   /\bExpect\(.*\.(?:(?:NotTo|ToNot|ShouldNot)\((?:\w+\.)?HaveOccurred|(?:To|Should)\((?:\w+\.)?Succeed)\(/;
-/** The messages of testify and Gomega for an unexpected error. */
+/** The messages that testify and Gomega print for an unexpected error. */
 const errorMessages = [
   /^(?:Received unexpected error|Unexpected error|Expected success, but got an error):$/m,
   /^Expected nil, but got: &?[\w.]*err/im,
   /^Expected\n\s+<[^>\n]*err[^]*\nto be nil$/im,
 ];
-/** The messages of assertion libraries for an error that was unexpectedly nil. */
+/** The messages that assertion libraries print when they expected an error but got nil. */
 const nilMessage =
   /got nil|(?:not to|to not) be nil|<nil>: nil|^in chain: *$|^\.\.\. \w+ = nil$|\bexpected an error\W*$/im;
 
@@ -50,11 +51,15 @@ export function findRole(location: PrintedLocation, message: string, roots: Sour
   if (line === undefined) return 'unknown';
   const code = line.code[line.index] ?? '';
   if (isInTestFile(location)) return assertionHelper.test(code) ? 'failure' : 'unknown';
-  // The application calls a logger that the test gave it, or a mock that may fail the test.
+  // The message comes from application code. A call to a logger is only a log line, but any other
+  // call may go to a mock that fails the test.
   return loggerCall.test(code) ? 'log' : 'unknown';
 }
 
-/** `message` is undefined if the process ended before it printed one. */
+/**
+ * Decides whether a failed check reports a returned error or a wrong value. `message` is undefined
+ * if the process ended before printing it.
+ */
 export function classifyCheck(
   location: PrintedLocation | undefined,
   message: string | undefined,
@@ -68,7 +73,10 @@ export function classifyCheck(
   return isError ? { kind: 'error', origin: 'application' } : { kind: 'assertion' };
 }
 
-/** Whether a check fails on an error as well as on a value, and does not print the error. */
+/**
+ * Returns whether a check could have failed on an error without printing it, as in `if err != nil
+ * || got != want { t.Fatal(got) }`.
+ */
 export function mayHideError(location: PrintedLocation, roots: SourceRoots): boolean {
   const line = readSourceLine(location, roots);
   if (line === undefined || !errorAlternative.test(readCheck(line))) return false;
@@ -76,7 +84,7 @@ export function mayHideError(location: PrintedLocation, roots: SourceRoots): boo
 }
 
 function isErrorReport(line: SourceLine | undefined, message: string, roots: SourceRoots): boolean {
-  // Gomega's Eventually and Consistently assert on a state, even if they quote an error.
+  // A failure of Gomega's Eventually or Consistently is an assertion, even if it quotes an error.
   if (/^(?:Timed out|Failed) after [\d.]+s\./m.test(message)) return false;
   if (line !== undefined && expiredContext.test(readCheck(line))) return false;
   if (errorMessages.some((pattern) => pattern.test(message))) return true;
@@ -86,7 +94,10 @@ function isErrorReport(line: SourceLine | undefined, message: string, roots: Sou
   return statements.every((statement) => reportsError(statement, message));
 }
 
-/** Returns the calls whose literal text matches the most of the message. */
+/**
+ * Returns the calls that most likely printed the message: those whose string literal matches the
+ * longest prefix of it.
+ */
 function findLikelyCalls(line: SourceLine, message: string, roots: SourceRoots): Call[] {
   const calls = findCalls(line, roots, 0);
   const matching = calls.filter(({ prefix }) => message.startsWith(prefix));
@@ -94,7 +105,10 @@ function findLikelyCalls(line: SourceLine, message: string, roots: SourceRoots):
   return matching.length === 0 ? calls : matching.filter(({ prefix }) => prefix.length === longest);
 }
 
-/** After `t.Helper()`, Go prints the line that called the helper, so this searches helpers too. */
+/**
+ * Finds the calls on a line that can print a message. Also searches the helpers that the line
+ * calls, because Go reports the caller's line for a function that uses `t.Helper()`.
+ */
 function findCalls(line: SourceLine, roots: SourceRoots, depth: number): Call[] {
   const code = line.code[line.index] ?? '';
   if (code.trim() === '') return [];
@@ -115,7 +129,8 @@ function findCalls(line: SourceLine, roots: SourceRoots, depth: number): Call[] 
     const body = helper.code.slice(helper.index, findStatementEnd(helper.code, helper.index) + 1);
     if (!body.some((text) => text.includes('Helper()'))) return [];
     return body.flatMap((_, offset) =>
-      // The signature would match the helper's own name, unless the body is on the same line.
+      // Skip the signature, where the helper's name would look like a recursive call. A one-line
+      // helper cannot be skipped, because that line is also its body.
       offset === 0 && body.length > 1
         ? []
         : findCalls({ ...helper, index: helper.index + offset }, roots, depth + 1),
@@ -130,17 +145,18 @@ function reportsError(line: SourceLine, message: string): boolean {
   const statement = code
     .slice(index, findStatementEnd(code, index) + 1)
     .join(' ')
-    // A predicate such as `errors.Is(err, target)` does not show whether there was an error.
+    // Remove predicates such as `errors.Is(err, target)`, which do not show that `err` was non-nil.
     .replace(/\b(?:Is|As|is)(?:[A-Z]\w*)?\([^()]*\)/g, '');
   const argument = errorArgument.exec(statement);
   if (argument === null || nilMessage.test(message)) return false;
   const actual = message.replace(/\b(?:want|expect)\w*[\s:=']+<nil>(?:\(<nil>\))?/gi, '');
-  // Other values may be nil too. The last argument is printed last.
+  // `<nil>` in the message suggests that there was no error, but it may also be another value. If
+  // the error is the last argument, only a `<nil>` at the end of the message counts.
   const isLastArgument = argument[1] !== undefined;
   return !(isLastArgument ? /<nil>\W*$/ : /<nil>/).test(actual);
 }
 
-/** Returns the first line of a statement, together with the condition that leads to it. */
+/** Returns the condition that guards a statement, followed by the statement's first line. */
 function readCheck(line: SourceLine): string {
   return `${findCondition(line)}\n${line.code[line.index]}`;
 }

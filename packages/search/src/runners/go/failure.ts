@@ -12,12 +12,12 @@ import type { PrintedLocation, SourceRoots } from './source.js';
 type Check = { readonly message: string; readonly location?: PrintedLocation | undefined };
 
 const printedLinesMax = 10;
-/** The formats of zap, logrus, slog, klog and package `log`. */
+/** Matches a log line from zap, logrus, slog, klog or the standard `log` package. */
 const logLine = /"level":"|\blevel=\w|^\W*\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:|^[IWE]\d{4} \d\d:/;
 
 /**
- * `failedTest` is the test that Go reported as failed. There is none if the process ended first.
- * Returns undefined if the output shows no failure.
+ * Returns the first failure in the output, or undefined if there is none. `failedTest` is the test
+ * that Go reported as failed, and is undefined if the process ended before Go reported one.
  */
 export function findFailure(
   output: Output,
@@ -47,10 +47,11 @@ export function findFailure(
   );
   const findEntryRole = createRoleFinder(roots);
   const entries = output.entries.filter(({ test }) => !passedTests.has(test));
-  // A later failure, panic or hang is often a consequence of the first failure.
+  // Prefer the first failed check, because later failures, panics and hangs often result from it.
   const [first, ...later] = entries.filter((entry) => findEntryRole(entry) === 'failure');
   if (first !== undefined) {
-    // The test may have checked a value before the error that came with it.
+    // If a later check reports an error, that error may be the real cause: the test may have
+    // checked a call's value before its error.
     const hasLaterError = later.some(
       (entry) => classifyCheck(entry, formatEntry(entry), roots).kind === 'error',
     );
@@ -65,10 +66,11 @@ export function findFailure(
   const candidates = entries.filter(
     (entry) => entry.test === failedTest && findEntryRole(entry) === 'unknown',
   );
-  // Loggers write from their own files, and go on until the test has ended.
+  // Prefer the last message from a test file. Messages from other files usually come from loggers,
+  // which keep writing after the failure.
   const last = candidates.findLast(isInTestFile) ?? candidates.at(-1);
   if (last !== undefined) return fromEntry(last);
-  // An example prints its actual and expected output.
+  // Fall back to the last lines of output, where a Go `Example` prints what it got and wanted.
   const lastLines = printed.filter((line) => !logLine.test(line)).slice(-printedLinesMax);
   return fromCheck({ message: lastLines.join('\n') || `${failedTest} failed without a message` });
 }
@@ -82,20 +84,27 @@ export function toPanicFailure(panic: Panic, roots: SourceRoots, testName?: stri
   };
 }
 
-/** Of the log lines, only the last can be the reason for an exit, as with `log.Fatal`. */
+/**
+ * Returns the last lines of output, which may explain why the process exited. Log lines are
+ * dropped, except for a final one that may come from `log.Fatal`.
+ */
 export function findExitReason(printed: readonly string[], linesMax: number): string[] {
   const mayBeFatal = (line: string, i: number): boolean =>
     i === printed.length - 1 && !/\b(?:debug|info|warn|warning)\b/i.test(line);
   return printed.filter((line, i) => !logLine.test(line) || mayBeFatal(line, i)).slice(-linesMax);
 }
 
-/** A logger may write thousands of entries from one line, which should be read only once. */
+/**
+ * Returns a function that decides whether an output entry is a failure or a log message. It caches
+ * the answer, because a logger may write thousands of entries from the same source line.
+ */
 function createRoleFinder(roots: SourceRoots): (entry: LogEntry) => Role {
   const roles = new Map<string, Role>();
   return (entry) => {
     const [firstLine = ''] = entry.lines;
     if (isTestify(entry) || /^(?:race detected|test panicked)/.test(firstLine)) return 'failure';
-    // zaptest, whose source is not in the package.
+    // Recognize loggers such as zaptest by their format, because their source is not in the
+    // package.
     if (!isInTestFile(entry) && logLine.test(firstLine)) return 'log';
     const key = `${entry.file}:${entry.line}:${firstLine.replace(/\d+/g, '')}`;
     const role = roles.get(key) ?? findRole(entry, firstLine, roots);
@@ -126,7 +135,10 @@ function findGinkgoCheck(printed: readonly string[]): Check | undefined {
   return { message, location: { file, line: Number(line) } };
 }
 
-/** gocheck prints the location, the statement, and then the values after three dots. */
+/**
+ * Parses a gocheck failure, which consists of the location, the statement, and lines that start
+ * with `...` and show the values.
+ */
 function findGocheckCheck(printed: readonly string[]): Check | undefined {
   const locationLine = /^(\S+\.go):(\d+):$/;
   const start = printed.findIndex((line) => line.startsWith('... '));
@@ -137,7 +149,9 @@ function findGocheckCheck(printed: readonly string[]): Check | undefined {
   return { message, location: { file, line: Number(line) } };
 }
 
-/** GoConvey prints the file, the line number and the message below each other. */
+/**
+ * Parses a GoConvey failure, which has the file, the line number and the message on separate lines.
+ */
 function findConveyCheck(printed: readonly string[]): Check | undefined {
   const start = printed.findIndex((text) => /^ {2}Line \d+:/.test(text));
   const file = /^ {2}\* (.+\.go) *$/.exec(printed[start - 1] ?? '')?.[1];

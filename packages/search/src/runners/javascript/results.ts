@@ -1,4 +1,4 @@
-// Derives the result of a test from the events of its run.
+// Derives the result of a test from the events that the runner's plug-in emitted.
 import { stripVTControlCharacters } from 'node:util';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import type { FailedEvent, PluginEvent } from './events.js';
@@ -33,7 +33,8 @@ function detectEarlyExit(events: readonly PluginEvent[], exit: Exit): FailedEven
 function toTestFailure(event: FailedEvent, { testFile, cwd }: Paths): TestFailure {
   const { kind, message, stacks, checkStack = '', phase, at } = event;
   const line = findInnermostLine([checkStack, ...stacks], testFile);
-  // An error without a stack is a value that the test passed on, such as a rejection reason.
+  // An error without a stack trace, such as a rejection with a string, is assumed to come from the
+  // application.
   const defaultOrigin = kind === 'error' ? 'application' : undefined;
   const hasOrigin = kind === 'error' || kind === 'crash';
   const origin = hasOrigin ? (findOrigin(stacks, testFile, cwd) ?? defaultOrigin) : undefined;

@@ -1,4 +1,4 @@
-// Locates an error by the V8 stack traces of the error and its causes.
+// Finds where an error was thrown, using the V8 stack traces of the error and its causes.
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { TestFailure } from '../runner.js';
 import { toRelativePath } from './paths.js';
@@ -9,7 +9,10 @@ const framePattern = /^\s+at (?:async )?(?:.*? \()?(.+?)(?:\?[^/:]*)?:(\d+):\d+\
 /** Matches the files of test frameworks and assertion libraries. */
 const frameworkPattern =
   /^node:(assert|internal\/(assert|test_runner))\b|node_modules\/(@jest|@vitest|chai|expect|jest-[\w-]+|mocha|vitest)\//;
-/** Matches Node's own modules, except the one that passes on the failure of another process. */
+/**
+ * Matches Node's built-in modules, except `child_process`, whose errors report a failure in another
+ * process.
+ */
 const builtInPattern = /^node:(?!child_process)/;
 /** Matches a directory or file that holds tests or their helpers. */
 const testCodePattern = /(^|[/.])_*(tests?|testing|specs?|test[-_]?(util|helper)s?)_*(\/|\.\w+$)/i;
@@ -29,7 +32,8 @@ export function findOrigin(
 ): TestFailure['origin'] {
   const innermostFrames = stacks.flatMap((stack) => {
     const frames = parseFrames(stack).filter(({ path }) => !frameworkPattern.test(path));
-    // An error with only built-in frames, such as that of a socket, does not come from the test.
+    // If all frames are in built-in modules, as with a socket error, use the first one so that the
+    // error is not attributed to the test.
     return frames.find(({ path }) => !builtInPattern.test(path)) ?? frames[0] ?? [];
   });
   if (innermostFrames.length === 0) return undefined;
@@ -51,7 +55,7 @@ function parseFrames(stack: string): readonly Frame[] {
   }));
 }
 
-/** Some runners remove the directory from the paths in a stack. */
+/** Also matches by path suffix, because some runners shorten the paths in stack traces. */
 function isInFile({ path }: Frame, file: string): boolean {
   return path === pathToFileURL(file).href || file.endsWith(`/${path.replace(/^(file:)?\/+/, '')}`);
 }
