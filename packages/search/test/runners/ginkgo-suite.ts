@@ -131,7 +131,7 @@ var _ = Describe("outcome", func() {
 
 func worker() { started <- true; select {} }
 
-// If PAUSES is set, pause blocks until a byte arrives on stdin, so the process can be inspected.
+// With PAUSES set, pause waits until the test that drives this suite has inspected it.
 func pause(name string) {
 	ran(name)
 	if os.Getenv("PAUSES") != "" {
