@@ -1,41 +1,78 @@
 // A watch was reopened, but not from where it had stopped, and no read made up for the gap.
+import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
 import { coversKey, findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
+import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import { findClosedWatches, findUndeliveredChanges } from '../analysis/watches.js';
 import type { Change, ClosedWatch } from '../analysis/watches.js';
 
 /** An application may read the current state just after it has reopened its watch. */
 const catchUpMs = 500;
 
+type Gap = {
+  readonly watch: EtcdRequestRecord;
+  readonly replacement: EtcdRequestRecord;
+  readonly change: Change;
+};
+
 export const missedEvents: Rule = {
   name: 'missed-events',
-  check({ run }) {
+  check(evidence) {
+    const { run } = evidence;
     const trace = readTrace(run);
-    for (const closed of findClosedWatches(trace)) {
-      const { watch, replacement } = closed;
-      const change = findUndeliveredChanges(trace, closed).find((other) =>
-        isSkipped(trace, closed, other),
-      );
-      if (replacement === undefined || change === undefined) continue;
-      const harmCategory = run.code === 0 ? 'to-review' : 'finding';
-      return {
-        category: trace.testEndAt - replacement.at < catchUpMs ? 'undecided' : harmCategory,
-        message: 'A watch was reopened, but a change in between was neither delivered nor read.',
-        advice: 'Resume the watch from the revision after the last event, or read the keys again.',
-        proof: [
-          ...(change.request === undefined
-            ? []
-            : [{ request: change.request, label: 'never delivered' }]),
-          { request: replacement, label: 'reopened after that change' },
-        ],
-        cause: `resumption of ${getOperation(watch)}`,
-      };
+    const [gap] = findGaps(trace);
+    if (gap === undefined) return undefined;
+    const { watch, replacement, change } = gap;
+    const details = {
+      message: 'A watch was reopened, but a change in between was neither delivered nor read.',
+      advice: 'Resume the watch from the revision after the last event, or read the keys again.',
+      proof: [
+        ...(change.request === undefined
+          ? []
+          : [{ request: change.request, label: 'never delivered' }]),
+        { request: replacement, label: 'reopened after that change' },
+      ],
+      cause: `resumption of ${getOperation(watch)}`,
+    };
+    if (trace.testEndAt - replacement.at < catchUpMs) {
+      if (run.code === 0) return { ...details, category: 'undecided' };
+      const recovery = checkRecovery(evidence, {
+        hasRecovered: hasReadAfterReopening,
+        possibleAt: replacement.at,
+      });
+      if (recovery.status === 'late') return slowRecovery;
+      if (recovery.status === 'unknown')
+        return { ...details, category: 'undecided', next: recovery.next };
     }
-    return undefined;
+    return { ...details, category: run.code === 0 ? 'to-review' : 'finding' };
   },
 };
+
+function findGaps(trace: FaultTrace): readonly Gap[] {
+  return findClosedWatches(trace).flatMap((closed) => {
+    const { watch, replacement } = closed;
+    const change = findUndeliveredChanges(trace, closed).find((other) =>
+      isSkipped(trace, closed, other),
+    );
+    return replacement && change ? { watch, replacement, change } : [];
+  });
+}
+
+/** Only reads that the baseline lacks count, because the others may be the test's. */
+function hasReadAfterReopening(trace: FaultTrace): boolean {
+  return findClosedWatches(trace).some(({ replacement }) =>
+    trace.later.some(
+      (request) =>
+        request.sort === 'read' &&
+        request.at >= (replacement?.at ?? Infinity) &&
+        hasSucceeded(request) &&
+        findInBaseline(trace, request) === undefined &&
+        replacement?.keys?.some((range) => coversKey(request, range)),
+    ),
+  );
+}
 
 function isSkipped(
   trace: FaultTrace,

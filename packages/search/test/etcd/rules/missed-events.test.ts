@@ -35,6 +35,31 @@ describe('the missed-events rule, which detects changes that a reopened watch ha
     );
   });
 
+  describe('when the test fails just after the watch was reopened', () => {
+    const reopened = `${closed}\n${watch}`;
+    const scenario = {
+      baseline: `${baseline}\n@200 cleanup`,
+      trace: `${reopened}\n@200 cleanup`,
+      failure: wrongValue,
+    };
+
+    it('requests a longer run, in which the application has time to reread the keys', () => {
+      expect(classifyRun(scenario).next).toMatchObject({ purpose: 'repetition', hold: {} });
+    });
+
+    it('reports a bug if the application does not reread the keys in the longer run', () => {
+      const longerRun = { trace: `${reopened}\n@7000 cleanup`, failure: wrongValue };
+
+      expect(classifyRun({ ...scenario, longerRun }).verdict).toBe('finding missed-events');
+    });
+
+    it('reports no bug if the application rereads the keys in the longer run', () => {
+      const longerRun = { trace: `${reopened}\n@400 Get all below config/\n@500 cleanup` };
+
+      expect(classifyRun({ ...scenario, longerRun }).verdict).toBe('expected missed-events');
+    });
+  });
+
   it.each([
     ['resumes one revision too late', `${watch} (from 3)`],
     ['reads only other keys', `Get all below jobs/\n${watch}`],
