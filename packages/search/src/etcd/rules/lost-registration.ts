@@ -13,7 +13,9 @@ export const lostRegistration: Rule = {
   check(evidence) {
     const { run, findProbe } = evidence;
     const trace = readTrace(run);
-    const registrations = trace.requests.filter((request) => isRegistration(trace, request));
+    const registrations = trace.requests.filter(
+      (request) => isRegistration(trace, request) && !isReplacedBeforeFault(trace, request),
+    );
     const put =
       registrations.find((request) => isLost(trace, request)) ??
       registrations.find((request) => isLostUnnoticed(trace, request));
@@ -64,6 +66,18 @@ function isRegistration(
   { at, name, writes = [] }: EtcdRequestRecord,
 ): boolean {
   return at < faultStartAt && /^(Put |Txn: put )/.test(name) && writes[0]?.lease !== undefined;
+}
+
+function isReplacedBeforeFault(
+  { requests, faultStartAt }: FaultTrace,
+  put: EtcdRequestRecord,
+): boolean {
+  return requests.some(
+    ({ at, wrote = [] }) =>
+      at > put.at &&
+      at < faultStartAt &&
+      wrote.some(({ from }) => from === put.writes?.[0]?.keys.from),
+  );
 }
 
 function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {

@@ -66,6 +66,16 @@ describe('the lost-registration rule, which detects a service that does not regi
     expect(classifyRun({ baseline, trace: `${lost}\n${registerAgain}` }).verdict).toBe('survived');
   });
 
+  it('reports no bug for an earlier lease that the application had replaced before the fault', () => {
+    const start = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1 -> lease is gone\n${registerAgain}`;
+    const scripts = {
+      baseline: `${start}\nLeaseKeepAlive 2\n@10000 cleanup`,
+      trace: `${start}\nLeaseKeepAlive 2 !renewal-lost\nLeaseKeepAlive 2\n@10000 cleanup`,
+    };
+
+    expect(classifyRun(scripts).verdict).toBe('survived');
+  });
+
   it('reports no bug when the expired key belonged to a leader that then steps down', () => {
     const election = createScripts('Txn: if leader/a does not exist: put leader/a');
     const trace = `${election.lost}\n@1000 cleanup`;
