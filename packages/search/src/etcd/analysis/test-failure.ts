@@ -34,8 +34,10 @@ const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
   'lease-loss': matchAny(leaseErrors),
   interleaving: undefined,
 };
-/** Matches output that is not the application's: the log of Go's etcd client, and Go's `t.Log`. */
-const foreignLogPattern = /"logger":"etcd-client"|retry_interceptor\.go|^\s+\S+\.go:\d+: /;
+/** Matches the log of Go's etcd client, which prints every failed request by itself. */
+const clientLogPattern = /"logger":"etcd-client"|retry_interceptor\.go/;
+/** Matches the output of Go's `t.Log`. */
+const testLogPattern = /^\s+\S+\.go:\d+: /;
 const missingKeyPattern = /not.?found|no such|does ?n.t exist/i;
 /** Matches an assertion that shows an error's type or an error value. */
 const shownErrorPattern =
@@ -75,11 +77,13 @@ export function isReportedAsMissing(trace: FaultTrace): boolean {
   return wasFound && missingKeyPattern.test(trace.run.result?.failure?.message ?? '');
 }
 
-/** Whether the application logged the fault's error, which shows that it received it. */
+/** Whether the application or the test logged the fault's error, which shows that it received it. */
 export function isErrorLogged(trace: FaultTrace): boolean {
-  return getOutputLines(trace.run).some(
-    (line) => !foreignLogPattern.test(line) && mentionsFault(trace, line),
-  );
+  return findLoggedErrors(trace).length > 0;
+}
+
+export function isErrorLoggedByApplication(trace: FaultTrace): boolean {
+  return findLoggedErrors(trace).some((line) => !testLogPattern.test(line));
 }
 
 /** Whether the test failed because of a returned value: in an assertion, or in the test's own code. */
@@ -98,6 +102,12 @@ export function haveSameFailure(a: TestRun, b: TestRun): boolean {
       : formatLocation(summary);
   });
   return a.code !== 0 && b.code !== 0 && first === second;
+}
+
+function findLoggedErrors(trace: FaultTrace): readonly string[] {
+  return getOutputLines(trace.run).filter(
+    (line) => !clientLogPattern.test(line) && mentionsFault(trace, line),
+  );
 }
 
 function mentionsFault({ run, effect, faulted, later }: FaultTrace, line: string): boolean {

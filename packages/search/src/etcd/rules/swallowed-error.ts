@@ -4,7 +4,11 @@ import { summarizeFailure } from '../../runs/failure-summary.js';
 import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
-import { hasFailedOnResult, isErrorLogged, isReportedAsMissing } from '../analysis/test-failure.js';
+import {
+  hasFailedOnResult,
+  isErrorLoggedByApplication,
+  isReportedAsMissing,
+} from '../analysis/test-failure.js';
 
 /** If a test fails within this time after the request, the call has returned, and no retry will follow. */
 const synchronousMs = 100;
@@ -52,7 +56,7 @@ function assignBlame(trace: FaultTrace): Pick<Diagnosis, 'category' | 'message'>
   const failure = trace.run.result?.failure;
   const isAssertion = /assert/i.test(summarizeFailure(trace.run).message.join('\n'));
   const isTestCareful = failure === undefined ? isAssertion : failure.mayIgnoreErrors !== true;
-  return isTestCareful || (failure !== undefined && isErrorLogged(trace))
+  return isTestCareful || (failure !== undefined && isErrorLoggedByApplication(trace))
     ? {
         category: 'finding',
         message:

@@ -86,6 +86,12 @@ describe('the rule that detects a hanging application', () => {
     },
   );
 
+  it('asks for a manual review when a Go test logs the returned error and then keeps waiting', () => {
+    const output = [`    server_test.go:12: cannot start: ${injectedError.message}`];
+
+    expect(classifyRun({ ...scripts, output, overrides: killed }).verdict).toBe('to-review hung');
+  });
+
   it('reports no bug when the process hangs only after the test has failed with the injected error', () => {
     expect(
       classifyRun({ ...scripts, failure: injectedError, overrides: { isHung: true } }).verdict,
