@@ -69,7 +69,7 @@ export const nodeTest: Runner = {
 
 /**
  * Whether the process of the test file has exited. Corral does not wait for the parent process, which stays alive
- * as long as any process that the test left behind has its stdout open.
+ * as long as a process that the test left behind has its stdout open.
  */
 function hasFileExited(events: readonly PluginEvent[]): boolean {
   return events.some((event) => event.type === 'exited');
