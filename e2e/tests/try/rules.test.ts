@@ -134,20 +134,15 @@ describe.concurrent('`corral try --only` on a correct library', () => {
 
     expect(summarize(result)).toEqual(failedWithoutBug);
   });
-
-  it.runIf(hasGo)('does not blame it for a panic in the test', async ({ expect }) => {
-    const result = await trySuite({
-      suite: 'go-test-panics',
-      test: 'example.com/notes.TestRead',
-      command: ['go', 'test', '.'],
-      only: 'Get note#1=answer-lost',
-    });
-
-    expect(summarize(result)).toEqual(failedWithoutBug);
-  });
 });
 
 describe.concurrent('a whole search', () => {
+  it.runIf(hasGo)('reports no finding for a panic in the test code', async ({ expect }) => {
+    const result = await trySuite({ suite: 'go-test-panics', command: ['go', 'test', '.'] });
+
+    expect(summarize(result)).toEqual({ exitCode: 6, findings: [], toReview: ['swallowed-error'] });
+  });
+
   it.runIf(hasPython)('reports a swallowed error once for three tests', async ({ expect }) => {
     const result = await trySuite({ suite: 'swallowed-read' });
 
