@@ -34,8 +34,9 @@ function emitFailure(error, details) {
   if (!isFailedCheck(error)) emitFailedEvent(error, details);
   else if (!wrapsError(error)) emitFailedEvent(error, { ...details, kind: 'assertion' });
   else {
-    // The original error may be unavailable: jest keeps only its text, and vitest does the same for
-    // node:assert. In that case, report the assertion's message.
+    // Report the error that the assertion wraps. If that error object is unavailable, report the
+    // assertion's message. jest keeps only the text of a wrapped error, and so does vitest for
+    // node:assert.
     const wrappedError = [readField(error, 'cause'), readField(error, 'actual')].find((value) =>
       readString(value, 'stack'),
     );

@@ -40,8 +40,8 @@ module.exports = (globalConfig, config, environment, runtime, file, ...rest) => 
   environment.handleTestEvent = (event, state) => {
     const userResult = userHandler && userHandler.call(environment, event, state);
     handleEvent(event, state);
-    // Delay the cleanup here, because jest awaits the handler for these two events and no test
-    // timeout is running.
+    // Delay the test's cleanup when its body has ended. This is a safe place to wait: jest awaits
+    // the handler of these two events, and no test timeout is running.
     const hasBodyEnded = event.name === 'test_fn_success' || event.name === 'test_fn_failure';
     return hasBodyEnded ? Promise.all([userResult, new Promise(holdCleanup)]) : userResult;
   };

@@ -60,8 +60,8 @@ runBefore(MochaClass.Runner.prototype, 'run', (/** @type {Runner} */ runner) => 
   // Attach only to the first runner, because a test may start a mocha runner of its own.
   if (isAttached) return;
   isAttached = true;
-  // Name the tests now, before `.only` removes some of them. Name them again at the start of the
-  // run, because `--delay` can add more.
+  // Name the tests twice. The first pass runs now, before `.only` removes some tests. The second
+  // pass runs on `start`, because more tests may have been added with `--delay`.
   nameTests(runner.suite);
   runner.prependListener('start', () => {
     nameTests(runner.suite);

@@ -41,7 +41,11 @@ const file = String(process.argv[1]);
 const major = parseInt(process.versions.node, 10);
 const isWholeFile = selected?.titles.length === 0;
 const normalizeTitles = createTitleNormalizer();
-/** The titles that lead to each suite. The root test counts as a suite. @type {Map<Test, string[]>} */
+/**
+ * Maps each suite to its title path, outermost first. The root test counts as a suite.
+ *
+ * @type {Map<Test, string[]>}
+ */
 const titlesBySuite = new Map();
 /** @type {Test[]} */
 const createdTests = [];
@@ -147,15 +151,16 @@ function patchTestClass(rootTest) {
 
 /** @param {Test} suite The parent of the selected test. */
 function holdAfterEachHooks(suite) {
-  // Add an empty hook, because Node calls `runHook` after the test body only if the suite has one.
+  // Add an empty `afterEach` hook. If the suite has no such hook, Node does not call `runHook`
+  // after the test body.
   suite.createHook('afterEach', () => {});
   const runHook = suite.runHook.bind(suite);
   suite.runHook = async (name, args) => {
     if (name === 'afterEach') await new Promise(holdCleanup);
     return runHook(name, args);
   };
-  // Disable the timeouts of the enclosing suites, because the delay would count against them. The
-  // test keeps the timeout that it has already inherited.
+  // Disable the timeouts of the enclosing suites, because delaying the cleanup could exceed them.
+  // The test itself keeps the timeout that it has already inherited.
   for (let ancestor = suite; ancestor.parent; ancestor = ancestor.parent) ancestor.timeout = null;
 }
 
@@ -176,11 +181,12 @@ function isExcluded(titles) {
  * @param {Test} rootTest
  */
 function exitWhenDone(rootTest) {
-  // A CommonJS test file has already been loaded at this point. Detect that case through
-  // `process.mainModule`, because `require.main` is not set in a preloaded module.
+  // If the test file is CommonJS, it has already been loaded, and `process.mainModule` is set.
+  // `require.main` cannot be used for this check, because it is not set in a preloaded module.
   let isLoaded = readField(process, 'mainModule') !== undefined;
   const markLoaded = () => (isLoaded = true);
-  // Importing an ES module test file again does not rerun it, but waits for its top-level awaits.
+  // If the test file is an ES module, import it again to wait for its top-level awaits. This does
+  // not run the file a second time.
   if (!isLoaded) import(pathToFileURL(file).href).then(markLoaded, markLoaded);
   const intervalMs = 50;
   let doneMs = 0;
@@ -212,8 +218,8 @@ function listFileIfBroken() {
 }
 
 /**
- * Emits the result of the selected test. The original errors are emitted first, because Node also
- * fails the parents of a failed test and cancels its children.
+ * Emits the result of the selected test. When a test fails, Node also fails its parents and cancels
+ * its children. Those secondary errors are emitted after the original ones.
  *
  * @param {number | string} exitCode
  */

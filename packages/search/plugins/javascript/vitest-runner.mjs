@@ -36,7 +36,11 @@ const BaseRunner = custom
   : (vitest.TestRunner ?? (await import(builtIn)).VitestTestRunner);
 
 export default class CorralRunner extends BaseRunner {
-  /** The selected test, or the file if all of it is selected. @type {RunnerTask | undefined} */
+  /**
+   * The selected test. If a whole file is selected, this is the file.
+   *
+   * @type {RunnerTask | undefined}
+   */
   #target;
   #hasBodyPassed = false;
   /** The time of the first failure in the body or in `beforeEach`. @type {number | undefined} */
@@ -103,7 +107,8 @@ export default class CorralRunner extends BaseRunner {
   #emitResult(file) {
     const test = this.#target;
     const suites = test && test !== file ? getTaskPath(test).slice(0, -1) : [file];
-    // vitest leaves a hook in the state `run` if it throws, so that state identifies a failed hook.
+    // A hook that is still in the state `run` has failed: vitest does not update the state when a
+    // hook throws.
     for (const suite of suites) {
       if (!test || suite.result?.hooks?.beforeAll === 'run') emitErrors(suite, { phase: 'set-up' });
     }

@@ -47,8 +47,9 @@ def describe_failure(error, traceback, assertion_type=AssertionError):
     is_from_application = bool(user_frames) and not is_test_code(user_frames[-1])
     failure["kind"] = classify(error, assertion_type)
     if failure["kind"] == "assertion" and is_from_application:
-        # A failed `assert` in the application counts as an error, not as a test assertion.
-        # Assertion helpers are exempt: those call the framework, or have "assert" in their name.
+        # A failed `assert` in the application counts as an error, not as a test assertion. The
+        # exception is an assertion helper, which is a function that calls the test framework or has
+        # "assert" in its name.
         innermost = frames[-1][0]
         if not is_framework(innermost) and "assert" not in innermost.f_code.co_name.lower():
             failure["kind"] = "error"

@@ -139,8 +139,8 @@ def pytest_runtest_call(item):
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_teardown(item):
     loop = find_event_loop((getattr(item, "funcargs", None) or {}).values())
-    # Do not delay the cleanup of an async test whose event loop is unknown, because its tasks could
-    # not run during the delay. A TestCase has already been delayed.
+    # Skip the delay before the cleanup in two cases. A unittest.TestCase has already been delayed.
+    # An async test whose event loop is unknown could not run its tasks during the delay.
     if is_test_case(item) or (is_async(item) and loop is None):
         enter_phase("clean-up")
     else:
@@ -161,7 +161,7 @@ def pytest_runtest_makereport(call):
         else:
             report_failure(describe_failure(call.excinfo.value, call.excinfo.tb), at)
     elif call.when != "teardown" and attempt.get("status") != "failed":
-        # Overwrite the status, because the test reports its own outcome after its subtests.
+        # Overwrite any status that a subtest has set. The test's own outcome is reported last.
         attempt["status"] = report.outcome
     if call.when == "teardown":
         emit("end", status=attempt["status"])
@@ -181,7 +181,7 @@ def is_test_case(item):
 
 
 def is_async(item):
-    """Looks through decorators, because async plug-ins wrap the test in a synchronous function."""
+    """Whether the test is async. Unwraps decorators, because plug-ins add a sync wrapper."""
     function = getattr(item, "function", None)
     return inspect.iscoroutinefunction(inspect.unwrap(function, stop=inspect.iscoroutinefunction))
 

@@ -19,8 +19,8 @@ __unittest = True
 HOLD_POLL_SECONDS = 0.02
 HOLD_MAX_SECONDS = 60
 
-# Save the real functions, because tests may mock them. They are stored in an object, because
-# freezegun also replaces copies in module-level variables.
+# Save the real functions, because tests may mock them. Store them in an object, because freezegun
+# would also replace them in module-level variables.
 real = types.SimpleNamespace(
     access=os.access, dumps=json.dumps, monotonic=time.monotonic, setitimer=signal.setitimer,
     sleep=time.sleep, time=time.time, write=os.write,
@@ -104,8 +104,8 @@ def report_thread_errors():
 def hold_before_clean_up(loop=None):
     """Delays the cleanup until Corral deletes HOLD_FILE. Keeps running `loop`, if one is given."""
     if is_held():
-        # Suspend the test's timeout during the wait. fixtures.Timeout uses the alarm timer.
-        # pytest-timeout uses either that timer or a thread, which has to be canceled.
+        # Suspend the test's timeout during the wait. fixtures.Timeout uses the alarm timer, which
+        # is stopped here. pytest-timeout may use a thread instead, which has to be canceled.
         timer = real.setitimer(signal.ITIMER_REAL, 0)
         if state.cancel_timeout and not timer[0]:
             state.cancel_timeout()

@@ -83,7 +83,7 @@ def hold(test):
 
 
 def observe_testtools_exception(test, call, exc_info, *_):
-    """Reports the exception now, because testtools later provides only text mixed with logs."""
+    """Reports the exception at once. Later, testtools only offers it as text mixed with logs."""
     report_delayed_failures(test)
     report_exception(test, exc_info)
     return call()

@@ -59,7 +59,7 @@ def list_tests(program):
 
 
 def load_selected_test(program, *args, **kwargs):
-    """Imports only the modules named in the test ID. If the test is not there, imports all."""
+    """Imports only the modules named in the test ID, or all modules if those lack the test."""
     unittest.TestProgram.createTests = original_create_tests
     test_id = SELECTOR["id"]
     names = getattr(program, "testNames", None)
@@ -110,7 +110,7 @@ def flatten(suite):
 
 
 def expand_scenarios(suite):
-    """Yields a separate test for each scenario, which testscenarios would only do at run time."""
+    """Yields one test per scenario. testscenarios itself only expands scenarios at run time."""
     scenarios = sys.modules.get("testscenarios")
     for member in suite:
         if scenarios and isinstance(member, scenarios.WithScenarios):
@@ -140,7 +140,7 @@ def keep_only(suite, test):
 
 
 class ReportingResult(unittest.TextTestResult):
-    """Reports failures to Corral, which ignores any that corral_test_case has already reported."""
+    """Reports failures to Corral. Corral ignores duplicates of corral_test_case's reports."""
 
     def startTestRun(self):
         start_attempt()
@@ -190,7 +190,7 @@ class ReportingRunner(unittest.TextTestRunner):
         return result
 
 
-# Pose as unittest.__main__, so that multiprocessing does not import this file again in its child
-# processes. It skips that import for the __main__ module of a package.
+# Pretend that this file is unittest.__main__. Otherwise, multiprocessing would import the file
+# again in each child process. It skips that import for the __main__ module of a package.
 __spec__ = importlib.util.find_spec("unittest.__main__")
 main()

@@ -12,7 +12,7 @@ import type { RunCounts, Tally } from './statistics.js';
 export type BaselineTallies = {
   /** All baseline runs of the test. */
   readonly all: Tally;
-  /** The baseline runs that were made to confirm this fault. */
+  /** The runs without a fault that were made to check that this fault causes the failure. */
   readonly controls: Tally;
 };
 
@@ -67,7 +67,8 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
   if (isStrict && match?.category === 'to-review' && match.proof?.length)
     return { ...match, category: 'finding' };
   if (isStrict || match === undefined) {
-    // Keep the run that an undecided rule has asked for, because it may yet name the bug.
+    // If an undecided rule has requested an urgent run, keep that request. The run may let the rule identify the
+    // bug.
     const next = match?.next?.isUrgent === true ? match.next : undefined;
     return { category: 'finding', rule: 'test-failed', message: '', next };
   }
@@ -85,7 +86,8 @@ function countOccurrences(
     const tries = 1 + repetitions.filter(({ isHeld }) => isHeld !== true).length;
     return { tries, failed: isReportable(category) ? occurrences : 0 };
   }
-  // Holding a test back may change its result, so the statistics leave held runs out.
+  // In a held run, Corral delays the end of the test. That may change the test's result, so the statistics leave
+  // held runs out.
   const heldRuns = repetitions.filter(({ isHeld }) => isHeld === true);
   const counted = repetitions.filter(({ isHeld }) => isHeld !== true);
   const reproduces = (repetition: TestRun): boolean =>
@@ -105,7 +107,8 @@ function checkCause(
     return { verdict: run.code === 0 && category !== 'undecided' ? 'survived' : 'unclear', next };
   }
   if (next !== undefined) return { verdict: 'unclear', next };
-  // The statistics only cover failed tests. For a passing one, the rule has done its own repetitions.
+  // The statistics only apply to failed tests. If the test passed, the rule has already requested the repetitions
+  // that it needs.
   if (run.code === 0) return { verdict: 'broken', next };
   const purpose = planConfirmation(counts, controls);
   return {

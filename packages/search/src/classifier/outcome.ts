@@ -10,7 +10,10 @@ export type Category =
   | 'to-review'
   /** The test failed with the injected error. */
   | 'passed-up'
-  /** The test failed because it observed the fault's own effect, or did not wait for the recovery. */
+  /**
+   * The test failed for a harmless reason: it observed the direct effect of the fault, or it did not wait for the
+   * application to recover.
+   */
   | 'expected'
   /** The test ended before a rule could tell whether the application recovers. */
   | 'undecided'
@@ -31,7 +34,7 @@ export type Classification = {
   readonly evidence: string;
   /** The message in which the rule explains the outcome to the user. */
   readonly said: string;
-  /** How to fix the bug, if the rule knows better than the general advice for the fault. */
+  /** Advice on how to fix the bug. If it is set, it replaces the general advice for this kind of fault. */
   readonly advice?: string | undefined;
   /** The requests that are the evidence for the rule's message. Each has a short label for the report. */
   readonly proof?: readonly Proof[] | undefined;
@@ -71,7 +74,7 @@ export type Difference = {
   /** Whether a correct application could also cause this difference. An example is a higher retry counter. */
   readonly isMinor: boolean;
   /**
-   * Whether the objects also pass through this state in runs without a fault. If so, the application may just be
+   * Whether runs without a fault also reach the `actual` state temporarily. If so, the application may just be
    * slow.
    */
   readonly isLagging: boolean;

@@ -22,8 +22,8 @@ export type Evidence = {
   /** The test's runs without a fault. A failed run is only included if Corral paused the test in it. */
   readonly baselines: readonly TestRun[];
   /**
-   * Returns the run of the same test with a different fault, for comparison. If there is none yet, the rule must
-   * request it through `Diagnosis.next`.
+   * Looks up the run in which the same test got the given fault, so that the rule can compare two faults. If there
+   * is no such run yet, the rule must request one through `Diagnosis.next`.
    */
   readonly findProbe: (fault: RequestFault) => TestRun | undefined;
   /** Whether the user selected this fault with `--only`. */
@@ -38,7 +38,10 @@ export type Diagnosis = {
   readonly message: string;
   readonly advice?: string;
   readonly proof?: readonly Proof[];
-  /** An identifier for the bug. It is equal whenever the same bug is found, by any test, fault or rule. */
+  /**
+   * An identifier for the bug. The same bug always gets the same identifier, whichever test, fault or rule found
+   * it.
+   */
   readonly cause?: string;
   /** The run that shows the problem best. Default: the first run with the fault. */
   readonly run?: TestRun;

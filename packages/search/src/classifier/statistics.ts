@@ -16,11 +16,12 @@ export type Tally = { readonly total: number; readonly failed: number };
 const faultedRunsBeforeControl = 3;
 const faultedRunsMax = 12;
 /**
- * The highest p-value at which a fault is confirmed as the cause. The level is stricter if the test's results are
- * mixed, because a search tries dozens of faults and one of them could match by chance.
+ * The highest p-value at which a fault is confirmed as the cause of a failure. `consistent` applies if the test
+ * always fails with the fault and never without it. `mixed` applies otherwise. It is stricter, because a search
+ * tries dozens of faults and one of them could coincide with random failures.
  */
 const significanceLevel = { consistent: 0.03, mixed: 0.01 };
-/** When to give up on confirming a fault: after `runs` runs with it, if the p-value is still above `pValue`. */
+/** Corral stops trying to confirm a fault if the p-value is still above `pValue` after `runs` runs with the fault. */
 const futility = { runs: 6, pValue: 0.2 };
 
 /**
@@ -49,8 +50,8 @@ export function planConfirmation(
     return undefined;
   }
   const { tries, plainTries } = counts;
-  // A control is a run without the fault. Prefer one while there are few such runs, because it is quicker than a
-  // repetition if the fault causes a hang.
+  // A control is a run without the fault. While there are few such runs, prefer a control to a repetition. If the
+  // fault causes a hang, the control is much quicker.
   const needsControl =
     controls.total <= tries - faultedRunsBeforeControl || plainTries <= faultedRunsBeforeControl;
   return tries >= faultedRunsBeforeControl && needsControl ? 'control' : 'repetition';

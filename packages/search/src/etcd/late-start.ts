@@ -1,5 +1,5 @@
-// Describes what an application did before etcd had started. Rejected connections are not in the
-// trace, so this is inferred from the time of the first request and from the end of the run.
+// Describes what an application did before etcd had started. The trace does not record rejected connections, so the
+// description is inferred from the time of the first request and from how the run ended.
 import { outageMs } from '@corral/witness';
 import type { TraceEvent } from '../runs/protocol-wording.js';
 import type { TestRun } from '../runs/test-run.js';

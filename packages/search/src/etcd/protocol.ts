@@ -39,10 +39,13 @@ const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
   'late-start': 9,
   'leader-killed': 10,
 };
-/** How many requests after the acquisition of a lock may still belong to the same call. */
+/** How many of the requests that follow a lock's acquisition are assumed to come from the same application call. */
 const requestsAfterLockMax = 2;
 
-/** `canLoseLeader` is true if enough members would be left to elect a new one. */
+/**
+ * Creates the protocol for etcd. `canLoseLeader` says whether the cluster has enough members to elect a new leader
+ * after losing one.
+ */
 export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolean }): Protocol {
   return {
     name: 'etcd',
@@ -74,7 +77,10 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
   };
 }
 
-/** Fails the requests just after each lock's first acquisition, where an error may leak the lock. */
+/**
+ * Returns faults for the requests that directly follow the first acquisition of each lock. An error in these
+ * requests may make the application leak the lock.
+ */
 function selectFaultsUnderLock(requests: readonly EtcdRequestRecord[]): readonly RequestFault[] {
   const faults = requests.flatMap((acquisition, i) => {
     const isCandidate =
@@ -95,9 +101,11 @@ function selectFaultsUnderLock(requests: readonly EtcdRequestRecord[]): readonly
 
 function getTier({ kind, name }: RequestFault, request: EtcdRequestRecord | undefined): number {
   const tier = tiers[kind as RequestFaultKind<'etcd'>];
-  // Most clients retry these by themselves.
+  // Try faults on reads, lease grants and lease revocations later, because most client libraries retry these
+  // requests automatically. (`sort` is the type of the request.)
   if (request?.sort === 'read' || /^Lease(Grant|Revoke)/.test(name)) return tier + 2;
-  // The retry of a conditional write runs into its own first attempt.
+  // Try a lost response to a conditional write first. If the client retries the write, the retry conflicts with the
+  // first attempt, which has already been applied.
   return kind === 'answer-lost' && request?.answer !== undefined && / if /.test(name) ? 0 : tier;
 }
 

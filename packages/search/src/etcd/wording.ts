@@ -109,7 +109,7 @@ export const etcdWording: ProtocolWording = {
   listFaultEvents: (run) => (run.failure?.kind === 'late-start' ? listLateStartEvents(run) : []),
 };
 
-/** The general wording is about writes. Returns what differs for this request. */
+/** Returns the texts that must be replaced for this request. The default texts assume that the request is a write. */
 function fitToRequest(kind: RequestFaultKind, request: RecordedRequest): Partial<FaultWording> {
   const { sort: type, answer = '' } = request;
   if (kind === 'answer-lost') return fitLostResponse(request);
@@ -172,7 +172,10 @@ function explainTrace(run: TestRun): readonly string[] {
   return [];
 }
 
-/** A fix usually changes the condition of a transaction, but keeps its last key. */
+/**
+ * Turns a request name into a pattern that still matches after the bug is fixed. A fix usually changes a
+ * transaction's condition but not its last key, so the pattern is `Txn: *KEY`.
+ */
 function toNamePattern(name: string, run: TestRun): string {
   const [, key] = /^Txn: .* ([^\s*]+)$/.exec(name) ?? [];
   const faulted = findFaultedRequest(run);

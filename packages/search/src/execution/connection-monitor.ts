@@ -1,5 +1,5 @@
-// Supervises the runs of a search until the first request arrives. Until then, the tests may be
-// connecting to another address, where the user's own server may be listening.
+// Supervises the runs of a search until the first request reaches Corral's cluster. Until then, it is possible that
+// the tests connect to another address, where the user's own server may be listening.
 import { ClusterError, systemClock } from '@corral/kit';
 import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
 import type { SearchOptions } from './options.js';
@@ -48,8 +48,8 @@ export class ConnectionMonitor implements TestEnvironment {
     if (this.#isConnected) return this.#environment.run(options);
     const isAborted = (): boolean => options.signal?.aborted === true;
     if (options.invocation !== undefined && (await this.#isPortInUse())) {
-      // Another program has the default port, so first check that the tests connect to Corral instead. The check
-      // runs the user's whole command, because a single test may send no request at all.
+      // Another program is listening on the default port, so first check that the tests connect to Corral and not
+      // to that program. The check runs the user's whole command, because a single test may send no request at all.
       const connected = new AbortController();
       const signal = AbortSignal.any([
         connected.signal,

@@ -1,4 +1,5 @@
-// Creates the errors for a search that found no fault to try, for a reason other than a lack of time.
+// Creates the errors that explain why a search found no fault to try. Running out of time is not one of these
+// errors.
 import { ClusterError } from '@corral/kit';
 import type { Exclusion } from '../findings/findings.js';
 import { exclusionReasons } from '../report/wording.js';

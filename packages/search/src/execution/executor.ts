@@ -38,7 +38,7 @@ export async function executeRun(
   if (signal.aborted) return undefined;
   if (rawRun.isToRepeat === true) return await executeRun(environment, spec, { protocol, signal });
   const reported = prepared?.read({ code: rawRun.code, lines: getOutputLines(rawRun) });
-  // A runner mistakes the signal that kills a hung run for a crash.
+  // If Corral killed a hung run, the runner may report the signal as a crash. Discard that false failure.
   const wasKilled = rawRun.isHung && reported?.failure?.kind === 'crash';
   const result = wasKilled ? { status: reported.status } : reported;
   // If Corral had to kill a process that outlived its tests, the runner's result counts instead.
@@ -71,7 +71,10 @@ function watchForLingering(
   return { signal: controller.signal, [Symbol.dispose]: () => timer.cancel() };
 }
 
-/** Some runners are configured to ignore failed tests, and some fail if all tests are skipped. */
+/**
+ * Returns an exit code that agrees with the test's result. Some runners are configured to exit with 0 after a
+ * failed test, and some exit with an error if all tests are skipped.
+ */
 function normalizeExitCode(
   { code, isHung }: Pick<RunResult, 'code' | 'isHung'>,
   result: TestResult | undefined,

@@ -1,4 +1,4 @@
-// Checks the text given with `--kill` against the processes of a baseline run.
+// Checks that the text given with `--kill` matches a process of a baseline run.
 import { ClusterError } from '@corral/kit';
 import type { RecordedRequest } from '@corral/witness';
 

@@ -82,7 +82,8 @@ async function queryRunner(
     const run = await deadline.suspendDuring(() =>
       mayWaitForServer ? monitor.observe(runOptions) : environment.run(runOptions),
     );
-    // A step that waits for a server may have failed only because it found none.
+    // Do not record a failed build if the step may need a server. Such a step may have failed only because it could
+    // not reach one.
     if (run.code !== 0 && !mayWaitForServer) monitor.recordFailedBuild(getOutputLines(run));
     return toExit(run);
   };

@@ -1,4 +1,4 @@
-// Prints what each run has changed in the state of a search.
+// Prints progress messages. After each run, it prints what has changed in the state of the search.
 import { pluralize } from '@corral/kit';
 import { isReportable } from '../classifier/classify.js';
 import type { Category, ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
@@ -16,14 +16,17 @@ import type { SearchOptions } from './options.js';
 export class ProgressPrinter {
   readonly #options: SearchOptions;
   readonly #printedNotes = new Set<string>();
-  /** The last result that was printed for each trial, by the trial's first run. */
+  /** The last result that was printed for each fault that was tried. The key is the first run with that fault. */
   readonly #printedResults = new Map<TestRun, string>();
 
   constructor(options: SearchOptions) {
     this.#options = options;
   }
 
-  /** Throws ClusterError E_USAGE if the only test shows that `--kill` matches no process. */
+  /**
+   * Prints the changes since the last call. Throws ClusterError E_USAGE if there is only one test and `--kill`
+   * matches none of its processes.
+   */
   update(search: SearchState): void {
     const latest = search.log.at(-1);
     const [port] = latest?.run.fixedPorts ?? [];
@@ -47,7 +50,10 @@ export class ProgressPrinter {
     }
   }
 
-  /** Prints the results that are still missing or have changed, so that the lines agree with the report. */
+  /**
+   * Prints the results that were not printed yet or have changed since, so that the progress output agrees with the
+   * final report.
+   */
   finish(search: SearchState): void {
     const duplicates = findDuplicates(search);
     for (const state of search.tests) {

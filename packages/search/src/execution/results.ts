@@ -58,8 +58,8 @@ function estimateCompleteMs({ state: search, workerCount }: PoolResult, spentMs:
     trials.map(({ run }) => run.lengthMs - durationMs),
   );
   const meanDelayMs = Math.max(0, sum(delays) / Math.max(1, delays.length));
-  // Estimate from the primary faults only, if possible. A stress test sends thousands of similar requests, and
-  // their faults would dominate the estimate.
+  // If possible, estimate only from the primary faults, which target the first of each group of similar requests. A
+  // stress test sends thousands of similar requests, and their faults would dominate the estimate.
   const primary = candidates.filter(({ planned }) => planned.priority === 'primary');
   const remaining = primary.length > 0 || startedCount < tests.length ? primary : candidates;
   const remainingMs = sum(remaining.map(({ state }) => state.durationMs + meanDelayMs));

@@ -111,8 +111,9 @@ export class WorkerPool {
 
   #append(entry: LogEntry): void {
     const { settings, log } = this.#state;
-    // Compilation does not count against the time limit, and the first run of a whole command may include it.
-    // Estimate the compile time by comparing that run with the next passing one, and extend the deadline by it.
+    // If the whole command runs as one test, its first run may include compilation, which must not count against
+    // the time limit. Estimate the compile time by comparing the first run with the next passing one, and extend
+    // the deadline by the difference.
     const [first, ...others] = log.map(({ run }) => run);
     const isComparable = entry.run.code === 0 && others.every(({ code }) => code !== 0);
     if (entry.spec.test === undefined && first !== undefined && isComparable) {

@@ -18,10 +18,13 @@ export type AcceptedFault = {
   readonly fault: string;
 };
 
-/** Marks an entry of version 2 in the set of strings that holds both versions. The entry's JSON follows it. */
+/**
+ * The entries of both file versions are kept in one set of strings. A version 2 entry is stored as this prefix
+ * followed by the entry's JSON.
+ */
 const version2Prefix = '\0';
 
-/** Maps a kind of fault to the name that version 1 recorded for it, before one kind was split into two. */
+/** Maps a kind of fault to its old name in version 1 of the file. `unavailable` used to be part of `no-leader`. */
 const legacyKinds: Readonly<Partial<Record<string, string>>> = { unavailable: 'no-leader' };
 
 export function encodeEntry({ test, request, fault }: AcceptedFault): string {
@@ -49,16 +52,16 @@ export function isAccepted(accepted: ReadonlySet<string>, outcome: Outcome): boo
   if (run.test === undefined && coverFailedTests(entries, outcome)) return true;
   const testLists = findTestLists(entries, run);
   if (testLists.some((list) => matchesTestList(list, run))) return true;
-  // The file lists the tests that may fail at this request, and this test is not one of them. Do not let a more
-  // general entry, a fault ID, accept the failure.
+  // The file lists the tests that may fail at this request, and this test is not one of them. Reject the failure,
+  // even if a more general entry (a fault ID without a test) would accept it.
   if (testLists.length > 0 && run.test !== undefined) return false;
   return entries.some((entry) => matchesFaultId(entry, outcome));
 }
 
 /**
- * Whether each test that failed in a run of the whole command has a version 2 entry. Such a run happens with
- * `--only` without `--test`. Its output only has short names such as `TestQueue`, so they are matched word by word
- * against test IDs such as `shop.TestQueue`.
+ * Whether the file has a version 2 entry for each test that failed in a run of the whole command. The whole command
+ * runs if the user passes `--only` without `--test`. Its output only has short test names such as `TestQueue`, so
+ * these are matched word by word against test IDs such as `shop.TestQueue`.
  */
 function coverFailedTests(entries: readonly string[], outcome: Outcome): boolean {
   const { request, fault } = toAcceptedFault(outcome);

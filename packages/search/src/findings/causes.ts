@@ -22,15 +22,22 @@ type Symptoms = {
 
 type Group = [ClassifiedOutcome, ...ClassifiedOutcome[]];
 
-/** Whether `b` belongs in the same report entry as `a`. A confirmed finding absorbs less certain outcomes. */
+/**
+ * Whether `b` belongs in the same report entry as `a`. If `a` is a confirmed finding, its entry can also include
+ * less certain outcomes.
+ */
 export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
   return areAlike(extractSymptoms(a), extractSymptoms(b));
 }
 
-/** Keeps the order of the outcomes, both among the groups and within each. */
+/**
+ * Groups the outcomes that have the same cause. The groups, and the outcomes in each group, keep their original
+ * order.
+ */
 export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly Readonly<Group>[] {
-  // `areAlike` is not transitive. To keep groups from chaining, compare each outcome only with the
-  // first member of a group, and with the members whose rule names a cause.
+  // `areAlike` is not transitive, so a chain of similar outcomes could join unrelated ones. To prevent that,
+  // compare each outcome only with a group's anchors. The anchors are the group's first member, and the members
+  // whose rule names a cause.
   const anchors: { readonly symptoms: Symptoms; readonly group: Group }[] = [];
   for (const outcome of outcomes) {
     const symptoms = extractSymptoms(outcome);
@@ -44,7 +51,10 @@ export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly R
   return [...new Set(anchors.map(({ group }) => group))];
 }
 
-/** Compares the causes, then the failed assertions within one test, then the objects across tests. */
+/**
+ * Two outcomes are alike if their rules name the same cause. Failing that, two outcomes of the same test are
+ * compared by their failed assertion. Any others are compared by how their Kubernetes objects differ.
+ */
 function areAlike(a: Symptoms, b: Symptoms): boolean {
   const canExplain = a.isConfirmedFinding || a.category === b.category;
   if (a.cause !== undefined && a.cause === b.cause && canExplain) return true;
@@ -71,7 +81,7 @@ function extractSymptoms(outcome: ClassifiedOutcome): Symptoms {
 function identifyAssertion(outcome: ClassifiedOutcome): string | undefined {
   const { failure: fault, shown: run, classification } = outcome;
   if (isSilent(outcome)) return undefined;
-  // In a passing run, the rule takes the place of the assertion.
+  // A passing run has no failed assertion, so use the cause or the name of the matching rule instead.
   if (run.code === 0) return classification.cause ?? classification.evidence;
   const summary = summarizeFailure(run);
   const { tests, message, line } = summary;
@@ -86,7 +96,7 @@ function identifyDifferences(outcome: ClassifiedOutcome): string | undefined {
   const major = differences.filter(({ isMinor }) => !isMinor);
   const relevant = major.length > 0 ? major : differences;
   const isUnconfirmed = verdict !== 'broken' && classification.rank === 'finding';
-  // Until the finding is confirmed, the application may just be late.
+  // While a finding is unconfirmed, do not group it by differences that may only mean that the application is slow.
   if (relevant.length === 0 || (isUnconfirmed && relevant.every(({ isLagging }) => isLagging))) {
     return undefined;
   }

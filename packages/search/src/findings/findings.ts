@@ -12,7 +12,7 @@ import type { TestRun } from '../runs/test-run.js';
 import { isAccepted } from './accepted-entries.js';
 import { groupByCause } from './causes.js';
 
-/** A group of outcomes with the same cause. A run to review has this type, too. */
+/** A group of outcomes with the same cause. This type is also used for suspicious runs that need manual review. */
 export type Finding = {
   /** The outcome that represents the group. */
   readonly outcome: Outcome;
@@ -24,10 +24,10 @@ export type Finding = {
   readonly isAccepted: boolean;
 };
 
-/** `test` is undefined for the whole command. */
+/** A fault that was not tried. `test` is undefined if the whole command runs as a single test. */
 export type UntriedFault = RequestFault & { readonly test?: string | undefined };
 
-/** Why a test gets no faults, or no further ones. */
+/** The reason why Corral does not inject faults into a test, or has stopped doing so. */
 export type Exclusion = {
   readonly reason:
     | 'fails-alone'
@@ -51,18 +51,24 @@ export type Coverage = {
   readonly faulted: number;
   /** The number of passing tests that send no request of their own. */
   readonly idle: number;
-  /** The number of tests that got no fault only because all of theirs were redundant. They count as covered. */
+  /**
+   * The number of tests that got no fault because all their faults were skipped as redundant. These tests count as
+   * covered.
+   */
   readonly redundant?: number;
   /** The tests whose baseline run had not finished when time ran out. */
   readonly unrun: readonly (string | undefined)[];
   /** The excluded tests. */
   readonly setAside: readonly Exclusion[];
-  /** The number of faults that had a run, whatever its outcome: the count in the progress lines. */
+  /** The number of faults that were tried, whatever their outcome. The progress output shows the same number. */
   readonly tried?: number;
   /** Whether the user stopped the search, in which case more time would not have helped. */
   readonly isInterrupted?: boolean;
   readonly spentMs: number;
-  /** The estimated length of a complete search. Faults on similar requests count once all others have been tried. */
+  /**
+   * The estimated duration of a complete search. The estimate leaves out the low-priority faults on similar
+   * requests, until all other faults have been tried.
+   */
   readonly completeMs: number;
 };
 
@@ -72,7 +78,10 @@ export type Findings = {
   readonly toReview: readonly Finding[];
   /** The test failed with the injected error. */
   readonly passedUp: readonly Outcome[];
-  /** The test failed because it observed the fault's own effect, or did not wait for the recovery. */
+  /**
+   * The test failed for a harmless reason: it observed the direct effect of the fault, or it did not wait for the
+   * application to recover.
+   */
   readonly expected?: readonly Outcome[];
   readonly survived: readonly Outcome[];
   /** The test passed, but ended before a rule could tell whether the application recovers. */
@@ -81,7 +90,10 @@ export type Findings = {
   readonly skipped?: readonly Outcome[];
   /** The test passed, but the faulted request may have come from the test code. */
   readonly unattributed: readonly Outcome[];
-  /** The runs do not prove that the fault is the cause. Those that suggest it are also in `toReview`. */
+  /**
+   * The runs do not prove that the fault caused the failure. If they at least suggest it, the outcome is also in
+   * `toReview`.
+   */
   readonly unclear: readonly Outcome[];
   /** The fault was not injected. */
   readonly missed: readonly Outcome[];
@@ -89,7 +101,10 @@ export type Findings = {
   readonly untried: readonly UntriedFault[];
   /** The untried faults on requests that resemble ones that were tried. */
   readonly similar: readonly UntriedFault[];
-  /** The faults that were not tried because the same kind of request had already propagated its error twice. */
+  /**
+   * The faults that were skipped because they would most likely repeat a known result. Two faults on the same kind
+   * of request had already propagated their error to the test.
+   */
   readonly redundant?: readonly UntriedFault[];
   /** The faults on requests that seem to come from the test code, whether they were tried or not. */
   readonly ofTest: readonly RequestFault[];
@@ -97,9 +112,9 @@ export type Findings = {
   readonly testRequests?: readonly Outcome[];
   /** Whether all tests that got faults are flaky: they sometimes fail without a fault too. */
   readonly failsAlone: boolean;
-  /** The errors that each ended the search in one test environment. */
+  /** The errors that occurred in test environments. Each error stopped the search in its environment. */
   readonly problems: readonly Error[];
-  /** A baseline run, for comparison with runs that have none of their own. */
+  /** A run without a fault. Reports compare a faulted run with it if that run has no baseline run of its own. */
   readonly plain?: TestRun;
   readonly coverage?: Coverage;
 };
@@ -118,10 +133,13 @@ type SearchDetails = Partial<
   >
 >;
 
-/** These rules only say that the test failed, so their runs are reviewed last. */
+/** These rules report that the test failed, but cannot say why. Their runs come last in the list of runs to review. */
 const unspecificRules = new Set(['timed-out', 'short-wait', 'unknown-sender', 'unexplained']);
 
-/** `outcomes` has one element for each fault that was tried. */
+/**
+ * Sorts the outcomes into the categories of the final result. `outcomes` has one element for each fault that was
+ * tried.
+ */
 export function collectFindings(
   outcomes: readonly ClassifiedOutcome[],
   accepted: ReadonlySet<string>,
@@ -170,7 +188,7 @@ export function listInconclusive({ unclear, toReview }: Findings): readonly Outc
   return unclear.filter((outcome) => !reviewed.has(outcome));
 }
 
-/** Returns the faults on the test's own requests that had no run. */
+/** Returns the faults that target requests from the test code and were never tried. */
 export function listUntriedTestFaults({
   ofTest,
   testRequests = [],
@@ -182,16 +200,19 @@ function groupOutcomes(
   outcomes: readonly ClassifiedOutcome[],
   accepted: ReadonlySet<string>,
 ): readonly Finding[] {
-  // The first outcome of a group represents it. If it is confirmed, it confirms the others.
+  // Sort the strongest evidence first, because the first outcome of a group represents the group. If that outcome
+  // is confirmed, the whole group counts as confirmed.
   const credible = outcomes.filter(isCredible).sort((a, b) => rateEvidence(b) - rateEvidence(a));
-  // A change in the Kubernetes objects that was seen just once is only reported with a matching finding.
+  // These tests passed, and their Kubernetes objects differed in too few runs to be credible. They are only
+  // reported if a finding has the same cause.
   const rare = outcomes.filter((outcome) => isSilent(outcome) && !isCredible(outcome));
   return groupByCause([...credible, ...rare])
     .filter(([first]) => isCredible(first))
     .map(([outcome, ...others]) => {
       const ranking = rankGroup(outcome);
       const alike = ranking.rank === 'finding' ? others : others.filter(isCredible);
-      // A run to review that a finding explains needs no entry of its own.
+      // The group is accepted if the user has accepted each member that has the same category as its first outcome.
+      // For example, a suspicious run in a finding's group needs no entry of its own in corral-try.json.
       const areAccepted = [outcome, ...alike]
         .filter(({ classification }) => classification.rank === outcome.classification.rank)
         .every((member) => isAccepted(accepted, member));
@@ -203,10 +224,13 @@ function isConfirmed({ verdict }: Outcome): boolean {
   return verdict === 'broken';
 }
 
-/** Whether an outcome is worth reporting. A suspicious trace in a passing run needs no statistics. */
+/**
+ * Whether an outcome is worth reporting. If the test passed but its requests look suspicious, no confirmation by
+ * repeated runs is needed.
+ */
 function isCredible(outcome: Outcome): boolean {
   const isTraceOnly = outcome.shown.code === 0 && !isSilent(outcome);
-  // Most differences that only one passing run shows are due to its timing.
+  // If the Kubernetes objects differed in only one passing run, the cause is usually the timing of that run.
   const isSeenOnce = isSilent(outcome) && outcome.failed === 1;
   return isConfirmed(outcome) || isTraceOnly || (!isSeenOnce && isSuspect(outcome));
 }

@@ -16,8 +16,9 @@ import { createRules } from './rules/index.js';
 import { getRequests } from './analysis/timeline.js';
 
 /**
- * The priority of each kind of fault. Lower numbers are tried first, because they expose bugs more often. The last
- * kinds take seconds each, and client libraries usually handle them.
+ * The priority of each kind of fault. Kinds with lower numbers are tried first, because they expose bugs more
+ * often. The kinds with the highest numbers take seconds per run, and client libraries usually handle them
+ * correctly.
  */
 const tiers: Readonly<Record<RequestFaultKind<'kubernetes'>, number>> = {
   'killed-before': 1,
@@ -35,8 +36,8 @@ const tiers: Readonly<Record<RequestFaultKind<'kubernetes'>, number>> = {
 const informerTier = 7;
 
 /**
- * Creates the protocol for Kubernetes. Clients whose name contains `operator` are treated as the operator. If it
- * is undefined, the operator is detected by its watches.
+ * Creates the protocol for Kubernetes. A client is treated as the operator if its name contains the text in
+ * `operator`. If `operator` is undefined, Corral recognizes the operator by its watches.
  */
 export function kubernetesProtocol({
   operator,
@@ -74,7 +75,8 @@ export function kubernetesProtocol({
     unreachable: bypassHelp,
     // The tests may have to boot an API server first.
     silenceMs: 30_000,
-    // Start new tests more slowly than by default. Each one needs further baseline runs later, to compare its objects.
+    // Spend less time than the default on running new tests without a fault. Each test needs more such runs later,
+    // to compare its objects.
     baselineTimeFraction: 1 / 3,
     adviceOnPort: (port) =>
       port === 8080
@@ -126,7 +128,8 @@ function rateFault(
   const tier = tiers[kind as RequestFaultKind<'kubernetes'>];
   if (request === undefined || request.sort === 'event') return tier;
   if (isInformerRequest(request, requests)) return Math.max(tier, informerTier);
-  // If the sender is ambiguous, try `refused` first. Its error shows in the output who sent the request.
+  // If it is unclear whether the test or the operator sent the request, try `refused` first. Whoever sent the
+  // request prints that fault's error, which identifies the sender.
   if (ambiguousNames.has(name)) return kind === 'refused' ? 1 : tier + 2;
   if (request.sort === 'read') return tier + 1;
   return request.verb === 'create' && kind !== 'throttled' ? tier - 1 : tier;

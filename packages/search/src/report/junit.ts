@@ -54,7 +54,8 @@ export function writeJunit(
   const cases = listTestCases(result, { command, options, variables });
   const count = (element: TestCase['element']): number =>
     cases.filter((testCase) => testCase.element === element).length;
-  // Add the file to the class name. GitLab merges cases with the same class and name, even from different files.
+  // Add the path of the report file to the class name. Otherwise, GitLab would merge test cases from different
+  // reports that have the same class and name.
   const file = `(${path.split('/').slice(-2).join('/')})`;
   // Leave the timeout out of the class name. CI services identify a case by its class, so the name must be stable.
   const classOptions = options.filter((option) => !isTimeoutOption(option));

@@ -43,7 +43,8 @@ export function createTestSnippet(
   const format =
     language === vitest && !wording.hasTestLibrary ? formatJavaScript : language?.format;
   const { heading, lines } = (format ?? formatShell)({ ...fault, name });
-  // The snippet counts requests from the moment it runs. If the count matters, the heading says where to put it.
+  // The snippet only counts the requests that are sent after it runs. If the fault targets a repeated request, the
+  // heading tells the user to put the snippet before the first one.
   return {
     heading: count > 1 ? `${heading}, before your tests first send this request` : heading,
     lines,

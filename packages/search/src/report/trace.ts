@@ -75,7 +75,8 @@ export function findFollowUp(run: TestRun): RecordedRequest | undefined {
   if (faulted.failure === 'overtaken') return findCompetingWrite(faulted, run);
   const { arrows = {} } = getProtocolWording(run).describeFault(faulted.failure, faulted) ?? {};
   const isError = faulted.answer === undefined || /^(refused: |[45]\d\d )/.test(faulted.answer);
-  // Only look for a retry if the request failed. Some faults let it succeed, and a repeat is then new work.
+  // Only look for a retry if the request failed. Some faults let the request succeed, and an identical later
+  // request is then not a retry.
   const hasFailed = isError || arrows.request === 'broken' || arrows.response === 'broken';
   return hasFailed ? findRetry(faulted, run) : undefined;
 }
@@ -111,8 +112,8 @@ function mergeRepeats(
 }
 
 /**
- * Selects the rows to show around the faulted request. Rows with the same keys are preferred, then the nearest
- * rows. Routine requests and the test's cleanup are only used to fill the remaining space.
+ * Selects the rows to show around the faulted request. It prefers rows that use the same keys as that request, and
+ * then the nearest rows. Routine requests and the test's cleanup only fill the remaining space.
  */
 function selectNearbyRows(rows: readonly Row[], run: TestRun, size: TraceSize): ReadonlySet<Row> {
   const faulted = findFaultedRequest(run);

@@ -53,7 +53,10 @@ export function getFaultWording({ failure: { kind }, shown: run }: Outcome): Fau
   return wording;
 }
 
-/** Returns the fault's ID, as `--only` accepts it. A late start gets an explanation, since its ID names no request. */
+/**
+ * Returns the fault's ID, as `--only` accepts it. The ID of a `late-start` fault names no request, so an
+ * explanation is appended.
+ */
 export function describeFault(fault: RequestFault): string {
   return formatFaultId(fault) + (fault.kind === 'late-start' ? ' (etcd starts 2 s late)' : '');
 }
@@ -128,8 +131,9 @@ export function describeMiss({ shown: run }: Outcome): string {
 }
 
 /**
- * Describes a request's response and its fault, for a trace. Some recorded values, such as `taken`, are reworded
- * here because they would mislead. The JSON report keeps them for compatibility.
+ * Describes a request's response and its fault, for display in a trace. Some recorded values would mislead a
+ * reader, so they are reworded: for example, `taken` becomes `OK`. The JSON report keeps the recorded values for
+ * compatibility.
  */
 export function describeResponse({ answer, failure }: RecordedRequest, run: TestRun): string {
   const response = answer
@@ -147,8 +151,8 @@ export function explainFinding(finding: Finding): readonly string[] {
   const { shown: run, failure: fault } = outcome;
   const wording = getProtocolWording(run);
   const { proof = [] } = ranking;
-  // The request may be the test's own. Corral can only rule that out if the test uses the direct endpoint, which
-  // bypasses the fault proxy.
+  // The faulted request may come from the test code. Corral can only rule that out if the test sends its own
+  // requests to the direct endpoint, which bypasses the fault proxy.
   const mayBeTestRequest = run.usesDirect === false && fault.name !== '';
   return [
     // Skip the general explanation if the rule has already labeled the relevant requests.
@@ -159,7 +163,10 @@ export function explainFinding(finding: Finding): readonly string[] {
   ].filter((sentence) => sentence !== undefined);
 }
 
-/** Returns advice on how to fix the finding. Returns undefined if the advice is to retry and the application did. */
+/**
+ * Returns advice on how to fix the finding. Returns undefined if the advice would be to retry, but the application
+ * has already retried.
+ */
 export function findAdvice({ outcome, ranking }: Finding): string | undefined {
   if (ranking.advice !== undefined) return ranking.advice;
   const { advice, advisesRetry = false } = getFaultWording(outcome);

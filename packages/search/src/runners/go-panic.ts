@@ -9,7 +9,7 @@ export type Frame = {
 
 export type Panic = {
   readonly message: string;
-  /** Whether the panic is the one with which Go's `testing` package enforces -timeout. */
+  /** Whether Go's `testing` package panicked because the test exceeded -timeout. */
   readonly isTimeout: boolean;
   /** The stack of the goroutine that panicked, or of the test that hung. Innermost first. */
   readonly frames: readonly Frame[];
@@ -39,7 +39,10 @@ export function parsePanics(lines: readonly string[]): Panic[] {
   return traced.length > 0 ? traced : panics;
 }
 
-/** Builds a panic that a test framework recovered from, and reported with this stack trace. */
+/**
+ * Creates a `Panic` from the message and stack trace that a test framework printed after it recovered from the
+ * panic.
+ */
 export function toPanic(message: string, trace: readonly string[]): Panic {
   const allFrames = parseFrames(trace);
   // A deferred function may panic again. The original panic is the outermost one.

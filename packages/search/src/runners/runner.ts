@@ -75,8 +75,8 @@ export type Test = {
    */
   readonly group: string;
   /**
-   * A larger test that contains this one and the tests that it may depend on. Corral runs the
-   * parent instead if this test fails on its own.
+   * A larger test that contains this test, together with the other tests that it may depend on. If this test fails
+   * on its own, Corral runs the parent instead.
    */
   readonly parent?: Test | undefined;
   /**
@@ -93,8 +93,8 @@ export type PreparedRun = {
    */
   read(exit: Exit): TestResult;
   /**
-   * Returns true once the runner has reported its final result and finished all cleanup. Corral
-   * polls this to detect a process that only leftover threads or handles keep alive.
+   * Returns true once the runner has reported its final result and finished all cleanup. Corral polls this to
+   * detect a process that is done, but is kept alive by leftover threads or handles.
    */
   hasFinished?(): boolean;
   /** Set if the running process can report what its test is doing. */

@@ -13,8 +13,8 @@ const testPlaceholder = '{test}';
 const testVariable = 'CORRAL_TEST';
 const shellName = /^(ba|da|a|k|mk|z)?sh$/;
 /**
- * Matches the shell constructs after which a test name cannot be substituted safely. The shell could run the name
- * as code there, or use different quoting rules.
+ * Matches shell constructs such as `eval`, `ssh` and `$(`. A test name cannot be substituted safely after one of
+ * these, because the shell could run the name as code or apply different quoting rules.
  */
 const indirection = /\b(eval|ssh|su|trap)\b|sh(\s+-\S+)*\s+-\w*c|\$[('[]|\(\(|`|<<|(^|\s)#/;
 
@@ -88,7 +88,7 @@ function compileTemplate(command: readonly string[]): (name: string) => readonly
   return (name) => parts.map((part) => part(name));
 }
 
-/** Whether the argument at `index` is the first operand of a shell with `-c`. */
+/** Whether the argument at `index` is a shell script, as in `sh -c SCRIPT`. */
 function isScript(command: readonly string[], index: number): boolean {
   let hasOption = false;
   for (let previous = index - 1; previous >= 0; previous--) {

@@ -18,7 +18,7 @@ export type Arrows = {
   /** How to draw the request's arrow. A delayed request has two: `held` when it is sent, `late` when it arrives. */
   readonly request?: 'whole' | 'broken' | 'held' | 'late';
   readonly response?: 'whole' | 'broken';
-  /** Where to draw a cross: at the side whose process was killed or had not started yet. */
+  /** Where the diagram draws a cross. The cross marks the side whose process was killed or had not started yet. */
   readonly cross?: 'client' | 'store';
 };
 
@@ -46,6 +46,9 @@ export interface ProtocolWording {
   toNamePattern(name: string, run: TestRun): string;
   /** Whether the request is routine. A trace only shows such requests if it has room left. */
   isRoutine?(request: RecordedRequest): boolean;
-  /** Returns the events of a fault that targets no request. The first one is the fault itself. */
+  /**
+   * Returns the trace events for a fault that targets no request, such as `late-start`. The first event is the
+   * fault itself.
+   */
   listFaultEvents(run: TestRun): readonly TraceEvent[];
 }

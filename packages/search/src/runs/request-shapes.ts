@@ -6,9 +6,9 @@ const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 const longIdPattern = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;
 
 /**
- * Learns which parts of keys are the same in all these runs. A single run cannot show what is
- * random, so its UUIDs and other long IDs are assumed to be. This saves most slow tests a second
- * baseline run.
+ * Learns which parts of the keys stay the same between runs, and which are random. With only one run there is
+ * nothing to compare, so UUIDs and other long IDs are assumed to be random. Thanks to this guess, most slow tests
+ * need no second baseline run.
  */
 export function inferVocabulary(
   runs: readonly { readonly seen: readonly RecordedRequest[] }[],
@@ -50,8 +50,9 @@ export function getRequestShape(name: string, testId: string | undefined): strin
 }
 
 /**
- * Returns a text that is equal for requests that most likely come from the same code. A condition is
- * distinctive enough. Without one, the first directory of the key is added.
+ * Returns a text that is equal for requests that most likely come from the same application code. For a conditional
+ * request, the text is the operation with its condition. Other operations are less distinctive, so the first
+ * directory of the key is added.
  */
 export function getCallSite(
   request: Pick<RecordedRequest, 'parts'> | undefined,

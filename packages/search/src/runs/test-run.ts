@@ -54,8 +54,7 @@ export type TestRun = {
   /** The result according to the test runner. */
   readonly result?: TestResult | undefined;
   /**
-   * A passing run of the same test without a fault. Its requests are named by the same rules, so they can be
-   * compared.
+   * A passing run of the same test without a fault. Its request names can be compared with those of this run.
    */
   readonly baseline?: TestRun | undefined;
 };
@@ -103,8 +102,9 @@ export function findRetry(
 }
 
 /**
- * Whether `request` is part of the test's cleanup, and not a retry of `original`. It is if the run sends the same
- * requests as the end of its baseline run from there on, and has not sent `request` more often.
+ * Whether `request` is part of the test's cleanup, and not a retry of `original`. Two conditions must hold. First,
+ * the requests from `request` onward equal the last requests of the baseline run. Second, this run does not send
+ * `request` more often than the baseline run does.
  */
 function isCleanup(
   request: RecordedRequest,
@@ -119,7 +119,8 @@ function isCleanup(
     countOccurrences(requests) <= countOccurrences(baselineRequests) &&
     tail.every(({ name, answer }, i) => {
       const expected = baselineRequests.at(i - tail.length);
-      // If the response differs from the baseline's, this is probably a retry that found its first attempt applied.
+      // If `original` was applied and `request` gets a different response than in the baseline run, `request` is
+      // probably a retry and not cleanup.
       const isUsualResponse = i > 0 || answer === expected?.answer || !original.wrote?.length;
       return name === expected?.name && isUsualResponse;
     })

@@ -9,7 +9,10 @@ import type { TestState } from '../state/test-state.js';
  * for 5 s, and Python's gRPC for 10 s.
  */
 const recoveryAllowanceMs = 20_000;
-/** How much longer than its `quietMs` a pause may last. It is added to the timeout of a paused run. */
+/**
+ * A pause in a test may last this much longer than the requested `quietMs`. This time is added to the timeout of a
+ * paused run.
+ */
 const pauseOverrunMs = 6_000;
 /**
  * The timeout of a run without a fault: `fraction` of the search's time limit, but at least `minMs`. It keeps one

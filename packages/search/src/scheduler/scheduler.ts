@@ -14,12 +14,12 @@ import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-s
 import { minBy, selectFault } from './select-fault.js';
 
 /**
- * How long the search makes only baseline runs (runs without a fault) at its start: `ms`, or `fraction` of the
- * time limit if that is less. These runs show which requests the tests share, and which tests are fastest.
+ * A search starts by running tests only without faults. This phase lasts `ms`, or `fraction` of the time limit if
+ * that is shorter. It shows which requests the tests share, and which tests are fastest.
  */
 const baselineHeadStart = { ms: 10_000, fraction: 1 / 10 };
 /**
- * The time budget for the runs that confirm findings, while some tests have not run yet. Confirmations have
+ * Divides the time between confirming findings and starting tests that have not run yet. Confirmation runs have
  * priority until they have used `fraction` of the time limit. They get priority again during the last
  * `finalFraction` of the time limit.
  */
@@ -92,8 +92,8 @@ function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): b
 }
 
 /**
- * Returns the next run that helps to classify a fault that was already tried. Faults with the same cause as a
- * confirmed finding are skipped. Faults that are unlike all confirmed ones come first.
+ * Returns the next run that helps to classify a fault that was already tried. It skips a fault that has the same
+ * cause as a confirmed finding. It prefers faults that resemble no confirmed finding.
  */
 function selectFollowUp(
   search: SearchState,

@@ -4,9 +4,12 @@ import type { Candidate } from '../state/backlog.js';
 import type { TestState } from '../state/test-state.js';
 
 /**
- * Weights that lower a fault's priority when similar faults have been tried. The search counts the tried faults of
- * the same kind at similar requests, in the same test, and with the same error and operation. Each time a count
- * doubles, its weight is added to the fault's tier.
+ * Weights that lower a fault's priority when similar faults have already been tried. Each weight applies to one
+ * count of tried faults. Each time the count doubles, the weight is added to the fault's tier, and higher tiers are
+ * tried later.
+ * - `triesOfShape`: faults of the same kind at similar requests.
+ * - `triesInTest`: faults in the same test.
+ * - `triesOfOperation`: faults with the same kind of error at the same operation.
  */
 const penalties = { triesOfShape: 1.5, triesInTest: 1, triesOfOperation: 1 };
 

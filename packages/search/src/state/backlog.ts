@@ -8,7 +8,10 @@ import { failedWithoutFault } from './test-history.js';
 import type { TestState } from './test-state.js';
 import type { Trial } from './trials.js';
 
-/** Once a kind of request has propagated an error this many times, its other faults are skipped. */
+/**
+ * Once this many faults on one kind of request have propagated their error to the test, the remaining faults with
+ * the same kind of request and error are skipped.
+ */
 const propagationsMax = 2;
 
 export type Candidate = {
@@ -43,9 +46,10 @@ export function collectBacklog(tests: readonly TestState[], settings: SearchSett
   for (const state of tests) {
     for (const planned of state.pending) {
       const { fault, key, tier } = planned;
-      // A late start affects whichever request comes first.
+      // A `late-start` fault names no request. It affects the first request that the test sends.
       const request = fault.name === '' ? state.plan?.trace[0]?.request : planned.request;
-      // The most promising faults are worth a run in every test, since a bug may show in only one.
+      // A fault on setup or cleanup that the tests share is normally tried in only one test. The most promising
+      // faults (tier 0) are tried in every test, because a bug may show in just one.
       const isWorthRepeating = tier === 0 && !propagatedKeys.has(key);
       if (request === undefined || !sharedRequests.has(request) || isWorthRepeating) {
         specific.push({ state, planned, isShared: false });
@@ -72,8 +76,8 @@ function isPropagated({ outcome, next }: Trial): boolean {
 }
 
 /**
- * Returns the candidates that a search must try to count as complete: the primary faults of each
- * shape in one test, and one fault for each test that has had none.
+ * Returns the faults that a search must try to count as complete. Each shape of primary fault (see
+ * `PlannedFault.shape`) must be tried in one test. In addition, each test must get at least one fault.
  */
 export function selectRequired(
   tests: readonly TestState[],

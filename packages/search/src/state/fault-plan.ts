@@ -73,7 +73,8 @@ export function planFaults(
     name: generalizeName(request.name, test?.id),
   }));
   if (only.length > 0) {
-    // A fault ID omits how long an `overtaken` fault waits for the competing request. Take that from the planned fault.
+    // A fault ID from `--only` does not say how long an `overtaken` fault waits for the competing request. To get
+    // that delay, look up the fault with the same ID in `selection.races`.
     const withDelay = (fault: RequestFault): RequestFault =>
       selection.races.find((race) => formatFaultId(race) === formatFaultId(fault)) ?? fault;
     return { faults: plan(only.map(withDelay), 'primary'), selection, trace };
@@ -88,8 +89,9 @@ export function planFaults(
 }
 
 /**
- * Returns the vocabulary, which decides which parts of keys appear in request names. With `--only`, it prefers one
- * that produces the given names. The search that reported them may have used fewer baseline runs.
+ * Returns the vocabulary, which decides which parts of keys appear in request names. With `--only`, it prefers a
+ * vocabulary that produces the request names given by the user. Those names come from an earlier search, which may
+ * have learned its vocabulary from fewer baseline runs.
  */
 function chooseVocabulary(
   baselines: readonly TestRun[],

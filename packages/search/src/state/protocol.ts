@@ -44,9 +44,9 @@ export type FaultSelection = {
   /** The rules, in order of precedence. A failed run that no rule explains is a finding. */
   readonly rules?: readonly Rule[];
   /**
-   * Returns a key that groups the faults whose errors a client handles with the same code, given similar requests.
-   * Once two faults of a group have merely passed their error on to the test, the rest are skipped. By default, no
-   * faults are skipped.
+   * Returns a key for the kind of error that a fault causes. A client is assumed to handle faults with the same key
+   * on similar requests with the same code. Once two such faults have only propagated their error to the test, the
+   * rest are skipped. By default, no faults are skipped.
    */
   readonly getErrorClass?: (
     fault: RequestFault,

@@ -19,7 +19,10 @@ export type LogEntry = {
 export type RunSpec = {
   /** The test to run. Undefined means the whole command. */
   readonly test: Test | undefined;
-  /** Why the run is made. `fault` is the first run with a planned fault. See `FollowUp` for the later ones. */
+  /**
+   * Why the run is made. `baseline` is a run without a fault, and `fault` is the first run with a planned fault.
+   * `FollowUp` describes the other values.
+   */
   readonly purpose: 'baseline' | 'fault' | FollowUp['purpose'];
   /** The planned fault that this run is for. Undefined for a baseline run. */
   readonly planned?: PlannedFault;
@@ -51,8 +54,9 @@ export type PlannedFault = {
   /** A coarser version of `key`. It is equal for the same kind of fault at similar requests, in any test. */
   readonly shape: string;
   /**
-   * Keys that group faults with the same kind of error (see `FaultSelection.getErrorClass`). `byShape` also
-   * requires similar requests, and `byOperation` only the same operation.
+   * Two keys for finding related faults. Faults have the same `byShape` if they cause the same kind of error at
+   * similar requests. They have the same `byOperation` if they cause the same kind of error at the same operation,
+   * such as `Put`. `FaultSelection.getErrorClass` defines the kinds of error.
    */
   readonly errorClass: { readonly byShape: string; readonly byOperation: string } | undefined;
   readonly context: NamingContext;

@@ -5,7 +5,7 @@ import type { Workload } from './shard.js';
 
 export type SearchSettings = Workload & {
   readonly protocol: Protocol;
-  /** The ID given with `--test`. It may name a subtest, which only a run of its parent reveals. */
+  /** The ID given with `--test`. It may name a subtest, which Corral only discovers by running the parent test. */
   readonly selectedTest: string | undefined;
   /** The faults given with `--only`. If empty, the search selects its own. */
   readonly only: readonly RequestFault[];

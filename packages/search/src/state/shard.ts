@@ -1,4 +1,4 @@
-// Splits a search across machines. Each computes its own part, without talking to the others.
+// Splits a search across machines. Each machine computes its own part, without communicating with the others.
 import { createHash } from 'node:crypto';
 import type { RequestFault } from '@corral/witness';
 import type { Test } from '../runners/runner.js';
@@ -14,7 +14,10 @@ export type Workload = {
   readonly ownsFault?: (test: Test | undefined, fault: RequestFault) => boolean;
 };
 
-/** Splits the tests if there are at least two for each shard, and otherwise the faults. */
+/**
+ * Returns this shard's part of the search. If there are at least two tests per shard, the tests are divided among
+ * the shards. Otherwise, every shard runs all tests, and the faults are divided among the shards.
+ */
 export function selectWorkload(tests: Workload['tests'], shard: Shard | undefined): Workload {
   if (shard === undefined || shard.count === 1) return { tests };
   const isOwned = (index: number): boolean => index % shard.count === shard.index - 1;

@@ -10,7 +10,10 @@ export type GeneralizedTrace = readonly {
   readonly name: string;
 }[];
 
-/** Returns the shared setup and cleanup: the requests at the start and end of a test that nearly all tests send. */
+/**
+ * Returns the requests that belong to shared setup and cleanup. A request counts if nearly all tests send it, and
+ * it is at the start or the end of its test.
+ */
 export function findSharedRequests(
   allTraces: readonly GeneralizedTrace[],
 ): ReadonlySet<RecordedRequest> {
@@ -23,7 +26,8 @@ export function findSharedRequests(
   const threshold = Math.max(sharingTestsMin, sharingFractionMin * traces.length);
   const isSpecific = ({ name }: GeneralizedTrace[number]): boolean =>
     (testCounts.get(name) ?? 0) < threshold;
-  // If most tests send only the common requests, these are what is being tested, so do not treat them as setup.
+  // If most tests send nothing but the common requests, those requests are the subject of the tests. Do not treat
+  // them as setup.
   if (traces.filter((trace) => trace.some(isSpecific)).length < traces.length / 3) return new Set();
   return new Set(
     traces.flatMap((trace) => {

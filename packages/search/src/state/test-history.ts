@@ -14,7 +14,10 @@ export const baselinesForStableNames = 3;
 export type TestHistory = {
   /** The runs without a fault, whether they passed or not. Faults are planned from them. */
   readonly baselines: readonly TestRun[];
-  /** The valid runs with a planned fault, and the further runs that were made to classify those faults. */
+  /**
+   * The runs in which a planned fault was tried, and the follow-up runs that were made to classify those faults.
+   * Invalid runs are left out.
+   */
   readonly faultEntries: RunLog;
   /** Whether the test has failed without a fault while another run was in progress. */
   readonly needsExclusiveRuns: boolean;
@@ -39,8 +42,9 @@ export function readHistory(entries: RunLog): TestHistory {
   const faultEntries: LogEntry[] = [];
   for (const entry of undisturbed.filter(({ spec }) => spec.needsNewServer === needsNewServer)) {
     const { spec, run } = entry;
-    // If the targeted request was never sent, the run had no fault and counts as another baseline run. It may show
-    // that a key is random, which changes the request's name. The fault is then planned again under the new name.
+    // If the test never sent the targeted request, no fault was injected, and the run counts as another baseline
+    // run. That run may reveal that part of a key is random, which changes the name of the targeted request. The
+    // fault is then planned again under the new name.
     const isExtraBaseline =
       spec.purpose === 'fault' &&
       baselines.length < baselinesForStableNames &&

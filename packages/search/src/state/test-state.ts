@@ -1,4 +1,5 @@
-// Derives from one test's history what it needs next: baseline runs, faults, or nothing.
+// Uses the past runs of one test to decide what the test needs next: more runs without a fault, runs with faults,
+// or nothing.
 import type { RequestFault } from '@corral/witness';
 import type { Exclusion } from '../findings/findings.js';
 import type { Test } from '../runners/runner.js';
@@ -21,8 +22,8 @@ import type { Trial } from './trials.js';
  */
 const failingBaselinesMax = 5;
 /**
- * Limits the time for repeating one test without a fault. The runs may take `ms` in total. They may also take no
- * more than `fraction` of the time per test, which is the time limit divided by the number of tests.
+ * Limits the time for repeating one test without a fault. Together, these runs may take at most `ms`, and at most
+ * `fraction` of the test's share of the time. That share is the search's time limit divided by the number of tests.
  */
 const extraBaselineBudget = { ms: 20_000, fraction: 1 / 4 };
 /** A test counts as flaky once this many of its runs have failed before their fault was injected. */
@@ -105,12 +106,14 @@ function needsAnotherBaseline(
   if (passed.length === 0) {
     if (baselines.length < 2) return true;
     if (baselines.length >= failingBaselinesMax || (!isCheap && testCount > 1)) return false;
-    // The test has always failed so far. Only try again if it has concurrent requests, whose order could change that.
+    // The test has failed in every run so far. Only run it again if it sends concurrent requests, because it might
+    // pass when they arrive in a different order.
     return protocol.choose(baselines.slice(-1), inferVocabulary(baselines)).races.length > 0;
   }
   const sendsRequests = passed.some(({ seen }) => seen.length > 0);
   if (baselines.length >= baselinesForStableNames || !sendsRequests) return false;
-  // `--only` and shards always get the extra runs, because they need the same request names on every machine.
+  // Make the extra runs if they are cheap. With `--only` or shards, always make them, because request names must
+  // then be the same on every machine.
   return isCheap || only.length > 0 || ownsFault !== undefined;
 }
 

@@ -14,8 +14,8 @@ import { failedWithoutFault } from './test-history.js';
 import type { TestHistory } from './test-history.js';
 
 /**
- * How often to try a fault in a flaky test until it is injected. Such a test orders its requests differently each
- * time, so a later run may send the targeted request.
+ * How many runs of a flaky test Corral makes to get a fault injected. A flaky test orders its requests differently
+ * each time, so the targeted request may be missing in one run and appear in the next.
  */
 const flakyTestAttemptsMax = 3;
 /**
@@ -74,8 +74,8 @@ export function collectTrials(
     };
     const tallies = { all: tally, controls: countFailures(selectRuns(entries, 'control')) };
     const classifyTrial = (): Assessment => classify(planned.fault, evidence, rules, tallies);
-    // The cache ignores runs with other faults, because they normally do not affect this result. The exception is
-    // a rule that has requested such a run (a `probe`). In that case, classify again in case the run now exists.
+    // The cached result does not depend on runs with other faults, because they normally do not affect it. However,
+    // a rule can request such a run (a `probe`). If it has, bypass the cache, because the run may exist by now.
     const inputs = [settings, ...entries, ...baselines, ...controls];
     const cached = cachedAssessment(first, inputs, classifyTrial);
     const { outcome, next } = cached.next?.purpose === 'probe' ? classifyTrial() : cached;

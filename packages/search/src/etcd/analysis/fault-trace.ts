@@ -1,4 +1,5 @@
-// A run's trace, seen from its fault. All times are in milliseconds since the start of the run.
+// Describes the requests of a run in relation to the injected fault. All times are in milliseconds since the start
+// of the run.
 import { haveCommonKeys, outageMs } from '@corral/witness';
 import type { EtcdRequestRecord, KeyRange, RequestFaultKind } from '@corral/witness';
 import { getCallSite } from '../../runs/request-shapes.js';
@@ -37,7 +38,7 @@ export type FaultTrace = {
   readonly kind: RequestFaultKind<'etcd'>;
   readonly effect: FaultEffect;
   readonly requests: readonly EtcdRequestRecord[];
-  /** The requests of a baseline run, named in the same way. */
+  /** The requests of a run without a fault. Their names can be compared with those in `requests`. */
   readonly baseline: readonly EtcdRequestRecord[];
   /** The first request that the fault was injected into. Undefined for `late-start`. */
   readonly faulted: EtcdRequestRecord | undefined;
@@ -46,7 +47,10 @@ export type FaultTrace = {
   readonly faultStartAt: number;
   /** When etcd was fully available again. */
   readonly faultEndAt: number;
-  /** When the test failed, or else when its body ended, as far as the runner tells. */
+  /**
+   * The time at which the test failed. If the runner reports no such time, this is the start of the test's cleanup.
+   * If that is unknown too, it is the end of the run.
+   */
   readonly testEndAt: number;
 };
 
@@ -71,18 +75,21 @@ export function readTrace(run: TestRun): FaultTrace {
   };
 }
 
-/** Returns a key for the code that has to handle the fault. Findings with one key are reported together. */
+/**
+ * Returns a string that identifies the application code that has to handle the fault. Findings with the same string
+ * are reported together.
+ */
 export function identifyHandler({ run, effect, faulted }: FaultTrace, request = faulted): string {
   return `${effect === 'outage' ? 'error' : effect} at ${getCallSite(request, run.test)}`;
 }
 
-/** Undefined if the runner does not report when a test's cleanup starts. */
+/** Returns the time at which the test's cleanup started, or undefined if the runner does not report it. */
 export function findCleanupTime({ result, from }: TestRun): number | undefined {
   const cleanup = result?.phases?.find(({ phase }) => phase === 'clean-up');
   return cleanup && cleanup.at - from;
 }
 
-/** Returns the baseline's request with the same name and count. */
+/** Finds the same request in the baseline run. It must have the same name and the same occurrence number (`count`). */
 export function findInBaseline(
   { baseline }: FaultTrace,
   { name, count }: EtcdRequestRecord,
@@ -141,7 +148,10 @@ export function countNamed(
   return requests.filter((request) => request.name === name).length;
 }
 
-/** Whether the baseline sends the same requests from `request` up to `repeat`, so that it is no retry. */
+/**
+ * Whether `repeat` is a normal step of the test, and not a retry of `request`. It is a normal step if the baseline
+ * run sends the same sequence of requests from `request` to `repeat`.
+ */
 function isNextStep(
   trace: FaultTrace,
   request: EtcdRequestRecord,
@@ -162,7 +172,10 @@ function isNextStep(
   return listSteps(trace.requests) === listSteps(trace.baseline);
 }
 
-/** A v2 request is recorded with a single key, even if it applies to the whole directory. */
+/**
+ * Whether the request applies to `key`. For etcd's v2 API, keys below the request's key also match, because a
+ * request for a directory is recorded with only the directory's key.
+ */
 export function coversKey({ keys = [], isV2 }: EtcdRequestRecord, key: KeyRange): boolean {
   return (
     haveCommonKeys(keys, [key]) ||

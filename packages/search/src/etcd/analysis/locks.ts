@@ -11,13 +11,19 @@ export function getAcquiredKey(request: EtcdRequestRecord): KeyWrite | undefined
   return isConditional && others.length === 0 && write?.isDelete === false ? write : undefined;
 }
 
-/** Tells a lock from an ordinary record that is created conditionally: by its lease, or by its name. */
+/**
+ * Whether the request seems to acquire a lock. It must create a key conditionally. Ordinary records are created
+ * that way too, so the key must also have a lease or a name such as `lock`.
+ */
 export function looksLikeLock(request: EtcdRequestRecord): boolean {
   const write = getAcquiredKey(request);
   return write !== undefined && (write.lease !== undefined || lockKeyPattern.test(write.keys.from));
 }
 
-/** Unlike `looksLikeLock`, this also rejects a record with a TTL, whose lease nobody renews. */
+/**
+ * Whether the request acquires a lock that has a lease. A lease alone is not enough, because an ordinary record
+ * with a TTL has one too. The lease must be renewed, or the key's name must suggest a lock.
+ */
 export function isLeasedLock(
   requests: readonly EtcdRequestRecord[],
   request: EtcdRequestRecord,
@@ -28,7 +34,7 @@ export function isLeasedLock(
   return isRenewed || isOwnedByLease(request) || lockKeyPattern.test(keys.from);
 }
 
-/** Whether the key is named after the client's lease, as in etcd's lock recipe. No other client uses it. */
+/** Whether the key's name contains the client's lease ID, as in etcd's lock recipe. No other client uses such a key. */
 export function isOwnedByLease({ name }: EtcdRequestRecord): boolean {
   return name.includes('{lease}') || /^(Lock|Campaign) /.test(name);
 }
@@ -48,7 +54,10 @@ export function findRelease(
     .find((request) => removesKey(request, write));
 }
 
-/** Whether a request, successful or not, targets exactly this key or its lease for deletion. */
+/**
+ * Whether the request tries to delete exactly the key in `write`, or to revoke its lease. The request need not
+ * succeed.
+ */
 export function removesKey(
   { name, sort, keys = [], lease }: EtcdRequestRecord,
   write: KeyWrite,

@@ -1,12 +1,18 @@
-// Decides whether an application that has not recovered from a fault would do so, given time.
+// Decides whether an application that has not recovered from a fault would recover if it had more time.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Diagnosis, Evidence, FollowUp } from '../../classifier/rule.js';
 import { findCleanupTime, findInBaseline, isReadOrWrite, readTrace } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';
 
-/** An application that has not recovered after this long never will. npm's `etcd3` backs off for 5 s. */
+/**
+ * Corral assumes that an application never recovers if it has not done so after this time. The value allows for
+ * npm's `etcd3` client, which backs off for 5 s.
+ */
 export const recoveryMs = 5_500;
-/** How long a repetition holds the test back. The extra second allows for different timing. */
+/**
+ * How long a repeated run delays the test, to let the application recover. The extra second allows for timing
+ * differences between runs.
+ */
 const holdMs = recoveryMs + 1_000;
 /** A watch or lease that ends this close to the end of the run was still in use when the process exited. */
 const exitMs = 300;
@@ -15,13 +21,19 @@ export type RecoveryCheck = {
   readonly hasRecovered: (trace: FaultTrace) => boolean;
   /** When the application could have started to recover in the first run. */
   readonly possibleAt: number;
-  /** When the baseline run stops the part of the application that has to recover. Default: never. */
+  /**
+   * The time at which the baseline run shuts down the component that has to recover, such as a watch. By default,
+   * the component is never shut down.
+   */
   readonly stoppedInBaselineAt?: number | undefined;
 };
 
 export type Recovery =
   | { readonly status: 'never' | 'late' }
-  /** `next` is undefined if the test cannot be held long enough. */
+  /**
+   * `next` requests a run that delays the test to allow more time. It is undefined if the test cannot be delayed
+   * long enough.
+   */
   | { readonly status: 'unknown'; readonly next?: FollowUp };
 
 export const slowRecovery: Diagnosis = {
@@ -51,7 +63,8 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
       status: hasHadTime(held, findCleanupTime(heldRun) ?? heldRun.lengthMs) ? 'never' : 'unknown',
     };
   }
-  // Hold the test by delaying its next request. A request belongs to the test if the baseline sends it too.
+  // Give the application more time by delaying the test's next request. A request is assumed to come from the test
+  // if the baseline run sends it too.
   const next = trace.later.find(
     (request) => isReadOrWrite(request) && request.at > possibleAt && request.at < trace.testEndAt,
   );
@@ -67,7 +80,11 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
   return { status: 'unknown', next: { purpose: 'repetition', hold, isUrgent: true } };
 }
 
-/** Whether a runner plug-in or the direct endpoint can hold the test while the application still runs. */
+/**
+ * Whether Corral can delay the end of the test while the application is still running. A runner plug-in can delay
+ * the test's cleanup. Corral can also delay the requests that the test sends to the direct endpoint, which bypasses
+ * the fault proxy.
+ */
 function canHoldAtEnd({ run }: FaultTrace, stoppedAt: number): boolean {
   if (run.baseline === undefined) return false;
   const directHoldAt = run.usesDirect === true ? run.baseline.lengthMs - exitMs : undefined;

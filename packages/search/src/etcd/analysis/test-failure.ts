@@ -1,4 +1,4 @@
-// Tells whether a test failed with the fault's error, or on a result that it checked.
+// Decides why a test failed: because it received the injected error, or because it checked a result that was wrong.
 import { basename } from 'node:path';
 import { injectedMark } from '@corral/witness';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
@@ -8,10 +8,13 @@ import type { TestRun } from '../../runs/test-run.js';
 import { findAbandonedRequest, getServerError, hasSucceeded } from './fault-trace.js';
 import type { FaultEffect, FaultTrace } from './fault-trace.js';
 
-/** How clients report a closed connection. It carries no message from etcd, so the wording varies. */
+/**
+ * The messages with which clients report a closed connection. Each client has its own wording, because etcd sends
+ * no error message in this case.
+ */
 const connectionErrors = [
   injectedMark,
-  // Matches the gRPC status, but not every use of the word.
+  // Matches the gRPC status `Unavailable`, but not other uses of the word "unavailable".
   '(14|code =|statuscode\\.|status:|:|service) ?unavailable\\b|^unavailable:|grpcunavailable',
   'econnre(set|fused)',
   'epipe|broken pipe',
@@ -34,7 +37,10 @@ const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
   'lease-loss': matchAny(leaseErrors),
   interleaving: undefined,
 };
-/** Matches the log of Go's etcd client, which prints every failed request by itself. */
+/**
+ * Matches a log line from Go's etcd client. That client logs every failed request, even if the application does
+ * not.
+ */
 const clientLogPattern = /"logger":"etcd-client"|retry_interceptor\.go/;
 /** Matches the output of Go's `t.Log`. */
 const testLogPattern = /^\s+\S+\.go:\d+: /;
@@ -45,9 +51,12 @@ const shownErrorPattern =
 /** Matches an HTTP server error. A bare 500 could be any number, so the message must suggest a status. */
 const httpErrorPattern = /^(?=.*\b50[0234]\b).*(http|status|server error|\b20[0-4]\b)/is;
 const timeoutPattern = /timed? ?out|deadline.?exceeded/i;
-/** A client that passes on the error of a fault does so within this time after the fault has ended. */
+/** If a client propagates an injected error, it is expected to do so within this time after the end of the fault. */
 const propagationMs = 1_000;
-/** If no runner reports why a command failed, Corral looks for the error in this last part of its output. */
+/**
+ * If no runner reports why a command failed, Corral looks for the error in the command's output. It only considers
+ * the lines that were printed within this time before the last line.
+ */
 const finalOutputMs = 1_000;
 
 /** Whether the test failed because the fault's error reached it, perhaps wrapped in another type. */
@@ -86,7 +95,10 @@ export function isErrorLoggedByApplication(trace: FaultTrace): boolean {
   return findLoggedErrors(trace).some((line) => !testLogPattern.test(line));
 }
 
-/** Whether the test failed because of a returned value: in an assertion, or in the test's own code. */
+/**
+ * Whether the test failed because a call returned a wrong value. Either an assertion failed, or the test's own code
+ * raised an error.
+ */
 export function hasFailedOnResult(run: TestRun): boolean {
   const failure = run.result?.failure;
   if (failure === undefined) return !run.isHung && run.code !== 0;
@@ -121,14 +133,17 @@ function mentionsFault({ run, effect, faulted, later }: FaultTrace, line: string
   return isMatch && baselineLines.every((other) => maskIds(other) !== maskIds(line));
 }
 
-/** Whether the test went on waiting after the fault, with no request left that could time out. */
+/** Whether the test kept waiting after the fault had ended, although no request was left that could time out. */
 function hasWaitedAfterFault(trace: FaultTrace): boolean {
   const { effect, faultEndAt, testEndAt } = trace;
   const isOver = effect === 'closed-stream' || (effect === 'outage' && !hasUnhandledError(trace));
   return isOver && testEndAt - faultEndAt > propagationMs;
 }
 
-/** Returns the error that a command ended with. A hung run has none, whatever it logged last. */
+/**
+ * Returns the error message that a command printed just before it exited. Returns no lines for a hung run, which
+ * did not exit with an error.
+ */
 function getFinalError(run: TestRun): readonly string[] {
   if (run.isHung) return [];
   const lastAt = run.output.at(-1)?.at ?? 0;
@@ -138,7 +153,10 @@ function getFinalError(run: TestRun): readonly string[] {
   return summarizeFailure(run).message.filter((line) => finalText.includes(line.trim()));
 }
 
-/** Whether the client was left with an error that it could have passed on. */
+/**
+ * Whether the client received an error that it did not recover from, and could therefore have propagated to the
+ * test.
+ */
 function hasUnhandledError(trace: FaultTrace): boolean {
   const { effect, faulted, later } = trace;
   if (effect === 'error') return findAbandonedRequest(trace) !== undefined;

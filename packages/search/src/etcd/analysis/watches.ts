@@ -1,4 +1,4 @@
-// Follows a watch that a fault has closed: its replacement, and the changes that it missed.
+// Analyzes a watch that a fault has closed. Finds the watch that replaced it, and the changes that it missed.
 import { singleKeyRange } from '@corral/witness';
 import type { EtcdRequestRecord, KeyRange } from '@corral/witness';
 import { coversKey, findInBaseline } from './fault-trace.js';
@@ -7,14 +7,20 @@ import type { FaultTrace } from './fault-trace.js';
 export type ClosedWatch = {
   readonly watch: EtcdRequestRecord;
   readonly closedAt: number;
-  /** The first watch on the same keys that the server confirmed afterwards, and did not cancel. */
+  /**
+   * The new watch that the client opened on the same keys. This is the first one that the server confirmed and did
+   * not cancel.
+   */
   readonly replacement: EtcdRequestRecord | undefined;
 };
 
 export type Change = {
   readonly key: KeyRange;
   readonly revision: number;
-  /** The write, or the event that the fault dropped. Undefined if only the store shows the change. */
+  /**
+   * The write that made the change, or the watch event that the fault dropped. Undefined if the change is only
+   * visible in the final contents of etcd.
+   */
   readonly request?: EtcdRequestRecord;
 };
 
@@ -33,7 +39,10 @@ export function findClosedWatches({ requests, faultStartAt }: FaultTrace): reado
   });
 }
 
-/** Returns the changes that a closed watch never delivered, if its baseline delivered more. */
+/**
+ * Returns the changes that the client missed because the watch was closed. Returns none if the client received at
+ * least as many events as in the baseline run.
+ */
 export function findUndeliveredChanges(
   trace: FaultTrace,
   { watch }: ClosedWatch,
@@ -66,7 +75,10 @@ export function findUndeliveredChanges(
   return [...dropped, ...written].filter((change) => !isDeliveredLater(change));
 }
 
-/** When the baseline run stops watching. A v2 client sends a new request after each event. */
+/**
+ * Returns the time at which the baseline run stops watching these keys. A v2 client sends a new watch request after
+ * each event, so its last request counts.
+ */
 export function findBaselineWatchEnd(trace: FaultTrace, watch: EtcdRequestRecord): number {
   const lastPoll = trace.baseline.findLast(({ name }) => name === watch.name);
   const last = watch.isV2 === true ? lastPoll : (findInBaseline(trace, watch) ?? lastPoll);

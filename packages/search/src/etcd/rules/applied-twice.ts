@@ -40,7 +40,10 @@ export const appliedTwice: Rule = {
   },
 };
 
-/** An idempotent retry leaves the same data, but a test that counts events or versions notices it. */
+/**
+ * Matches if the application safely retried an idempotent write, but the test noticed the second write. For
+ * example, the test may count events or key versions.
+ */
 export const repeatedWrite: Rule = {
   name: 'fault-effect',
   check({ run }) {
@@ -80,7 +83,10 @@ function isIdempotent(first: EtcdRequestRecord, retry: EtcdRequestRecord): boole
   return describe(first) === describe(retry);
 }
 
-/** A value that differs among the baselines, such as a timestamp, proves nothing. */
+/**
+ * Whether the key's value differs from its value in the baseline runs. Returns false if the value also varies
+ * between baseline runs, as a timestamp does.
+ */
 function hasOtherValue(key: string, store: Store, usualStores: readonly Store[]): boolean {
   const getDigest = (keys: Store): string | undefined =>
     keys.find((other) => other.key === key)?.digest;

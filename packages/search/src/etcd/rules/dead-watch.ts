@@ -10,7 +10,10 @@ import {
   findUndeliveredChanges,
 } from '../analysis/watches.js';
 
-/** If the baseline closes a watch this soon after an event, the client only wanted that one event. */
+/**
+ * If the baseline run closes a watch within this time after an event, the client is assumed to want only that one
+ * event.
+ */
 const oneShotMs = 500;
 
 export const deadWatch: Rule = {
@@ -60,7 +63,7 @@ function isOneShot(trace: FaultTrace, stoppedInBaselineAt: number): boolean {
   return stoppedInBaselineAt - (inBaseline?.at ?? 0) < oneShotMs;
 }
 
-/** Whether the baseline closes the watch right after this event, long before its test ends. */
+/** Whether the baseline run closes the watch right after the faulted event, and long before the test ends. */
 function isClosedEarly(trace: FaultTrace, stoppedInBaselineAt: number): boolean {
   const { baseline } = trace.run;
   const baselineEndAt =

@@ -1,4 +1,4 @@
-// Failures that a correct application causes too.
+// Rules for test failures that a fault can cause even in a correct application.
 import type { Rule } from '../../classifier/rule.js';
 import { readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
@@ -16,7 +16,10 @@ export const injectedError: Rule = {
       : undefined,
 };
 
-/** The test did not wait for the recovery. `wrong-result` has already taken the tests that waited. */
+/**
+ * Matches a test that failed without waiting for the application to recover. Tests that did wait never get here,
+ * because the earlier rule `wrong-result` matches them.
+ */
 export const shortWait: Rule = {
   name: 'slow-recovery',
   check({ run }) {
@@ -53,7 +56,10 @@ export const expiredKeys: Rule = {
       : undefined,
 };
 
-/** Waiting longer would not help a test that has already received more events than its baseline. */
+/**
+ * Whether the test has received more watch events than in its baseline run. If so, waiting longer would not have
+ * helped it.
+ */
 function hasReceivedExtraEvents({ requests, baseline, testEndAt }: FaultTrace): boolean {
   const received = requests.filter(({ answer, at }) => answer === 'delivered' && at <= testEndAt);
   return received.length > baseline.filter(({ answer }) => answer === 'delivered').length;

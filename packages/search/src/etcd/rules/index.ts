@@ -27,7 +27,8 @@ const unexplained: Rule = {
 };
 
 export const etcdRules: readonly Rule[] = [
-  // These come before `injectedError`, because they are bugs even if the test received the error.
+  // These rules come before `injectedError`, because what they detect is a bug even if the test received the
+  // injected error.
   ownWrite,
   writeWithoutLease,
   leakedLock,
@@ -44,7 +45,7 @@ export const etcdRules: readonly Rule[] = [
   hung,
   repeatedWrite,
   wrongResult,
-  // Failures without proof of harm.
+  // These rules match failed tests in which nothing proves a bug.
   reportedConflict,
   expiredKeys,
   shortWait,

@@ -1,4 +1,5 @@
-// One call acquired a lock, failed at a later request, and did not try to release the lock.
+// Detects a leaked lock: an application call acquired a lock, failed at a later request, and did not try to release
+// the lock.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
@@ -19,7 +20,8 @@ export const leakedLock: Rule = {
   name: 'leaked-lock',
   check({ run, findProbe }) {
     const trace = readTrace(run);
-    // During an outage, an attempt to release the lock would not reach the proxy.
+    // Ignore outages. During an outage, an attempt to release the lock would not reach the proxy, so Corral could
+    // not see it.
     const failed = trace.effect === 'error' ? findAbandonedRequest(trace) : undefined;
     const acquisition = trace.requests
       .slice(0, failed === undefined ? 0 : trace.requests.indexOf(failed))
@@ -36,8 +38,9 @@ export const leakedLock: Rule = {
       return isStored === true ? { ...details, category: 'to-review' } : undefined;
     }
 
-    // The lock may belong to the test, which was aborted before it could release it. To tell, fail
-    // the acquisition instead. If the test then fails on the same line, one call sent both requests.
+    // The test itself may have acquired the lock, and been aborted before it could release it. To find out, request
+    // a run in which the acquisition fails instead. If the test fails on the same line in that run, a single
+    // application call sent both requests.
     if (summarizeFailure(run).line === undefined) return { ...details, category: 'to-review' };
     const fault = { name: acquisition.name, count: acquisition.count, kind: 'refused' } as const;
     const probe = findProbe(fault);
@@ -64,7 +67,10 @@ function isUnreleasedLock(trace: FaultTrace, request: EtcdRequestRecord): boolea
   return release === undefined || (run.code !== 0 && isCleanup(trace, release));
 }
 
-/** A request after the test has failed is either a late release, or the cleanup that the baseline has too. */
+/**
+ * Whether `release` is just the test's cleanup, and not a late release by the application. It counts as cleanup if
+ * it comes after the test has failed, and the baseline run's cleanup sends the same request at least as often.
+ */
 function isCleanup(
   { run, requests, baseline, testEndAt }: FaultTrace,
   release: EtcdRequestRecord,

@@ -23,7 +23,8 @@ export const writeWithoutLease: Rule = {
   check({ run }) {
     const trace = readTrace(run);
     const write = trace.requests.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
-    // Losing an ordinary key with a TTL does not forbid further writes.
+    // Check that the lost lease belonged to a lock. An application may keep writing after an ordinary key with a
+    // TTL has expired.
     const lock = trace.requests.find(
       (request) => isLeasedLock(trace.requests, request) && wasHeldAtFault(trace, request),
     );
@@ -40,7 +41,7 @@ export const writeWithoutLease: Rule = {
   },
 };
 
-/** The application did not report that etcd had rejected a write because of the lease. */
+/** etcd rejected a write because its lease no longer existed, and the application did not report the error. */
 export const ignoredLeaseError: Rule = {
   name: 'lost-lease',
   check({ run }) {
@@ -50,7 +51,7 @@ export const ignoredLeaseError: Rule = {
         request.sort === 'write' &&
         !request.name.startsWith('Lease') &&
         /lease not found/.test(getServerError(request) ?? '') &&
-        // Some tests provoke this error on purpose.
+        // Ignore an error that the baseline run gets too, because some tests provoke it on purpose.
         findInBaseline(trace, request)?.answer !== request.answer &&
         findSuccessfulRetry(trace, request) === undefined,
     );

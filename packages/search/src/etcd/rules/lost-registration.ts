@@ -39,8 +39,8 @@ export const lostRegistration: Rule = {
     } as const;
     if (!isLost(trace, put)) return undecided;
 
-    // Fail a renewal to learn who renews the lease. If that error reaches the test, then the test
-    // itself does, and the application has nothing to recover.
+    // Find out who renews the lease, by requesting a run in which a renewal fails. If that error reaches the test,
+    // the test renews the lease itself. The application is then not responsible for restoring the key.
     const fault = { name: renewal.name, count: renewal.count, kind: 'renewal-lost' } as const;
     const probe = trace.kind === 'renewal-lost' ? run : findProbe(fault);
     if (probe === undefined)
@@ -60,7 +60,10 @@ export const lostRegistration: Rule = {
   },
 };
 
-/** Only an unconditional put is a registration. A conditional one is a lock, which may be given up. */
+/**
+ * Whether the request registers a key with a lease before the fault. Only an unconditional put counts. A
+ * conditional put acquires a lock, and the application is allowed to give up a lock.
+ */
 function isRegistration(
   { faultStartAt }: FaultTrace,
   { at, name, writes = [] }: EtcdRequestRecord,
@@ -86,10 +89,13 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
   const removedAt = findRemoval(requests, put)?.at ?? Infinity;
   if (isWrittenAgain(trace, put) || effect === 'interleaving') return false;
   if (notice !== undefined) return removedAt > notice.at;
-  // After an injected expiry, the application cannot know before its next renewal.
+  // etcd has not told the application that the lease expired, so check whether the key is missing at the end. This
+  // does not apply to an injected expiry (`lease-loss`), which the application cannot notice before its next
+  // renewal.
   const isMissing = run.store?.every(({ key }) => key !== put.writes?.[0]?.keys.from) === true;
   const isRemoved = removedAt <= trace.testEndAt || (run.code === 0 && removedAt < Infinity);
-  // Many tests end by deleting all keys, so only a lease that is no longer renewed explains the loss.
+  // A missing key is not enough, because many tests delete all keys at their end. The application must also have
+  // stopped renewing the lease.
   const isRenewed = findRenewals(trace.later, put).some(hasSucceeded);
   return (
     effect !== 'lease-loss' &&
@@ -100,7 +106,10 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
   );
 }
 
-/** Whether the test passed before the renewal that would have told the application about the expiry. */
+/**
+ * Whether the test passed and ended before the application could notice that its lease had expired. The application
+ * would only have noticed at its next renewal.
+ */
 function isLostUnnoticed(trace: FaultTrace, put: EtcdRequestRecord): boolean {
   const { run, requests, effect, faultStartAt } = trace;
   const wasRegistered = (findRemoval(requests, put)?.at ?? Infinity) > faultStartAt;

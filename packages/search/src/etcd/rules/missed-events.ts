@@ -1,4 +1,5 @@
-// A watch was reopened, but not from where it had stopped, and no read made up for the gap.
+// Detects missed watch events: the application reopened a watch at a later revision than where it had stopped, and
+// did not read the keys to catch up.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
@@ -8,7 +9,7 @@ import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import { findClosedWatches, findUndeliveredChanges } from '../analysis/watches.js';
 import type { Change, ClosedWatch } from '../analysis/watches.js';
 
-/** An application may read the current state just after it has reopened its watch. */
+/** How long an application may take to read the current state after it has reopened its watch. */
 const catchUpMs = 500;
 
 type Gap = {
@@ -60,7 +61,10 @@ function findGaps(trace: FaultTrace): readonly Gap[] {
   });
 }
 
-/** Only reads that the baseline lacks count, because the others may be the test's. */
+/**
+ * Whether the application read the watched keys after it reopened the watch. Reads that also occur in the baseline
+ * run are ignored, because they may come from the test.
+ */
 function hasReadAfterReopening(trace: FaultTrace): boolean {
   return findClosedWatches(trace).some(({ replacement }) =>
     trace.later.some(
@@ -81,7 +85,8 @@ function isSkipped(
 ): boolean {
   if (replacement === undefined) return false;
   const resumedAt = replacement.startRevision ?? (replacement.revision ?? Infinity) + 1;
-  // A failed test may have read the key itself, so then only a read that the baseline lacks counts.
+  // Check whether the application caught up by reading the key. If the test failed, ignore reads that also occur in
+  // the baseline run, because they may come from the test.
   const isRead = trace.later.some(
     (request) =>
       (trace.run.code === 0 || findInBaseline(trace, request) === undefined) &&

@@ -1,4 +1,5 @@
-// The client's member stayed down, and the client tried none of the other endpoints.
+// Detects a missing failover: the etcd member that the client was connected to stayed down, and the client tried
+// none of the other endpoints.
 import type { Rule } from '../../classifier/rule.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
@@ -14,8 +15,9 @@ export const noFailover: Rule = {
     const { kind, faulted } = trace;
     if (run.code === 0 || kind !== 'leader-killed' || !faulted || !isCutOff(trace))
       return undefined;
-    // Connections to a dead member leave no trace. But an application that retries through a restart
-    // of all members must have kept retrying here. One that does not has simply returned the error.
+    // The trace does not record attempts to connect to a dead member, so it cannot show whether the application
+    // kept retrying. To find out, request a run in which all members restart. If the application retries in that
+    // run, it must have retried in this one too. Otherwise, it has simply returned the error.
     const fault = { name: faulted.name, count: faulted.count, kind: 'unavailable' } as const;
     const probe = findProbe(fault);
     if (probe === undefined) {
@@ -34,7 +36,7 @@ export const noFailover: Rule = {
   },
 };
 
-/** Whether the client's own member is the one that died, and nothing has reached another since. */
+/** Whether the client was connected to the member that died, and has not reached any other member since. */
 function isCutOff({ run, faulted, later, faultStartAt, testEndAt }: FaultTrace): boolean {
   const wasRefused = getOutputLines(run).some((line) =>
     /ECONNREFUSED|connection refused/i.test(line),

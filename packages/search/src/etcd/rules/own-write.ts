@@ -1,4 +1,5 @@
-// A retry ran into the write of its own first attempt, and the application took that for a conflict.
+// Detects a false conflict: the application retried a write that had already been applied, and mistook its own
+// first write for that of another client.
 import { conditionUnmet } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { findRetry } from '../../runs/test-run.js';
@@ -16,7 +17,8 @@ export const ownWrite: Rule = {
     const retry = later.findLast(({ failure }) => failure !== undefined) ?? findRetry(faulted, run);
     const isKeyGone = /^no (such key|keys deleted)$/.test(retry?.answer ?? '');
     if (retry === undefined || (retry.answer !== conditionUnmet && !isKeyGone)) return undefined;
-    // A test that goes on after the error may itself repeat the write, to provoke a conflict.
+    // If the injected error reached the test, the second write may not be a retry. The test may have repeated the
+    // write itself, to provoke a conflict.
     if (findSuccessfulRetry(trace, faulted) === undefined && isErrorPropagated(trace))
       return undefined;
     return {

@@ -25,7 +25,8 @@ export const crashed: Rule = {
       failure?.origin === 'application' && programmingErrorPattern.test(failure.message);
     if (!isProgrammingError && (!hasCrashed(run) || isErrorPropagated(readTrace(run))))
       return undefined;
-    // A Go test that ignores an error may go on to call a method on nil, which panics in the application.
+    // The test may be to blame for a nil pointer panic. If a Go test ignores an error, it may then call a method on
+    // nil, and the panic occurs in application code.
     const mayBeCausedByTest =
       failure?.mayIgnoreErrors === true && /nil pointer/.test(failure.message);
     return {
@@ -48,7 +49,8 @@ export const hung: Rule = {
       const message = 'The test hung, perhaps only because it waits for a key that has expired.';
       return { category: 'to-review', message, cause };
     }
-    // The test may be waiting for one of its own threads, which has ended with the error.
+    // If the injected error was logged, the hang may be the test's fault. The test may be waiting for one of its
+    // own threads, which that error has ended.
     return findAbandonedRequest(trace) !== undefined && isErrorLogged(trace)
       ? {
           category: 'to-review',

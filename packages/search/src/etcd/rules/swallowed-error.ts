@@ -1,4 +1,5 @@
-// A request failed and was not retried, yet the call returned normally, with a wrong result.
+// Detects a swallowed error: a request failed and was not retried, but the application returned a wrong result
+// instead of an error.
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
@@ -10,7 +11,10 @@ import {
   isReportedAsMissing,
 } from '../analysis/test-failure.js';
 
-/** If a test fails within this time after the request, the call has returned, and no retry will follow. */
+/**
+ * If the test fails within this time after the failed request, Corral assumes that the application call has
+ * returned and will not retry.
+ */
 const synchronousMs = 100;
 
 export const swallowedError: Rule = {
@@ -42,7 +46,8 @@ export const swallowedError: Rule = {
       });
       if (recovery.status === 'late') return slowRecovery;
       if (recovery.status === 'unknown') {
-        // During an outage, retries do not reach the proxy.
+        // The trace of an outage cannot show that the application did not retry, because retries do not reach the
+        // proxy during an outage.
         if (recovery.next === undefined && trace.effect === 'outage') return undefined;
         const message = 'A request failed, and the test failed on its result before any retry.';
         return { ...details, category: 'undecided', message, next: recovery.next };

@@ -39,7 +39,8 @@ export const wrongResult: Rule = {
     const isDelayed = faulted && retry && retry.at - faulted.at >= noticeableDelayMs;
     if (!isDelayed || trace.effect !== 'error') return { ...details, category: 'finding' };
 
-    // `no-leader` only delays the request. If that fails the same check, the test depends on timing.
+    // Check whether the delay of the retry is enough to fail the test. Request a run with the `no-leader` fault,
+    // which only delays the request. If the same check fails in that run, the test depends on timing.
     const fault = { name: faulted.name, count: faulted.count, kind: 'no-leader' } as const;
     const probe = findProbe(fault);
     if (probe === undefined) {
@@ -55,7 +56,8 @@ export const wrongResult: Rule = {
 
 function hadTimeToSpare(trace: FaultTrace): boolean {
   const { run, effect, faulted, later, faultStartAt, faultEndAt, testEndAt } = trace;
-  // A grant whose response was lost leaves an unused lease behind, which a test may count.
+  // Do not blame the application if the response to a `LeaseGrant` was lost. That leaves an unused lease behind,
+  // which can fail a test that counts leases.
   if (
     findAbandonedRequest(trace) !== undefined ||
     (faulted?.failure === 'answer-lost' && faulted.name === 'LeaseGrant')
@@ -64,7 +66,8 @@ function hadTimeToSpare(trace: FaultTrace): boolean {
   if (effect === 'error')
     return ((faulted && findSuccessfulRetry(trace, faulted))?.at ?? Infinity) < testEndAt;
   const extraMs = run.lengthMs - (run.baseline?.lengthMs ?? 0) - (faultEndAt - faultStartAt);
-  // A test that only notices that leased keys are gone fails without waiting for anything.
+  // After a lost lease, require that the test waited for a recovery. A test that fails at once has only noticed
+  // that the leased keys are gone.
   const isLeaseLost =
     effect === 'lease-loss' || later.some(({ answer }) => answer === 'lease is gone');
   if (isLeaseLost) return extraMs >= recoveryMs && !hasGivenUp(trace);
@@ -76,8 +79,8 @@ function hadTimeToSpare(trace: FaultTrace): boolean {
 }
 
 /**
- * After losing a lease, an application may be right to stop. It has not stopped if it has requested
- * a new lease, or if it held a lock and did not react at all.
+ * Whether the application stopped on purpose after it lost a lease, which may be correct. It has not stopped on
+ * purpose if it requested a new lease, or if it held a lock and did not react at all.
  */
 function hasGivenUp({ requests, later, testEndAt }: FaultTrace): boolean {
   const reactions = later.filter(({ sort, at }) => sort === 'write' && at < testEndAt - spareMs);

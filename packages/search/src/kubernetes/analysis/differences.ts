@@ -36,8 +36,9 @@ export function findDifferences(
   if (run.changes === undefined || unpaused.length === 0) return undefined;
   const stableWords = findStableWords(unpaused);
   const steps = countTestSteps(run);
-  // Pausing a test gives the operator time to do more work, even without a fault. Paused baseline runs are
-  // therefore compared separately: a difference is dropped if such a run reaches the same state.
+  // Pausing a test gives the operator time to do more work, even without a fault. So compare the run separately
+  // with each baseline run that was paused at the same step. Drop a difference if one of those runs reached the
+  // same state.
   const comparisons = comparable
     .filter(({ pause }) => pause?.afterWrites === steps)
     .filter((paused) => countTestSteps(paused) >= steps)
@@ -65,8 +66,8 @@ function compareRuns(
   stableWords: ReadonlySet<string>,
 ): readonly ObjectDifference[] {
   const actual = takeSnapshot(run, findCheckTime(run), stableWords);
-  // Decide whether the test ran to its end. Some steps are optional, so it is enough that one baseline run has the
-  // same number of steps.
+  // Decide whether the test ran to its end, by counting its steps (the test's own writes). Some steps are optional,
+  // so it is enough that one baseline run has the same count.
   const isComplete =
     baselines.some((baseline) => countTestSteps(baseline) === countTestSteps(run)) &&
     findCheckTime(run) < run.lengthMs &&
@@ -76,8 +77,9 @@ function compareRuns(
   const atSameStep = baselines.map((baseline) =>
     takeSnapshot(baseline, findTime(baseline), stableWords),
   );
-  // Compare the totals with the end of each baseline run. While a test waits for a check that then fails, its
-  // operator may already do work that the baseline runs do later.
+  // Also take a snapshot at the end of each baseline run, to compare how many objects were created and deleted. A
+  // failing test often waits a long time for its check. Meanwhile, the operator may do work that the baseline runs
+  // only do at a later step, and that work must not count as extra.
   const atEnd = baselines.map((baseline) =>
     takeSnapshot(baseline, Math.max(findTime(baseline), findCheckTime(baseline)), stableWords),
   );
@@ -102,7 +104,8 @@ function compareTotals(
   // Ignore an object that the baseline runs never created. They may just have ended before that work.
   if (created === undefined || created === 0) return [];
   if (actual.created > created) {
-    // Deleting and recreating an object is a valid way to recover. Having two at once is not.
+    // An extra creation is minor if the operator deleted the object first, which is a valid way to recover. It is
+    // not minor if more objects existed at once than in the baseline runs.
     const isMinor = peak === undefined || actual.peak <= peak;
     return [{ ...describeSurplus('created', created, actual.created), isMinor }];
   }

@@ -1,5 +1,5 @@
-// The analysis that the rules for a failed test share. Operators converge, so a failed check does not
-// prove a bug: the test may just not have waited long enough.
+// The analysis that the rules for a failed test share. An operator reaches the desired state only eventually, so a
+// failed check does not prove a bug. The test may just not have waited long enough.
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import type { TestRun } from '../../runs/test-run.js';
@@ -54,8 +54,9 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
   const longestRun = pausedRun !== undefined && pausedRun.code !== 0 ? pausedRun : run;
   const recoveryMs = chooseRecoveryMs(run);
   const hadTime = hasWaited(longestRun, recoveryMs);
-  // Also compare the first run, if its objects had stopped changing. Some test steps are optional, so a single run
-  // may be compared with the wrong moment of the baseline runs.
+  // If the objects of the first run had stopped changing, compare that run with the baseline runs too. One
+  // comparison alone is unreliable: some test steps are optional, so a run may be matched with the wrong moment of
+  // a baseline run.
   const isFirstSettled = longestRun !== run && hasWaited(run, defaultRecoveryMs);
   const comparisons = [longestRun, ...(isFirstSettled ? [run] : [])].map((settledRun) =>
     findDifferences(settledRun, baselines),
@@ -71,7 +72,8 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
       hadTime || pausedRun !== undefined
         ? undefined
         : { purpose: 'repetition', pause: createPause(run, recoveryMs) },
-    // Prefer the first run, because the pause distorts the times in the trace.
+    // If both runs failed at the same place, report the first run. The pause distorts the times in the other run's
+    // trace.
     reportedRun: isSameFailure ? run : longestRun,
     differences: comparisons.find((differences) => differences?.length !== 0) ?? comparisons[0],
   };

@@ -1,4 +1,5 @@
-// Recognizes the field changes that a correct operator may cause by recording that it had to retry.
+// Recognizes harmless field changes. A correct operator may record that it had to retry, for example in a counter
+// or a status message.
 import { injectedMark } from '@corral/witness';
 import { unset } from './objects.js';
 

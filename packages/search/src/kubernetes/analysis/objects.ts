@@ -45,7 +45,10 @@ const listKeys = ['type', 'name', 'key'];
 
 const changeTimesByRun = new WeakMap<TestRun, readonly number[]>();
 
-/** Returns the words that occur in the object names of every baseline run. Other words are random. */
+/**
+ * Returns the words that occur in the object names of every baseline run. All other words are assumed to be
+ * randomly generated.
+ */
 export function findStableWords(baselines: readonly TestRun[]): ReadonlySet<string> {
   const [first = [], ...others] = baselines.map((run) =>
     listChanges(run).flatMap(

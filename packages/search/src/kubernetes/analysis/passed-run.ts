@@ -32,12 +32,13 @@ export type PassedRunAnalysis = {
   readonly isUnsettled: boolean;
 };
 
-/** The number of runs without a fault that is needed to learn which values vary from run to run anyway. */
+/** How many runs without a fault are needed to learn which values vary between runs even without a fault. */
 const maskingBaselinesMin = 3;
 /**
- * The numbers of runs that confirm a difference. With these, the chance of a coincidence is about 3%. `missesMax`
- * runs with the fault may lack the difference, because a race does not occur every time. Each such run requires
- * `baselinesPerMiss` more runs without a fault.
+ * How many runs confirm a difference. It must appear in `occurrences` runs with the fault, and in none of
+ * `baselines` runs without it. The chance of a coincidence is then about 3%. A race does not occur every time, so
+ * up to `missesMax` runs with the fault may lack the difference. Each such miss requires `baselinesPerMiss` more
+ * runs without the fault.
  */
 const confirmation = { occurrences: 3, missesMax: 1, baselines: 4, baselinesPerMiss: 2 };
 
@@ -92,9 +93,10 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis |
 }
 
 /**
- * Finds the differences of the first run that remain when the test is paused, and picks the most frequent one.
- * Returns the runs that show this difference, sorted by how long the operator had to recover, longest first. Also
- * returns the differences that all of those runs share.
+ * Finds the object differences that persist. Of the first run's differences, it keeps those that remain when the
+ * test is paused, and picks the one that appears in the most runs. `runs` are the runs with that difference, sorted
+ * by how long the operator had to recover, longest first. `differences` are the differences that all those runs
+ * share.
  */
 function findLastingDifferences(
   faultedRuns: readonly TestRun[],

@@ -9,7 +9,10 @@ import { countTestSteps, measureQuietMs } from './timeline.js';
 export const defaultRecoveryMs = 6_000;
 /** The time to recover from an error that was not retried. Many operators use a `RequeueAfter` of up to 30 s. */
 const requeueRecoveryMs = 32_000;
-/** How much shorter than required a test's own wait may be, before Corral has to pause the test. */
+/**
+ * Corral does not pause a test that already waits nearly long enough by itself. The test's wait may fall short by
+ * this much.
+ */
 const toleranceMs = 1_000;
 
 const errorFaultKinds: readonly unknown[] = ['answer-lost', 'refused', 'conflict', 'restarted'];

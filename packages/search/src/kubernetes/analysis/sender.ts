@@ -41,8 +41,9 @@ export function identifySender(
   const request = findFaultedRequest(run) as KubernetesRequestRecord | undefined;
   // If the user selected the fault with `--only`, treat the request as the operator's, whoever sent it.
   if (isSelected || request === undefined) return { sender: 'operator' };
-  // Check a recorded sender against who received the error. A test may call operator code that sends from its own
-  // thread, and such a request is recorded as the operator's.
+  // The proxy has recorded a sender, but it may be wrong, so check who received the error. For example, a test may
+  // call operator code that sends the request from another thread. The proxy records that request as the
+  // operator's.
   if (request.sender !== undefined) {
     return { sender: findErrorRecipient(run) === 'test' ? 'test' : 'operator' };
   }

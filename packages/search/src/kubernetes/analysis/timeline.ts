@@ -12,8 +12,8 @@ import type { TestRun } from '../../runs/test-run.js';
 import { listChangeTimes } from './objects.js';
 
 /**
- * Unless the requests carry Ginkgo's phases, the final deletes of a test's body count as its cleanup
- * when the operator stops within this time.
+ * If a test's body ends with deletes and the operator stops within this time, the deletes count as cleanup. This
+ * guess is not needed with Ginkgo, where each request is labeled with the test's phase.
  */
 const cleanupMaxMs = 1_000;
 
@@ -21,12 +21,16 @@ export function getRequests({ seen: requests }: TestRun): readonly KubernetesReq
   return requests as readonly KubernetesRequestRecord[];
 }
 
-/** Returns when to compare a run's objects: before its cleanup, or when the cleanup failed. */
+/**
+ * Returns the time at which to compare a run's objects with those of other runs. This is normally just before the
+ * test's cleanup. If the cleanup failed, it is the time of that failure.
+ */
 export function findCheckTime(run: TestRun): number {
   const { result, from: startedAt, lengthMs } = run;
   const requests = getRequests(run);
   const failure = result?.failure;
-  // A hung run only cleans up while it is being killed, so its cleanup says nothing about its checks.
+  // If the cleanup failed or the run hung, use the time of the failure. A hung run only cleans up while it is being
+  // killed, so the start of its cleanup does not show when it made its checks.
   if (failure?.phase === 'clean-up' || run.isHung) {
     return failure?.at === undefined ? lengthMs : failure.at - startedAt;
   }
@@ -61,13 +65,14 @@ export function findMatchingTime(baseline: TestRun, run: TestRun): number {
 }
 
 /**
- * Returns how long no object had changed before the final checks, counting only the time when the
- * operator was running and the fault had healed.
+ * Returns how long the objects had been unchanged when the test made its final checks. Time only counts if the
+ * fault had ended and the operator was still running.
  */
 export function measureQuietMs(run: TestRun): number {
   const end = Math.min(findCheckTime(run), findOperatorEnd(run));
   const faultEnd = findFaultEnd(getRequests(run));
-  // If a watch is never resumed, the operator is to blame, so the fault counts as healed at once.
+  // `faultEnd` is Infinity if the operator never resumed a closed watch. The operator is to blame for that, so
+  // treat the fault as having ended immediately.
   const healedAt = faultEnd === Infinity ? (findFaultedRequest(run)?.at ?? 0) : faultEnd;
   const changedAt = listChangeTimes(run).findLast((at) => at < end) ?? 0;
   return end - Math.max(healedAt, changedAt);
@@ -88,12 +93,12 @@ function findOperatorEnd(run: TestRun): number {
   const requests = getRequests(run);
   const watchesEnd = findWatchesEnd(requests);
   if (findFaultEnd(requests) < Infinity) return watchesEnd;
-  // The operator may be about to resume its watches, but only until the cleanup, which often starts
-  // by stopping the manager.
+  // The operator has not resumed its watches, but it may have been about to. Assume that it ran until the test's
+  // cleanup, which often starts by stopping the controller manager.
   return Math.max(watchesEnd, findCleanupTime(run));
 }
 
-/** Returns Infinity if the runner reports no cleanup phase. */
+/** Returns the time at which the test's cleanup started, or Infinity if the runner does not report it. */
 function findCleanupTime({ result, from: startedAt }: TestRun): number {
   return (result?.phases?.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity) - startedAt;
 }

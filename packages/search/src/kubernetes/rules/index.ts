@@ -72,7 +72,10 @@ function markTestRequests(run: TestRun, roles: Roles): TestRun {
   return { ...run, seen: requests };
 }
 
-/** Caches `copy`, so that the same input always returns the same object. Later analyses are cached by identity. */
+/**
+ * Caches the results of `copy`, so that the same input always returns the same object. This matters because the
+ * analyses use that object as their cache key.
+ */
 function memoize<T extends object>(copy: (input: T) => T): (input: T) => T {
   const copies = new WeakMap<T, T>();
   return (input) => {

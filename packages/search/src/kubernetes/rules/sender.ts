@@ -22,8 +22,8 @@ export function createTestRequestRule(roles: Roles): Rule {
 }
 
 /**
- * Creates the rule for a problem that `harmRules` find when the request's sender is unknown. The run is reported
- * for manual review instead of as a finding, because the fault may have hit the test code.
+ * Creates the rule for a run in which `harmRules` find a problem, but the sender of the faulted request is unknown.
+ * The fault may have hit the test code, so the run is reported for manual review instead of as a finding.
  */
 export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]): Rule {
   return {
@@ -38,8 +38,9 @@ export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]
         category: 'to-review',
         message: unknownSenderMessage,
         isSenderInDoubt: true,
-        // Only request further runs that are urgent, since they often show that nothing is wrong. Other runs would
-        // serve to confirm a finding, and this rule never reports one.
+        // The matching rule may request another run. Pass that request on only if it has `isUrgent` set, because
+        // such a run often shows that the problem is a false alarm. Other runs only serve to confirm a finding, and
+        // this rule never reports one.
         next: probe ?? (next?.isUrgent === true ? next : undefined),
       };
     },
@@ -47,8 +48,8 @@ export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]
 }
 
 /**
- * Creates the rule for a run without problems whose faulted request has an unknown sender. The run does not count
- * as survived, because the operator may never have seen the fault.
+ * Creates the rule for a run that showed no problem, but in which the sender of the faulted request is unknown. The
+ * run does not count as survived, because the operator may never have seen the fault.
  */
 export function createUnattributedRule(roles: Roles): Rule {
   return {

@@ -30,14 +30,14 @@ export const ineffectivePause = createFailedRunRule(name, ({ pausedRun, hadTime 
 });
 
 /**
- * Matches if pausing the test makes it fail even without a fault, as when it expects a transient state. The
- * failure of the paused run with the fault then proves nothing.
+ * Matches if a pause makes the test fail even without a fault. For example, the test may expect a state that lasts
+ * only briefly. A failure with both the pause and the fault then proves nothing.
  */
 export const failsWithPauseAlone = createFailedRunRule(name, (analysis) => {
   const { pausedRun, pausedControl, longestRun } = analysis;
   if (pausedRun === undefined || pausedControl === undefined) return undefined;
-  // Ignore a failure that happens only in the cleanup. The pause may have used up the cleanup's time, which says
-  // nothing about the checks before it.
+  // Ignore the paused run without a fault if it failed only in its cleanup. The pause may have used up the time for
+  // the cleanup, and the test's checks have still passed.
   const isUnrelated = hasFailedInCleanup(pausedControl) && !hasFailedInCleanup(longestRun);
   if (pausedControl.code === 0 || isUnrelated) return undefined;
   const location = formatLocation(summarizeFailure(pausedControl)) ?? 'its end';

@@ -56,8 +56,8 @@ export const intermittentDifference = createPassedRunRule(name, ({ isIntermitten
 });
 
 /**
- * Whether the operator keeps logging an error that it also logs without the fault. Only the quiet period before
- * the final checks counts, in which no object changed. Returns false if a write failed in that period.
+ * Whether the operator keeps logging an error that it also logs without the fault. This only looks at the period
+ * between the last object change and the test's final checks. Returns false if a write failed in that period.
  */
 function keepsLoggingBaselineError(run: TestRun, baselines: readonly TestRun[]): boolean {
   const end = findCheckTime(run);

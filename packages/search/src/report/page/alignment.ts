@@ -29,8 +29,9 @@ export function alignRuns(faulted: readonly Entry[], baseline: readonly Entry[])
 }
 
 /**
- * Finds the first request or response after the fault that differs between the runs. It ignores the
- * retry of a rejected request, the order of requests, and how often reads and watches are repeated.
+ * Finds the first request or response after the fault that differs between the two runs. Three kinds of difference
+ * are ignored: the retry of a rejected request, a different order of requests, and a different number of reads and
+ * watches.
  */
 export function findFirstDifference(rows: readonly Row[]): Divergence | undefined {
   const faultIndex = rows.findIndex(({ faulted }) => faulted?.isFaulted);
@@ -71,7 +72,8 @@ function findCommonSubsequence(
   baseline: readonly Entry[],
 ): readonly Match[] {
   const baselineIndexes = new Map(baseline.map(({ id }, index) => [id, index]));
-  // `chains[i]` is the chain of i + 1 matches that ends earliest, which leaves the most room to extend it.
+  // `chains[i]` is a chain of i + 1 matches. Of all such chains, it is the one that ends at the lowest baseline
+  // index, which leaves the most room to extend it.
   const chains: Match[] = [];
   for (const [left, { id }] of faulted.entries()) {
     const right = id === undefined ? undefined : baselineIndexes.get(id);

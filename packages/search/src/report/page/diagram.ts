@@ -16,7 +16,7 @@ import type { Entry } from './timeline.js';
 
 /** The maximum number of client lanes. Any further clients share the last lane. */
 const lanesMax = 8;
-/** On a narrow screen, text does not fit next to more lanes than this. */
+/** The maximum number of lanes that leave room for the text next to them on a narrow screen. */
 const narrowLanesMax = 3;
 /** The maximum number of lines in a collapsed section. It keeps a page with many long runs quick to open. */
 const foldedLinesMax = 50;

@@ -1,5 +1,5 @@
 // Collapses the unimportant rows of a diagram, since a run may have thousands of requests. Labeled requests stay
-// visible. So do the rows around the fault, the first difference and the end.
+// visible. So do the rows near the fault, near the first difference between the runs, and near the end of the run.
 import type { Row } from './alignment.js';
 import { endId } from './timeline.js';
 import type { Entry } from './timeline.js';
@@ -27,7 +27,8 @@ export function foldRows(rows: readonly Row[], difference: Row | undefined): rea
   const sections: Section[] = [];
   let hidden: Line[] = [];
   for (const [i, line] of lines.entries()) {
-    // The last line is the end of the run, which is visible, so no hidden lines are left over.
+    // `hidden` is flushed at each visible line. The last line (the end of the run) is always visible, so no flush
+    // is needed after the loop.
     if (visible.has(i) || line[0]?.faulted?.label !== undefined) {
       if (hidden.length >= foldedLinesMin) sections.push(hidden);
       else sections.push(...hidden.map((hiddenLine) => [hiddenLine]));

@@ -1,4 +1,4 @@
-// The style sheet of the page. Its colors are those of the pages of `corral check`.
+// The style sheet of the HTML report. It uses the same colors as the HTML pages of `corral check`.
 
 export const pageStyle = `
 main { padding: 20px clamp(12px, 3vw, 24px) 40px; }

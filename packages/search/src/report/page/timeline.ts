@@ -53,7 +53,8 @@ function listRequestEntries(run: TestRun, proof: readonly Proof[]): readonly Ent
     label: labels.get(request) ?? (request === followUp ? followUpLabel : undefined),
   }));
   if (!isOvertaken) return entries;
-  // Add an entry for the moment when the delayed request reaches the store, after the request that overtook it.
+  // An `overtaken` fault delays a request until another one has passed it. Add an entry for the moment when the
+  // delayed request finally reaches the store.
   const { failure: _, ...delayed } = faulted;
   const predecessor = followUp ?? faulted;
   const release: Entry = {

@@ -52,7 +52,8 @@ export async function buildBinaries(
     '--message-format=json-render-diagnostics',
     `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStart])}`,
     ...command.options,
-    // If the user has configured a Cargo runner, it replaces the script. `--list` then keeps the tests from running.
+    // Pass `--list` as a safeguard. If the user has configured a Cargo runner, Cargo uses it instead of the
+    // recording script, and the tests would otherwise run.
     '--',
     '--list',
     ...command.harnessArgs,

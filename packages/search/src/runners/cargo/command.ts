@@ -4,7 +4,10 @@ import { basename } from 'node:path';
 export type Command = {
   /** The arguments up to and including `test`. */
   readonly head: readonly string[];
-  /** Cargo's options and the test filter, adjusted to exclude doctests and without `--message-format`. */
+  /**
+   * Cargo's options and the test filter. `--message-format` is removed, and the targets are adjusted to exclude
+   * doctests.
+   */
   readonly options: readonly string[];
   readonly harnessArgs: readonly string[];
 };
@@ -46,7 +49,10 @@ const flagsWithValue = [
 /** The flags to remove. They change the output that Corral parses, or write a file that parallel runs would share. */
 const droppedFlags = ['--format', '--quiet', '-q', '--logfile', '--list'];
 
-/** Splits the harness's arguments. `filters` are only used to list the tests. `forwarded` are also used to run one. */
+/**
+ * Splits the arguments of the test harness into two lists. `filters` are only used to list the tests. `forwarded`
+ * are used both to list the tests and to run a single one.
+ */
 export function parseHarnessArgs(args: readonly string[]): {
   filters: string[];
   forwarded: string[];

@@ -118,8 +118,8 @@ function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
  */
 function classifyPanic({ message }: Panic, code: string): TestFailure['kind'] {
   if (message.startsWith('called `Result::unwrap()` on an `Err`')) return 'error';
-  // On a Result, `expect` appends ": " and the error to its message. On an Option, it appends
-  // nothing.
+  // Detect a failed `expect` on a Result: it appends ": " and the error to its message. A failed `expect` on an
+  // Option appends nothing.
   if (/^expect\(/.test(code) && message.includes(': ')) return 'error';
   const isCheck =
     /^(?:[\w:]+!|(?:expect|unwrap)(?:_err)?\()/.test(code) || message.startsWith('assertion ');

@@ -27,7 +27,8 @@ export const cargoRunner: Runner = {
 async function listTests(binary: TestBinary, context: RunnerContext): Promise<Test[]> {
   const { filters, forwarded } = parseHarnessArgs(binary.args);
   const names = await listNames(binary, [...forwarded, ...filters], context);
-  // List the ignored tests separately to remove them, because `--list` includes them even if they would not run.
+  // `--list` also prints ignored tests, which would not run. List those separately, so that they can be filtered
+  // out.
   const runsIgnored = forwarded.includes('--ignored') || forwarded.includes('--include-ignored');
   const ignored = new Set(
     runsIgnored || names.length === 0 ? [] : await listNames(binary, ['--ignored'], context),

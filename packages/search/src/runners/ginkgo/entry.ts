@@ -1,4 +1,5 @@
-// Inspects a test binary and its source for the Go test that calls RunSpecs, and for build options.
+// Inspects a test binary and its source. Finds the Go test that calls Ginkgo's RunSpecs, and the options that the
+// binary was built with.
 import { createReadStream } from 'node:fs';
 import type { TestBinary } from '../go/build.js';
 import { readTestSources } from './packages.js';

@@ -73,7 +73,10 @@ function findCause(state: string, failure: Failure, roots: SourceRoots): TestFai
   };
 }
 
-/** Finds a failure that was printed with its message. Ginkgo prints that only after the spec's cleanup. */
+/**
+ * Finds a failure for which Ginkgo has printed the full message. Ginkgo only prints the message after the spec's
+ * cleanup.
+ */
 function findCompletedFailure(
   lines: readonly string[],
   roots: SourceRoots,
@@ -97,7 +100,10 @@ function findCompletedFailure(
   };
 }
 
-/** Finds a failure of which only the location was printed. This happens if the process exits during the cleanup. */
+/**
+ * Finds a failure for which Ginkgo has printed only the location. The message is missing if the process exits
+ * during the spec's cleanup.
+ */
 function findAnnouncedFailure(
   lines: readonly string[],
   roots: SourceRoots,
@@ -134,8 +140,9 @@ function findInterruption(lines: readonly string[], roots: SourceRoots): TestFai
 function findCrash(lines: readonly string[], roots: SourceRoots): TestFailure | undefined {
   const panic = parsePanics(lines).findLast(({ frames }) => frames.length > 0);
   if (panic === undefined) return undefined;
-  // Ginkgo panics when an assertion fails in a goroutine without GinkgoRecover. The panic lacks the assertion's
-  // message, but may quote its source line. In some versions, the heading is on the line after `panic:`.
+  // Ginkgo panics when an assertion fails in a goroutine without GinkgoRecover. The panic does not include the
+  // assertion's message, but it may quote the assertion's source line. Some versions print "Your Test Panicked" on
+  // the line after `panic:`.
   const [heading, nextLine = ''] =
     /^panic:\s*Your Test Panicked.*\n?(.*)/.exec(panic.message) ?? [];
   if (heading === undefined) return toPanicFailure(panic, roots);

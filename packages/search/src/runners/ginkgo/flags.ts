@@ -1,10 +1,11 @@
-// Splits the Ginkgo flags of a test binary into those that only apply to the listing, and those for running a test.
+// Splits the Ginkgo flags of a test binary into two sets: flags for listing the specs, and flags for running one
+// test.
 import { TestListingError } from '../runner.js';
 
 export type SuiteFlags = {
   /**
-   * The user's focus flags. They are only used for the listing. Ginkgo runs the specs that match any focus flag,
-   * so they would add specs to a run of one test.
+   * The user's focus flags, which are only used to list the specs. Corral selects a single test with its own focus
+   * flag. Ginkgo runs the specs that match any focus flag, so the user's flags would add other specs to that run.
    */
   readonly focus: readonly string[];
   readonly seed: string;

@@ -17,8 +17,8 @@ const missesMax = 3;
 
 const heading = "You've requested a progress report:";
 /**
- * Matches the lines of a progress report, to tell them from the test's log lines. Log lines are indented by two
- * spaces, so the report's lines with the same indentation are matched by their text.
+ * Matches the lines of a progress report, but not the test's log lines. Log lines are indented by two spaces. Some
+ * report lines have the same indentation, so the pattern recognizes those by their text.
  */
 const reportLine =
   /^(?: {4}|$| {2}(?:Goroutines of Interest$|goroutine \d+ \[|> |(?:Begin|<< End) (?:Additional|Captured) ))|\((?:Spec|Node) Runtime: /;
@@ -46,8 +46,8 @@ export class ProgressInspector implements Inspector {
   #phase: Phase = 'set-up';
   #misses = 0;
   /**
-   * The request whose signal has been sent. It stays set until its report arrives, even after a timeout. Only one
-   * signal is outstanding at a time, so that each report can be matched to its request.
+   * The request for a progress report whose SIGUSR1 has been sent. It stays set until the report arrives, even
+   * after a timeout. Only one signal is outstanding at a time, so that each report can be matched to its request.
    */
   #sentProbe: Probe | undefined;
   #nextProbe: Probe | undefined;
@@ -101,7 +101,8 @@ export class ProgressInspector implements Inspector {
     }
     const isReportLine = reportLine.test(line);
     if (isReportLine) report.push(line);
-    // Ginkgo omits the report's closing delimiter right after the delimiter between two specs. End the report here.
+    // A report normally ends with a delimiter line. Ginkgo omits that line if it has just printed the delimiter
+    // between two specs. In that case, end the report at the first line that does not belong to it.
     if (!isReportLine && this.#isAfterSpecDelimiter)
       this.#finish({ phase: this.#phase, stacks: [] });
     else if (line !== '') this.#isAfterSpecDelimiter = line === delimiter.trim();

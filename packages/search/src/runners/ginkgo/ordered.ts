@@ -1,6 +1,6 @@
-// Finds the Ordered containers of a suite. Ginkgo's report does not mark them, and the source may be unavailable.
-// Corral therefore shuffles the suite with -ginkgo.randomize-all: only the specs of an Ordered container stay
-// together and in order.
+// Finds the Ordered containers of a Ginkgo suite. Ginkgo's report does not mark them, and the source may be
+// unavailable. Corral therefore lists the suite in random orders, with -ginkgo.randomize-all. Only the specs of an
+// Ordered container stay together and in order.
 import { toSpecKey } from './specs.js';
 import type { Node, Spec } from './specs.js';
 
@@ -14,8 +14,8 @@ export type Unit = { readonly path: readonly Node[]; readonly specs: readonly Sp
 const chanceMax = 0.001;
 
 /**
- * Groups the specs into units that can run alone. `shuffle` lists the suite in the random order of a seed, and is
- * called at least once.
+ * Groups the specs into units that can run alone. `shuffle(seed)` must list the suite's specs in the random order
+ * for that seed. It is called at least once.
  */
 export async function findUnits(
   specs: readonly Spec[],
@@ -64,8 +64,8 @@ function groupByChild(specs: readonly Spec[], depth: number): Spec[][] {
 function staysInOrder(specs: readonly Spec[], orders: readonly Order[]): boolean {
   const keys = [...new Set(specs.map(({ key }) => key))];
   return orders.every((order) => {
-    // Skip specs that are missing from this listing. A spec whose text has a random part gets a different key each
-    // time, but still occupies its position.
+    // Skip the specs that are missing from this shuffled listing. If a spec's text has a random part, its key
+    // differs in each listing. Such a spec still takes up a position, so the offsets of the others stay valid.
     const offsets = keys.flatMap((key, i) => {
       const position = order.get(key);
       return position === undefined ? [] : [position - i];
@@ -74,7 +74,10 @@ function staysInOrder(specs: readonly Spec[], orders: readonly Order[]): boolean
   });
 }
 
-/** Estimates the probability that one shuffle leaves the children of an unordered container adjacent and in order. */
+/**
+ * Estimates the probability that a container looks Ordered by chance, because one shuffle leaves its children
+ * adjacent and in order.
+ */
 function estimateChance({ path, specs }: Unit, unitCount: number): number {
   const children = groupByChild(specs, path.length).length;
   if (children === 1) return 0;

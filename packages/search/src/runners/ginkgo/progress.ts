@@ -11,14 +11,20 @@ export type Goroutine = {
 };
 
 export type Progress = {
-  /** The spec's full text, and the `file:line` of its It. Undefined in a suite node. */
+  /**
+   * The spec's full text, and the `file:line` of its `It` call. Undefined while a suite node such as BeforeSuite is
+   * running.
+   */
   spec?: { readonly text: string; readonly location: string };
   nodeType?: string;
   step?: string;
   readonly goroutines: Goroutine[];
 };
 
-/** The line before and after a report. Ginkgo omits it right after another delimiter. */
+/**
+ * The line that Ginkgo prints before and after a progress report. Ginkgo omits it if the previous line was a
+ * delimiter too.
+ */
 export const delimiter = `  ${'-'.repeat(30)}`;
 
 export function parseProgress(lines: readonly string[]): Progress {
@@ -59,7 +65,8 @@ function parseHeading(progress: Progress, previous: string, text: string): void 
 function parseFrame(goroutine: Goroutine, call: string, location: string): void {
   const [, file, line] = /^(.+):(\d+)$/.exec(location) ?? [];
   if (file === undefined) return;
-  // A call ends with its arguments. A line without them is the "created by" line, from which Ginkgo drops those words.
+  // A stack frame ends with an argument list in parentheses. Any other line names the goroutine's creator. Go
+  // starts that line with "created by", but Ginkgo removes those words.
   if (call.endsWith(')')) {
     const name = call.slice(call.startsWith('> ') ? 2 : 0, call.lastIndexOf('('));
     goroutine.frames.push({ name, file, line: Number(line) });
@@ -79,8 +86,8 @@ const backgroundLoop = new RegExp(
 );
 
 /**
- * Whether the goroutine runs a Ginkgo node. `isSpec` is not enough, because Ginkgo sets it only on the first such
- * goroutine. That one may belong to the previous node and be about to exit.
+ * Whether the goroutine runs a Ginkgo node, such as `It` or `BeforeEach`. `isSpec` is not enough, because Ginkgo
+ * marks only the first such goroutine. The marked goroutine may belong to the previous node and be about to exit.
  */
 function runsNode({ isSpec, frames }: Goroutine): boolean {
   return isSpec || frames.some(({ name }) => name.includes('internal.(*Suite).runNode.func'));
@@ -94,8 +101,8 @@ export function findTestGoroutines({ goroutines }: Progress): Goroutine[] {
   for (const goroutine of goroutines) {
     const { frames, parent } = goroutine;
     if (runsNode(goroutine) || frames.some(({ name }) => backgroundLoop.test(name))) continue;
-    // If the test started this goroutine, check all its frames for test code. With a helper such as errgroup, the
-    // outermost frame belongs to the helper.
+    // Normally, only a goroutine's outermost frame shows whether it runs test code. If the test started the
+    // goroutine, check all frames, because the outermost one may belong to a helper such as errgroup.
     const candidates = testGoroutines.some(({ id }) => id === parent) ? frames : frames.slice(-1);
     if (candidates.some(isInTestFile)) testGoroutines.push(goroutine);
   }

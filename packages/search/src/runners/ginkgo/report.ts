@@ -70,6 +70,6 @@ export function takeReport(file: string): Report | undefined {
 
 export function parseTime(location: TimelineLocation | undefined): number | undefined {
   const time = Date.parse(location?.Time ?? '');
-  // Go writes an unset time as the year 1, which is negative here.
+  // Go writes an unset time as a date in the year 1, which parses to a negative number.
   return time > 0 ? time : undefined;
 }

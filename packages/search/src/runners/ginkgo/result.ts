@@ -47,7 +47,8 @@ export function toSuiteResult(
 
   const failed = report.SpecReports.find(hasFailed);
   if (failed?.Failure !== undefined) {
-    // A hook that fails between two specs is still part of the body.
+    // If a hook fails between two specs of one test, the failure counts as part of the test's body, not its
+    // cleanup.
     const isLast = !isSpec(failed) || failed === selected.at(-1);
     const position = { ...findPosition(failed), isLast };
     const failure = toReportedFailure(failed.State, failed.Failure, position, selection.roots);

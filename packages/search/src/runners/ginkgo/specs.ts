@@ -2,7 +2,7 @@
 import { escapeRegExp } from '../go/filter.js';
 import type { Report, SpecReport } from './report.js';
 
-/** A container, or the spec's own It. */
+/** One level of a spec's path: a container such as `Describe`, or the spec's own `It`. */
 export type Node = { readonly text: string; readonly file: string; readonly line: number };
 
 export type Spec = {
@@ -45,8 +45,9 @@ export function listSpecs(report: Report): Spec[] {
 }
 
 /**
- * Returns the flags that make Ginkgo run only the selected specs. They select by text, because table entries and
- * specs from a loop share a source line. Other specs with the same text are then skipped by their line.
+ * Returns the flags that make Ginkgo run only the selected specs. The flags select specs by their text, because
+ * table entries and specs from a loop share a source line. If other specs have the same text, further flags skip
+ * them by their source line.
  */
 export function toSelectionFlags(
   selected: readonly Spec[],
@@ -68,8 +69,8 @@ export function toSelectionFlags(
 }
 
 /**
- * Escapes a text for a Ginkgo filter. Colons are escaped because they would end the file name. Control characters
- * are escaped because an argument cannot contain a NUL.
+ * Escapes a text for use in a Ginkgo filter. Colons are escaped because Ginkgo reads a colon as the end of a file
+ * name. Control characters are escaped because a command-line argument cannot contain a NUL.
  */
 function escapePattern(text: string): string {
   return escapeRegExp(text).replace(

@@ -1,4 +1,5 @@
-// Lists the Ginkgo 2 suite of a test binary. Each spec is a test, whose parent is its outermost Ordered container.
+// Lists the Ginkgo 2 suite of a test binary. Each spec becomes a test. If the spec is inside Ordered containers,
+// the outermost one becomes the test's parent.
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestBinary } from '../go/build.js';
@@ -81,7 +82,7 @@ async function listTests(
   const isInspectable = !(await hasRaceDetector(options.binary.path));
   const ids = new Set<string>();
   const createTest = ({ path, specs: listed }: Unit): Test | undefined => {
-    // Duplicates are numbered before filtering, so that filters do not change an ID.
+    // Number the duplicate IDs before filtering the specs, so that the user's filters do not change any ID.
     const id = claimUniqueId(toSingleLine(joinTexts(path)) || entry, ids);
     const specs = listed.filter(({ state }) => state === 'passed');
     if (specs.length === 0) return undefined;
@@ -180,8 +181,8 @@ function toListingError(entry: string, exit: Exit): TestListingError {
 }
 
 /**
- * Orders units by the source location of their top-level container. Ginkgo shuffles only those containers, so this
- * gives a stable order.
+ * Orders units by the source location of their top-level container. Ginkgo only shuffles top-level containers, so
+ * sorting them is enough to get a stable order.
  */
 function compareBySource({ path: [a] }: Unit, { path: [b] }: Unit): number {
   if (a === undefined || b === undefined) return 0;

@@ -1,5 +1,5 @@
-// The runner for the `ginkgo` command. That command only builds and starts test binaries, so this runner does the
-// same without calling it.
+// The runner for the `ginkgo` command. That command only builds and starts test binaries. This runner does both
+// steps itself, and never calls `ginkgo`.
 import { mkdtempSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { readOutput } from '../files.js';

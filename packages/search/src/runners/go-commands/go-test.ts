@@ -37,7 +37,8 @@ export async function listAllTests(
 
 /**
  * Lists the tests of one binary. A Go test that runs a Ginkgo suite is replaced with the suite's specs. If the
- * specs cannot be listed, the Go test is kept. If it is also the command's only test, the error is thrown instead.
+ * specs cannot be listed, the Go test is kept as a single test, unless the command has no other tests. In that
+ * case, the listing error is thrown.
  */
 async function listTests(
   binary: TestBinary,

@@ -94,7 +94,8 @@ function readSavedBinary(saved: string, cwd: string): TestBinary {
   const tests = [...main.matchAll(/^\s*\{"((?:Test|Fuzz|Example)[^"]*)", _x?test\./gm)].map(
     ([, name = '']) => ({ name, file: files.get(name) }),
   );
-  // Keep the directory that `go test` adds to the front of PATH. Tests that build something need its programs.
+  // `go test` adds Go's own bin directory to the front of PATH. Keep it there, because tests that build something
+  // need the Go tools.
   const isGoRoot = existsSync(join(firstInPath, '../src/testing/testing.go'));
   return {
     name: /testdeps\.ImportPath = "(.+)"/.exec(main)?.[1] ?? relative(cwd, directory),

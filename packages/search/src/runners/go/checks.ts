@@ -51,8 +51,8 @@ export function findRole(location: PrintedLocation, message: string, roots: Sour
   if (line === undefined) return 'unknown';
   const code = line.code[line.index] ?? '';
   if (isInTestFile(location)) return assertionHelper.test(code) ? 'failure' : 'unknown';
-  // The message comes from application code. A call to a logger is only a log line, but any other
-  // call may go to a mock that fails the test.
+  // The message was printed from application code. If that line calls a logger, the message is only a log line. Any
+  // other call is ambiguous, because it may go to a mock that fails the test.
   return loggerCall.test(code) ? 'log' : 'unknown';
 }
 
@@ -129,8 +129,8 @@ function findCalls(line: SourceLine, roots: SourceRoots, depth: number): Call[] 
     const body = helper.code.slice(helper.index, findStatementEnd(helper.code, helper.index) + 1);
     if (!body.some((text) => text.includes('Helper()'))) return [];
     return body.flatMap((_, offset) =>
-      // Skip the signature, where the helper's name would look like a recursive call. A one-line
-      // helper cannot be skipped, because that line is also its body.
+      // Skip the helper's first line, because the name in its signature would look like a recursive call. Do not
+      // skip it if the helper has only one line, which is then also its body.
       offset === 0 && body.length > 1
         ? []
         : findCalls({ ...helper, index: helper.index + offset }, roots, depth + 1),
@@ -150,7 +150,7 @@ function reportsError(line: SourceLine, message: string): boolean {
   const argument = errorArgument.exec(statement);
   if (argument === null || nilMessage.test(message)) return false;
   const actual = message.replace(/\b(?:want|expect)\w*[\s:=']+<nil>(?:\(<nil>\))?/gi, '');
-  // `<nil>` in the message suggests that there was no error, but it may also be another value. If
+  // `<nil>` in the message suggests that the error was nil. However, another argument may have printed it. So if
   // the error is the last argument, only a `<nil>` at the end of the message counts.
   const isLastArgument = argument[1] !== undefined;
   return !(isLastArgument ? /<nil>\W*$/ : /<nil>/).test(actual);

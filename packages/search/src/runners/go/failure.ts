@@ -50,8 +50,8 @@ export function findFailure(
   // Prefer the first failed check, because later failures, panics and hangs often result from it.
   const [first, ...later] = entries.filter((entry) => findEntryRole(entry) === 'failure');
   if (first !== undefined) {
-    // If a later check reports an error, that error may be the real cause: the test may have
-    // checked a call's value before its error.
+    // If a later check reports an error, that error may be the real cause. The test may have checked the value that
+    // a call returned before it checked the call's error.
     const hasLaterError = later.some(
       (entry) => classifyCheck(entry, formatEntry(entry), roots).kind === 'error',
     );
@@ -103,8 +103,8 @@ function createRoleFinder(roots: SourceRoots): (entry: LogEntry) => Role {
   return (entry) => {
     const [firstLine = ''] = entry.lines;
     if (isTestify(entry) || /^(?:race detected|test panicked)/.test(firstLine)) return 'failure';
-    // Recognize loggers such as zaptest by their format, because their source is not in the
-    // package.
+    // Recognize the output of loggers such as zaptest by its format. Their source code cannot be inspected, because
+    // it is outside the tested package.
     if (!isInTestFile(entry) && logLine.test(firstLine)) return 'log';
     const key = `${entry.file}:${entry.line}:${firstLine.replace(/\d+/g, '')}`;
     const role = roles.get(key) ?? findRole(entry, firstLine, roots);

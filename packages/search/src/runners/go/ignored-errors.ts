@@ -1,9 +1,11 @@
 // Guesses from its source whether a Go test may have discarded an error before it failed.
 //
-// Without types, any result may be an error. A statement counts if it assigns the last result of a
-// call to `_`, or if it is a bare call or a `go` statement. Calls that cannot return an error of the
-// application do not count: those on or with the `testing.T`, assertions, and the utilities listed
-// below. Neither does code that has not run before the failure: deferred calls and other specs.
+// No type information is available, so any call may return an error. A statement may discard an error if it assigns
+// a call's last result to `_`, or if it is a bare call or a `go` statement.
+//
+// Two kinds of code are ignored. The first is calls that cannot return an application error: calls that involve the
+// `testing.T`, assertions, and the utilities in `harmlessCalls`. The second is code that has not run before the
+// failure: deferred calls and other Ginkgo specs.
 import { findStatementEnd, findTestFunction, readSourceLine } from './source.js';
 import type { PrintedLocation, SourceLine, SourceRoots } from './source.js';
 

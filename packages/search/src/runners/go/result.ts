@@ -1,4 +1,4 @@
-// Derives the result of one Go test from its output, and the subtests that the run revealed.
+// Derives the result of one Go test from its output, and finds the subtests that it ran.
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { findExitReason, findFailure } from './failure.js';
 import { mayIgnoreErrors } from './ignored-errors.js';

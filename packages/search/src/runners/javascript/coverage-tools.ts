@@ -12,7 +12,10 @@ export function isCoverageTool(command: readonly string[]): boolean {
   return parseProgramCommand(command, /^(nyc|c8|istanbul)$/) !== undefined;
 }
 
-/** Returns the modules that nyc would preload. `command` is nyc with its own arguments, without the test command. */
+/**
+ * Returns the modules that nyc would preload. `command` holds only `nyc` and its own arguments, not the test
+ * command that follows them.
+ */
 export function findNycPreloads(command: readonly string[], cwd: string): readonly string[] {
   const args = parseProgramCommand(command, /^nyc$/)?.args.flatMap((arg) => arg.split(/=(.*)/, 2));
   if (args === undefined) return [];

@@ -38,7 +38,7 @@ export type FailedEvent = {
   readonly message: string;
   /** The stacks of the error and of its causes. */
   readonly stacks: readonly string[];
-  /** The stack of the check, such as `assert.ifError`, through which the error reached the runner. */
+  /** If the error was reported by an assertion such as `assert.ifError`, this is the stack of that assertion. */
   readonly checkStack?: string;
   readonly phase?: TestFailure['phase'];
   /** The wall time of the failure, in milliseconds. */

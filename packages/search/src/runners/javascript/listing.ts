@@ -17,7 +17,10 @@ export type RunConfig = {
    * always exits by itself.
    */
   readonly hasFinished?: ((events: readonly PluginEvent[]) => boolean) | undefined;
-  /** Adds events that the plug-in cannot emit, because only its parent process knows of them. */
+  /**
+   * Adds events that the plug-in cannot emit itself. For example, only the parent process knows that it killed a
+   * test file after a timeout.
+   */
   readonly amendEvents?:
     | ((events: readonly PluginEvent[], exit: Exit) => readonly PluginEvent[])
     | undefined;

@@ -22,8 +22,8 @@ export const mocha: Runner = {
     let listing = await runListing(buildCommand([]), context);
     const runner = listing.events.find((event) => event.type === 'runner');
     if (runner === undefined) throw createListingError('mocha', listing.exit);
-    // Turn off only the modes that mocha reported. Its configuration files may turn them on, and old
-    // versions reject flags that they do not know.
+    // Turn off parallel and watch mode, which mocha's configuration files may have turned on. Only pass a `--no-`
+    // flag if mocha reported that mode as active, because old versions reject flags that they do not know.
     const { major, modes = [] } = runner;
     const flags = modes.map((mode) => `--no-${mode}`);
     if (modes.includes('watch') && major < 6) {

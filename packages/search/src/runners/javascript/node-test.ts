@@ -68,8 +68,8 @@ export const nodeTest: Runner = {
 };
 
 /**
- * Whether the process of the test file has exited. Corral does not wait for the parent process, which stays alive
- * as long as a process that the test left behind has its stdout open.
+ * Whether the process of the test file has exited. Corral does not wait for the parent `node --test` process. That
+ * process may never exit if the test left a child process behind that keeps stdout open.
  */
 function hasFileExited(events: readonly PluginEvent[]): boolean {
   return events.some((event) => event.type === 'exited');

@@ -69,7 +69,8 @@ function findRunnerStep(steps: readonly Step[], context: RunnerContext): Step {
       `the script changes the state of its shell with "${step.untrackedCommand}" before the tests`,
     );
   }
-  // Reject arguments that use variables. Corral expands them only once, but the cluster's variables differ in each run.
+  // Reject arguments that use environment variables. Corral expands the arguments only once, but variables such as
+  // `$ETCD_ENDPOINTS` differ in each run.
   const variable = step.words
     .flatMap(findVariables)
     .find((name) => !/^(npm_\w+|INIT_CWD|PWD|HOME)$/.test(name));

@@ -60,8 +60,8 @@ function resolveLauncher(
 ): Step[] {
   const unquotedWords = words.map(unquote);
   if (/^(cross-env(\.js)?|env|exec)$/.test(basename(unquotedWords[0] ?? ''))) {
-    // Rewrite `"NAME=a b"` as `NAME="a b"`. These launchers accept both, but a shell only treats the second as an
-    // assignment.
+    // Rewrite `"NAME=a b"` as `NAME="a b"`. Launchers such as `cross-env` accept both forms, but a shell only
+    // treats the second one as an assignment.
     const rest = words.slice(1).map((word) => word.replace(/^(['"])([A-Za-z_]\w*=)/, '$2$1'));
     const count = rest.findIndex((word) => !assignmentPattern.test(word));
     if (count < 0) return [];
@@ -92,7 +92,8 @@ function resolveCoverageTool(
   state: ShellState,
   isRunner: RunnerPredicate,
 ): Step[] {
-  // Try each word as the start of the wrapped command, because Corral does not know which flags take a value.
+  // Find the command that the coverage tool wraps. Corral does not know which of the tool's flags take a value, so
+  // it tries each word as the start of the command.
   for (let index = 1; index < words.length; index++) {
     if (isCoverageTool(words.slice(index).map(unquote))) continue;
     const steps = resolveSteps(removeSeparator(words.slice(index)), state, isRunner);

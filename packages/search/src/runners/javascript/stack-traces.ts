@@ -10,7 +10,7 @@ const framePattern = /^\s+at (?:async )?(?:.*? \()?(.+?)(?:\?[^/:]*)?:(\d+):\d+\
 const frameworkPattern =
   /^node:(assert|internal\/(assert|test_runner))\b|node_modules\/(@jest|@vitest|chai|expect|jest-[\w-]+|mocha|vitest)\//;
 /**
- * Matches Node's built-in modules, except `child_process`, whose errors report a failure in another
+ * Matches Node's built-in modules. `child_process` is excluded, because its errors report a failure in another
  * process.
  */
 const builtInPattern = /^node:(?!child_process)/;
@@ -22,8 +22,9 @@ export function findInnermostLine(stacks: readonly string[], file: string): numb
 }
 
 /**
- * Returns `test` only if the error and all its causes were raised in test code, because a test
- * may wrap an error of the application. Returns undefined if the stacks have no usable frame.
+ * Returns whether the test or the application raised an error. The result is `test` only if the error and all its
+ * causes were raised in test code, because a test may wrap an application error. Returns undefined if the stacks
+ * have no usable frame.
  */
 export function findOrigin(
   stacks: readonly string[],
@@ -55,7 +56,10 @@ function parseFrames(stack: string): readonly Frame[] {
   }));
 }
 
-/** Also matches by path suffix, because some runners shorten the paths in stack traces. */
+/**
+ * Whether the frame is in `file`. A suffix of the path is enough, because some runners shorten the paths in stack
+ * traces.
+ */
 function isInFile({ path }: Frame, file: string): boolean {
   return path === pathToFileURL(file).href || file.endsWith(`/${path.replace(/^(file:)?\/+/, '')}`);
 }

@@ -7,7 +7,7 @@ import { TestListingError } from '../runner.js';
 export type Member = { readonly name: string; readonly annotations: readonly string[] };
 
 export type ClassFile = Member & {
-  /** An interface is abstract, too. */
+  /** True for abstract classes and for interfaces. */
   readonly isAbstract: boolean;
   /** The superclass and the interfaces. */
   readonly parents: readonly string[];
@@ -20,7 +20,10 @@ export type Classes = ReadonlyMap<string, ClassFile>;
 const abstractFlag = 0x400;
 const utf8Tag = 1;
 const classTag = 7;
-/** The sizes of the other constants in bytes, by tag. An 8-byte constant takes two entries in the pool. */
+/**
+ * Maps the tag of each fixed-size constant to its size in bytes. An 8-byte constant takes two entries in the
+ * constant pool.
+ */
 const constantSizes: Readonly<Record<number, number>> = {
   3: 4,
   4: 4,

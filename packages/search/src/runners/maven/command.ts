@@ -76,8 +76,8 @@ export function toSingleTestCommandLine(
     { ...command, options },
     {
       test: selector,
-      // Give each run's reports their own file names. Concurrent runs share the directory, which no property can
-      // change.
+      // Give each run's reports their own file names. Concurrent runs write to the same reports directory, and
+      // Surefire has no property to change that directory.
       'surefire.reportNameSuffix': runName,
       tempDir: runName,
       'surefire.rerunFailingTestsCount': '0',
@@ -91,8 +91,8 @@ export function toSingleTestCommandLine(
   const goal = `surefire:test@${execution.id}`;
   // Run the `initialize` phase first, because plugins such as JaCoCo set properties for Surefire in it.
   if (!hasModules) return [...commandLine, 'initialize', goal];
-  // With several modules, run the `compile` phase too, although it compiles nothing. Maven only finds the classes
-  // of another module after that module has passed this phase.
+  // In a project with several modules, run the `compile` phase too, even though compilation is skipped. Maven only
+  // finds the classes of another module once that module has gone through the `compile` phase.
   const modules = options.some(matchesOption(selectsModules))
     ? []
     : ['-pl', `:${execution.module}`, '-am'];

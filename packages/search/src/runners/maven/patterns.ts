@@ -15,8 +15,9 @@ const defaultIncludes = ['Test*', '*Test', '*Tests', '*TestCase'];
 const defaultExcludes = ['*$*'];
 
 /**
- * Returns which methods of a class Surefire's patterns select. `scanned` is the class that Surefire looks for:
- * `className` itself, or the outermost class if `className` is a @Nested class.
+ * Applies Surefire's patterns to a class, and returns which of its methods they select. `scanned` is the class that
+ * Surefire finds when it scans for tests. For a @Nested class, that is the outermost class. Otherwise, it equals
+ * `className`.
  */
 export function selectTests(execution: Execution, className: string, scanned: string): Selection {
   const { included, excluded } = parsePatterns(execution);

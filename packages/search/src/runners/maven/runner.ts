@@ -38,7 +38,8 @@ function listTests(
   context: RunnerContext,
 ): Test[] {
   const classes = readClassFiles(execution.testClassesDirectory);
-  // Turn off the optimizing JIT compiler in Maven's own JVM. The JVM only lives for seconds, so it would not pay off.
+  // Turn off the optimizing JIT compiler in Maven's own JVM. That JVM only runs for a few seconds, which is too
+  // short to benefit from the optimizations.
   const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${context.env['MAVEN_OPTS'] ?? ''}`.trim() };
 
   const createTest = (className: string, method: string | undefined, selector: string): Test => ({

@@ -15,8 +15,8 @@ const testAnnotation =
 const disablingAnnotation = /^org\.junit\.(?:Ignore|jupiter\.api\.Disabled)$/;
 const nestedAnnotation = 'org.junit.jupiter.api.Nested';
 /**
- * Matches the annotations and superclasses that Corral understands. With any other, a class may have tests that
- * its class file does not show.
+ * Matches the annotations and superclasses that Corral understands. A class that uses any others may have tests
+ * that are not visible in its class file.
  */
 const knownName = /^(?:java|kotlin|org\.junit(?!\.runner\.RunWith|\.platform\.suite))\./;
 
@@ -27,7 +27,8 @@ export function findTestClasses(execution: Execution, classes: Classes): TestCla
     const selection = selectTests(execution, classFile.name, outermost.name);
     if (outermost.isAbstract || enclosing.some(isDisabled) || !selection.hasClass()) return [];
     const { methods, isComplete } = findTestMethods(classFile, classes);
-    // With group filters, the class must be run to find its tests, because only Surefire can evaluate them.
+    // Only Surefire can evaluate group filters, such as JUnit tags. If the build has such filters, the class must
+    // be run to find out which of its tests are selected.
     const needsRun = !isComplete || (execution.hasGroups && methods.length > 0);
     const selected = needsRun ? undefined : methods.filter((method) => selection.hasMethod(method));
     return [{ name: classFile.name, methods: selected, selector: selection.selector }];
@@ -37,7 +38,10 @@ export function findTestClasses(execution: Execution, classes: Classes): TestCla
 const isDisabled = ({ annotations }: Member): boolean =>
   annotations.some((name) => disablingAnnotation.test(name));
 
-/** Returns the class and, if it is @Nested, the classes around it. JUnit runs a nested class as part of those. */
+/**
+ * Returns the class itself. For a @Nested class, it also returns the enclosing classes, because JUnit runs a nested
+ * class as part of them.
+ */
 function listEnclosingClasses(classFile: ClassFile, classes: Classes): ClassFile[] {
   const outer =
     classFile.annotations.includes(nestedAnnotation) &&
@@ -59,14 +63,16 @@ function findTestMethods(
   const tests = members.filter(({ annotations }) =>
     annotations.some((name) => testAnnotation.test(name)),
   );
-  // Drop disabled methods. If a method is overridden, the override decides, and it comes first in `tests`.
+  // Drop disabled methods. For an overridden method, only the annotations of the override count. `find` returns the
+  // override, because it comes first in `tests`.
   const methods = [...new Set(tests.map(({ name }) => name))].filter(
     (name) => !isDisabled(tests.find((test) => test.name === name) ?? classFile),
   );
   const externalNames = [
     ...[...lineage].flatMap(({ parents }) => parents.filter((name) => !classes.has(name))),
     ...members.flatMap(({ annotations }) => annotations),
-    // Of the annotations on classes, only check those from JUnit and TestNG. Other frameworks' cannot add tests.
+    // Check class-level annotations only if they come from JUnit or TestNG. Annotations from other frameworks
+    // cannot add tests.
     ...[...lineage].flatMap(({ annotations }) =>
       annotations.filter((name) => /^org\.(?:junit|testng)\./.test(name)),
     ),

@@ -25,8 +25,9 @@ export function toTestResult(events: readonly PluginEvent[], exit: Exit, cwd: st
 }
 
 /**
- * Returns the start times of the test's phases, but only if the plug-in was able to delay the cleanup (see
- * `Hold`). The search takes the presence of phases to mean that it was.
+ * Returns the start times of the test's phases. Returns undefined if the plug-in was unable to delay the test's
+ * cleanup (see `Hold`). The search relies on this: if a result has phases, it assumes that the cleanup can be
+ * delayed.
  */
 function listPhases(startedAt: number, attempt: readonly PluginEvent[]): TestResult['phases'] {
   const changes = attempt.filter((entry) => entry.event === 'phase');

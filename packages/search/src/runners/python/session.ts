@@ -1,4 +1,5 @@
-// One process of a Python runner: the request that its plug-in reads, and the events that it writes.
+// The communication with one process of a Python test runner. Corral writes a request file for the runner's
+// plug-in, and the plug-in replies by writing events.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
@@ -22,7 +23,10 @@ export type PluginEvent =
       /** `unknown` means that a TestCase is running, and has not reported a phase of its own. */
       readonly phase: Phase | 'unknown';
       readonly at: number;
-      /** Whether the plug-in waited for the hold file just before this phase (see `holdFileVariable`). */
+      /**
+       * Whether the plug-in gave Corral the chance to delay the test just before this phase (see
+       * `holdFileVariable`).
+       */
       readonly isAfterHold: boolean;
     }
   /** The test has reported a failure. This event may repeat, and the failure may turn out to be an expected one. */
@@ -39,7 +43,10 @@ export type Session = {
   readEvents(): readonly PluginEvent[];
 };
 
-/** Prepares one process of a runner. It runs the test that `selector` identifies, or lists the tests without one. */
+/**
+ * Prepares one process of a runner. The process runs the test that `selector` identifies. If `selector` is
+ * undefined, it lists the tests instead.
+ */
 export function createSession(scratch: string, selector?: unknown): Session {
   const directory = mkdtempSync(join(scratch, 'python-'));
   const request = join(directory, 'request.json');

@@ -63,8 +63,8 @@ function assignStableIds(tests: readonly ListedTest[], cwd: string): readonly Li
 }
 
 /**
- * Returns a pattern for `path` as the start of a path. For `/app`, it matches neither `tests/app/a.py` nor
- * `/apple`.
+ * Returns a pattern that finds the directory `path` in a text. It only matches whole components at the start of a
+ * path. For example, `/app` matches in `/app/a.py`, but not in `tests/app/a.py` or `/apple`.
  */
 function createPathPattern(path: string): RegExp {
   return new RegExp(`(?<![\\w./])${path.replace(/[^\w/]/g, '\\$&')}(?!\\w)`, 'g');

@@ -11,8 +11,8 @@ export const unittest: Runner = {
   async list(command, context) {
     const parsed = parseModuleCommand(command);
     if (parsed === undefined) throw new TestListingError('the command is not `python -m unittest`');
-    // Install the driver under the name `unittest`. Corral names each client after its script, and `--kill` relies
-    // on that name to avoid killing the test runner.
+    // Install the driver script under the name `unittest`. Corral names each client process after its script, and
+    // `--kill` recognizes the test runner by that name so that it does not kill it.
     const driver = installPlugin(context.scratch, 'unittest_driver.py', 'unittest');
     const words = [...parsed.interpreter, driver, ...parsed.args];
     return await listTests({ words }, context, 'unittest');
