@@ -51,7 +51,7 @@ describe('an injected error that the application passes on to the test', () => {
   });
 });
 
-it('does not report success until the user has accepted the run that needs a manual review', async () => {
+it('does not report success while a run needs a manual review, unless the user has accepted that run', async () => {
   const odd: SimulatedTest = ({ fault }) => ({
     requests: 'Put b',
     failure: fault && { message: 'odd' },
@@ -114,7 +114,7 @@ describe('a bug that a fault search finds', () => {
   });
 
   it('is still confirmed when the test fails once without a fault', async () => {
-    // Run 11 is the run without a fault that is made to confirm the second fault.
+    // Run 11 has no fault. Corral uses it as a control while it confirms the second fault.
     const { result, runs } = await searchCommand(
       ({ fault, runNumber }) => fault !== undefined || runNumber === 11,
       { cases: [refusePut('a'), refusePut('b')] },
@@ -126,7 +126,7 @@ describe('a bug that a fault search finds', () => {
   });
 });
 
-it('reports that the fault was injected but gave no result when the test then skips itself', async () => {
+it('counts a fault as injected but without a result when the test skips itself after the fault', async () => {
   const { result, progress } = await searchSuite({
     a: ({ fault }) => ({ requests: 'Put a', result: fault ? { status: 'skipped' } : {} }),
   });

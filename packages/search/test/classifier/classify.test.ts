@@ -30,7 +30,7 @@ it.each<[string, Partial<TestRun>, Category]>([
   ['a double fault that was injected once', { failure: { ...fault, times: 2 } }, 'missed'],
   ['a test that did not run', { result: { status: 'not-run' } }, 'missed'],
   ['a test that skipped itself', { result: { status: 'skipped' } }, 'skipped'],
-])('gives the run no result in the case of %s', (_, overrides, category) => {
+])('counts a run as neither passed nor failed because of %s', (_, overrides, category) => {
   expect(assess({ ...passed, ...overrides }, [createRule('finding')])).toMatchObject({
     outcome: { verdict: 'missed', tries: 0, classification: { rank: category } },
     next: undefined,
@@ -59,7 +59,7 @@ it.each<[Category, Category, string]>([
   ['passed-up', 'finding', 'test-failed'],
   ['finding', 'finding', 'always-finding'],
 ])(
-  'turns the category %s into %s in strict mode, and names the rule %s',
+  'in strict mode, reports a run of the category %s as a %s under the rule name %s',
   (diagnosed, category, rule) => {
     const { classification } = assess(failed, [createRule(diagnosed)], { isStrict: true }).outcome;
 
@@ -75,7 +75,7 @@ it('does not report a bug in strict mode when the faulted request may come from 
   expect(outcome.classification.rank).toBe('to-review');
 });
 
-it('confirms a failure after two failed reruns, not counting reruns in which the test was delayed', () => {
+it('needs two failed reruns to confirm a failure, and does not count a rerun that Corral paused', () => {
   const delayedRun = { ...failed, isHeld: true };
 
   expect(assess(failed, [], { repetitions: [failed, failed] })).toMatchObject({

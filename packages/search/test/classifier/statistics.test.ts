@@ -57,7 +57,7 @@ it.each([
   expect(simulateConfirmation(faultedCodes, controlCodes)).toMatchObject(expected);
 });
 
-it('requires a fresh run without the fault before it confirms a failure, even if many earlier runs passed', () => {
+it('does not confirm a failure until a new control run (a run without the fault) has been made', () => {
   const [counts, controls] = [
     { ...consistent, plainTries: 12 },
     { total: 0, failed: 0 },

@@ -28,7 +28,7 @@ describe('the selection of faults for requests that are sent while a lock is hel
     ]);
   });
 
-  it('targets the second of two identical requests when only that one is sent with the lock held', () => {
+  it('targets the request that is sent under the lock, not an identical one sent before it', () => {
     expect(listFaultsUnderLock(`Get jobs/a\n${acquire}\nGet jobs/a\nDelete locks/a`)).toEqual([
       'Get jobs/a #2 answer-lost',
     ]);
@@ -56,7 +56,7 @@ describe('the selection of faults for requests that are sent while a lock is hel
     expect(listFaultsUnderLock(trace)).toEqual([]);
   });
 
-  it('gives a request right after the acquisition a higher priority than a later request', () => {
+  it('gives higher priority to a request that is sent soon after the lock is acquired', () => {
     const { tierOf: getTier } = selectFaults(criticalSection);
     const rate = (name: string) => getTier?.({ name, count: 1, kind: 'refused' }, undefined) ?? NaN;
 

@@ -5,11 +5,11 @@
 //   @250 B: Put jobs/1 = done (lease 1) -> taken !answer-lost
 //
 // - `@250` is the time in milliseconds. By default, a line comes 5 ms after the previous one.
-// - `B:` is the client, by default A. `direct:` sends a write to the direct endpoint, unrecorded.
+// - `B:` is the client, by default A. `direct:` is a write that bypasses the proxy's log.
 // - `(lease 1)` attaches the first lease that was granted. `(from 3)` is a watch's start revision.
 //   The first write creates revision 2.
 // - `-> taken` overrides the model's response.
-// - `#` and a number in a key stand for a random ID, which is `*` in the request's name.
+// - `#1` in a key stands for a random ID. The request's name has `*` in its place.
 //
 // These lines are not requests: `fail` (the test fails now), `cleanup` (its cleanup starts),
 // `cancel` (the client closes its watches), `expire` (all leases run out) and `exit`.
@@ -100,7 +100,7 @@ class EtcdModel {
   #leaseCount = 0;
   readonly #leases = new Set<string>();
   /**
-   * True from when an injected lease expiry deletes a key until a key is written with a new lease.
+   * Set when an injected lease expiry deletes a key. Cleared by the next write that has a lease.
    */
   #hasLostKey = false;
 
@@ -117,7 +117,7 @@ class EtcdModel {
     if (client !== 'direct') this.requests.push(entry);
     if (fault !== undefined) entry.failure = fault as RequestFaultKind;
     if (fault === 'lease-expired') this.#hasLostKey = this.#revoke(...this.#leases);
-    if (entry.sort === 'event') this.#describeEvent(entry);
+    if (entry.sort === 'event') this.#linkEventToWatch(entry);
     if (faultsThatCloseWatches.has(fault)) this.#closeWatches({ isInterrupted: true });
     if (faultsWithoutResponse.has(fault) && details.answer === undefined) return;
     const answer = this.#respond(entry, details);
@@ -153,7 +153,7 @@ class EtcdModel {
   /**
    * Links a watch event to the most recent matching watch, and sets the event's key and revision.
    */
-  #describeEvent(event: Entry): void {
+  #linkEventToWatch(event: Entry): void {
     const watch = this.requests.findLast(({ name }) => event.name.startsWith(`${name}: `));
     if (watch?.watch === undefined) throw new Error(`no watch for the event "${event.text}"`);
     const key = (event.isV2 === true ? '/v2/keys/' : '') + (event.text.split(' ').at(-1) ?? '');

@@ -8,7 +8,7 @@ import { createTests, searchSuite, simulateRun, surviving } from '../support/sim
 
 type Scenario = {
   readonly isPortInUse?: boolean;
-  /** The address that the tests connect to. The first test never sends a request. */
+  /** Where the tests connect to. The test named `pure` is an exception: it sends no requests. */
   readonly target?: 'default-port' | 'variable' | 'elsewhere';
   readonly waitsForPort?: boolean;
   /** Whether the user has told Corral which address to listen on. */
@@ -65,7 +65,7 @@ it.each<Scenario>([{}, { isWholeCommand: true }, { waitsForPort: true }])(
   },
 );
 
-it('frees the default port and runs jobs in parallel when the tests turn out not to need that port', async () => {
+it('runs jobs in parallel when the tests get the etcd address from an environment variable', async () => {
   const { progress } = await startSearch({ target: 'variable' }).search;
 
   expect(progress).toContain('jobs in parallel');
@@ -87,7 +87,7 @@ it('continues when another program is using the default port but the tests conne
   expect(getVerdict(result)).toBe('survived');
 });
 
-it('suggests connection flags when no request arrives even on the default port', async () => {
+it('suggests --port, --env and --kubernetes when the tests never connect to the cluster', async () => {
   await expect(startSearch({ target: 'elsewhere' }).search).rejects.toMatchObject({
     message: expect.stringContaining(
       'no request reached the cluster, and the tests pass',

@@ -14,7 +14,7 @@ import type { SimulatedTest } from '../support/simulated-search.js';
 
 const cases = ['a', 'b', 'c'].map(refusePut);
 
-it('aborts the first run and suggests raising --time when that run exceeds the time limit', async () => {
+it('suggests raising --time when even the first run does not finish within the time limit', async () => {
   const blocking: SimulatedTest = () => ({ requests: 'Put a', blocks: true });
 
   const { result } = await searchSuite({ blocking }, { timeMs: 50 });
@@ -60,9 +60,8 @@ describe('a fault search that the user interrupts', () => {
     );
   });
 
-  it('keeps its findings when the interruption makes a run without a fault fail', async () => {
-    // Run 11 is a run without a fault. Before it come three initial runs, three runs with the first
-    // fault, one run without a fault, and three runs with the second fault.
+  it('keeps its findings, and ignores the failure of the run that was interrupted', async () => {
+    // Interrupt the search during a run that has no fault (run 11), and make that run fail.
     const { result, runs } = await searchCommand(
       ({ fault, runNumber, interrupt }) => {
         if (runNumber === 11) interrupt();

@@ -49,7 +49,7 @@ it.each<[string, Partial<TestRun>, TestResult, Partial<TestRun>]>([
   expect(run).toEqual(expect.objectContaining(expected));
 });
 
-it('keeps the exit code when the process exited by itself while Corral was still reading etcd', async () => {
+it('keeps the real exit code when the process had already exited before Corral tried to kill it', async () => {
   const readStoreSlowly: TestEnvironment['run'] = async ({ signal }) => {
     await once(signal!, 'abort');
     return parseRun('', { code: 1 });

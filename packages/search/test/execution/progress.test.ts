@@ -72,7 +72,7 @@ it('counts a fault as tried even if it could not be injected, as the final repor
   expect(renderFindings(result, [])).toContain('2 faults tried:');
 });
 
-it('marks a suspicious run as a duplicate when a confirmed finding has the same cause', async () => {
+it('prints "same cause" instead of asking for a review when a run matches a confirmed finding', async () => {
   const createErrorSwallowingTest =
     (mayIgnoreErrors: boolean): SimulatedTest =>
     ({ fault }) => ({

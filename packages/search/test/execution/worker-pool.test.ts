@@ -40,7 +40,7 @@ describe('a fault search with several jobs', () => {
     expect([result.survived.length, result.missed, listExclusions(result)]).toEqual([6, [], []]);
   });
 
-  it('runs a test on its own when it fails while other tests are running', async () => {
+  it('runs a test serially when it fails in parallel with other tests', async () => {
     const tests = { ...independent, ...createTests('x y', usingFixedPort) };
 
     const { result, progress } = await searchSuite(tests, { jobs: 4 });

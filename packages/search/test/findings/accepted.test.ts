@@ -29,7 +29,7 @@ function isAcceptedBy(file: string, outcome: ClassifiedOutcome): boolean {
   return isAccepted(readAccepted(file), outcome);
 }
 
-it('ignores a known failure only if test, fault and request match, treating numbers in keys as wildcards', () => {
+it('recognizes an accepted failure by its test, fault kind and request, ignoring numbers in the key', () => {
   const file = createFile();
   const result = createFindings([createFailure('Put q/0 !answer-lost', 'TestQ', 'shop.TestQ')]);
 
@@ -58,7 +58,7 @@ it.each([
   ['Put q/0 !refused', 'Test', false],
   ['Put q/0 !answer-lost', 'TestQ', false],
 ])(
-  'decides whether an entry for TestQ covers a run of all tests with "%s" in which %s failed (expected: %s)',
+  'matches a run of the whole suite against an accepted failure of TestQ (fault: "%s", failed tests: %s, accepted: %s)',
   (requests, failedTests, expected) => {
     const faults = [{ test: 'shop.TestQ', request: 'Put q/*', fault: 'refused' }];
     const file = createFile(JSON.stringify({ version: 2, faults }));
@@ -74,15 +74,27 @@ describe('a corral-try.json file in the old format (version 1)', () => {
   it.each<[string, ClassifiedOutcome, boolean]>([
     ['the same fault', createFailure('Put a\nPut a\nPut a !no-leader', 'TestA'), true],
     [
-      'a kind that was split from no-leader',
+      'the fault kind unavailable, which version 1 called no-leader',
       createFailure('Put a\nPut a\nPut a !unavailable', 'TestA'),
       true,
     ],
-    ['another count in the whole command', createFailure('Put a !no-leader', 'TestA'), false],
-    ['a lower count in a single test', createFailure('Put a !no-leader', 'TestA', 'TestA'), true],
-    ['another kind in a single test', createFailure('Put a !refused', 'TestA', 'TestA'), false],
     [
-      'any kind in one of its tests',
+      'a different occurrence of the request in a run of the whole suite',
+      createFailure('Put a !no-leader', 'TestA'),
+      false,
+    ],
+    [
+      'an earlier occurrence of the request in a run of a single test',
+      createFailure('Put a !no-leader', 'TestA', 'TestA'),
+      true,
+    ],
+    [
+      'a different fault kind in a run of a single test',
+      createFailure('Put a !refused', 'TestA', 'TestA'),
+      false,
+    ],
+    [
+      'any fault kind in a test that the entry names',
       createFailure('Put q/4 !refused', 'TestQ', 'shop.TestQ'),
       true,
     ],
@@ -91,7 +103,7 @@ describe('a corral-try.json file in the old format (version 1)', () => {
     expect(isAcceptedBy(createFile(text), outcome)).toBe(expected),
   );
 
-  it('does not apply an entry to all tests when another entry limits the same request to specific tests', () => {
+  it('lets an entry that names specific tests override a general entry for the same request', () => {
     const both = JSON.stringify({ version: 1, accepted: ['Put q/0#7=refused', ...accepted] });
 
     expect(

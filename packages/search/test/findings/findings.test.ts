@@ -47,7 +47,7 @@ describe('the grouping of failures into findings', () => {
     expect(listGroups(createFindings(outcomes).findings)).toEqual(['ab', 'c', 'd']);
   });
 
-  it('merges failures from different tests when they share a cause or an assertion, and keeps the rule name', () => {
+  it('merges failures that are linked by a shared cause or a shared assertion into one finding', () => {
     const { findings } = createFindings([
       createFailureAt('c', 'B', 9),
       createFailureAt('a', 'A', 7, leakedLock),
@@ -58,7 +58,7 @@ describe('the grouping of failures into findings', () => {
     expect(findings[0]?.ranking.evidence).toBe('leaked-lock');
   });
 
-  it('lets a confirmed finding absorb a suspicious run with the same cause, but not the other way around', () => {
+  it('treats a run to review as a duplicate of a finding with the same cause, but never the reverse', () => {
     const finding = createFailureAt('a', 'A', 7, leakedLock);
     const toReview = createFailureAt('b', 'A', 7, { ...leakedLock, rank: 'to-review' });
 
@@ -66,7 +66,7 @@ describe('the grouping of failures into findings', () => {
     expect(haveSameCause(toReview, finding)).toBe(false);
   });
 
-  it('does not ask for a review of a suspicious run when the user has accepted a finding with the same cause', () => {
+  it('does not ask for a review of a run that has the same cause as an accepted finding', () => {
     const finding = createFailureAt('a', 'A', 7, leakedLock);
     const toReview = createFailureAt('b', 'B', 7, { ...leakedLock, rank: 'to-review' });
     const accepted = new Set([encodeEntry(toAcceptedFault(finding))]);
@@ -170,7 +170,7 @@ describe('the overall verdict of a fault search', () => {
     expect(getVerdict(createFindings([survived], { failsAlone: true }))).toBe('untested');
   });
 
-  it('treats a test as covered when its faults were skipped as redundant', () => {
+  it('counts a test toward the coverage when its faults were skipped as redundant', () => {
     const counts = { tests: 4, faulted: 1, idle: 0, spentMs: 1, completeMs: 1 };
     const coverage: Coverage = {
       runner: 'go',

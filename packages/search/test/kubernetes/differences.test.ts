@@ -184,7 +184,7 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void]>([
   ],
   ['events', (run, isFaulted) => isFaulted && run.write('operator', 'create', 'Event failed')],
   [
-    'a surplus object that a later baseline run has too',
+    'an extra object that also appears in a later run without the fault',
     (run, isFaulted) => {
       writeInvoice(run, 'create', 1);
       if (isFaulted || run.number === 7) writeInvoice(run, 'create', 2);
@@ -219,19 +219,19 @@ const setPhase = (run: ScriptedRun, name: string): void =>
 
 it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
   [
-    'a spec that has grown twice',
+    'a replica count that is too high',
     (run, isFaulted) =>
       void run.write('operator', 'update', 'Order tea', { spec: { replicas: isFaulted ? 4 : 3 } }),
     { findings: ['changed-state'] },
   ],
   [
-    'a wrong field that the baseline changes during a pause',
+    'a wrong value in a field that is still changing in runs without the fault',
     (run, isFaulted) =>
       setPhase(run, isFaulted ? 'Failed' : run.options.pause ? 'Done' : 'Running'),
     { findings: ['changed-state'] },
   ],
   [
-    'a duplicate that one repetition lacks',
+    'a duplicate object that appears in all reruns but one',
     (run, isFaulted) => {
       writeInvoice(run, 'create', 1);
       if (isFaulted && run.number !== 5) writeInvoice(run, 'create', 2);
@@ -247,7 +247,7 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
     { toReview: ['short-wait'] },
   ],
   [
-    'a duplicate that occurs only once',
+    'a duplicate object that appears in only one run',
     (run) => {
       writeInvoice(run, 'create', 1);
       if (run.number === 4) writeInvoice(run, 'create', 2);
@@ -255,7 +255,7 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
     { toReview: ['unexplained'] },
   ],
   [
-    'a repetition that fails',
+    'a test that passes at first but fails in the reruns',
     (run, isFaulted) => {
       if (isFaulted && run.number > 4) run.fail('no order');
       if (isFaulted) writeInvoice(run, 'create', 2);
@@ -269,7 +269,7 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
   expect(listRules(result)).toEqual({ findings: [], toReview: [], ...rules });
 });
 
-it('reports only the fault that leaves the operator stuck, not another one that merely delays it', async () => {
+it('does not merge a fault that only delays the operator into the finding of another fault', async () => {
   const { result } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');
@@ -289,7 +289,7 @@ it('reports only the fault that leaves the operator stuck, not another one that 
   expect(result.survived.map(({ failure }) => failure.name)).toContain('create volume a');
 });
 
-it('does not report a stuck operator when the test may have shut the operator down', async () => {
+it('reports nothing when the operator never reconnects after a restart, because the test may have stopped it', async () => {
   const script = (run: ScriptedRun): void => {
     run.watch();
     run.write('test', 'create', 'Order tea');

@@ -43,7 +43,7 @@ it.each([
 );
 
 it.each<[string, (run: ScriptedRun) => void]>([
-  ['a retry, as in Eventually or by fabric8', retry],
+  ['a retry, which test code can make too', retry],
   [
     'a test that logs the error from a controller test file',
     (run) => {
@@ -146,7 +146,7 @@ it('reports a failure for a fault selected with --only, regardless of who sent t
   expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
 });
 
-it('follows a lost response with a rejection of the same request, to find out who sent it', async () => {
+it('finds out who sent a request whose response was lost, by rejecting that request in an extra run', async () => {
   const script = (run: ScriptedRun): void => {
     run.isInspected = false;
     run.watch();

@@ -62,7 +62,7 @@ it('runs one job at a time and explains why when the operator listens on a fixed
   expect(free).toContain('jobs in parallel');
 });
 
-it('spends most early runs on faults, even though many tests have not been run at all yet', async () => {
+it('starts injecting faults early instead of first running every test without a fault', async () => {
   const script = (run: ScriptedRun): void => {
     run.now = 10_000;
     run.watch();
@@ -79,7 +79,7 @@ it('spends most early runs on faults, even though many tests have not been run a
   expect(faults.length).toBeGreaterThan(9);
 });
 
-it('reports a changed object as inconclusive when the search is aborted before reproducing it', async () => {
+it('reports a difference as inconclusive when the search is aborted before a rerun confirms it', async () => {
   const controller = new AbortController();
   const script = (run: ScriptedRun): void => {
     run.watch();

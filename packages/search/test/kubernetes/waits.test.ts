@@ -102,7 +102,7 @@ it('reports a failed test as a bug with --strict, even if more time would have h
   expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
 });
 
-it('reports a leftover object when the last step of the test is a delete that the operator should follow up', async () => {
+it('reports a leftover object when the test deletes an Order and the operator fails to delete its Claim', async () => {
   const { result } = await searchOperator((run) => {
     Object.assign(run, { isInspected: false, hasOperatorProcess: true });
     run.watch();
@@ -119,7 +119,7 @@ it('reports a leftover object when the last step of the test is a delete that th
   ]);
 });
 
-it('pauses the test for over 30 s when the operator has not retried, to allow for a slow requeue', async () => {
+it('asks for a manual review instead of reporting a bug when the operator needs over 30 s to retry', async () => {
   const { result } = await searchOperator((run) => {
     const isLong = (run.options.pause?.quietMs ?? 0) > 30_000;
     runOrderTest(run, isLong ? () => completeOrder(run) : undefined, 10_000);
@@ -128,7 +128,7 @@ it('pauses the test for over 30 s when the operator has not retried, to allow fo
   expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
 
-it('asks for a manual review when pausing breaks the test because it expects a transient state', async () => {
+it('asks for a manual review when the test checks a temporary state that is gone after a pause', async () => {
   const { result } = await searchOperator((run) => {
     run.watch();
     run.write('test', 'create', 'Order tea');
@@ -165,7 +165,7 @@ it('reports a crash when the operator shuts down after the injected error', asyn
 
 it.each([
   ['a run that hung and was stopped', { isHung: true }],
-  ['a test that can no longer be inspected', {}],
+  ['a test whose requests have no known sender', {}],
 ])('does not mistake the cleanup of %s for delayed work by the operator', async (_, overrides) => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run, undefined, 40_000);
@@ -176,7 +176,7 @@ it.each([
   expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
 
-it('still reports the bug when pausing the test without a fault breaks only its cleanup', async () => {
+it('still reports the bug when the pause has a side effect only on the cleanup of the test', async () => {
   const { result } = await searchOperator((run) => {
     runOrderTest(run);
     if (run.failure !== undefined || run.options.pause === undefined) return;

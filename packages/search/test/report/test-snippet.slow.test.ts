@@ -151,7 +151,7 @@ describe.each(installed.filter(({ command }) => command !== 'make'))(
 );
 
 it.each(installed.filter(({ command }) => command === 'jest'))(
-  'the snippet for $command does not require its fault under `corral try`, which picks its own faults',
+  'the snippet for $command does not fail under `corral try` when its fault is never injected',
   async (language) => {
     const { url } = await startFakeApi(null);
 

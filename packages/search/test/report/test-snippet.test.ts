@@ -34,13 +34,13 @@ describe('the suggested code snippet that injects a fault', () => {
     );
   });
 
-  it('says where to insert the code when the fault targets a later occurrence of the request', () => {
+  it('says where to insert the code when the fault targets the second occurrence of a request', () => {
     expect(createSnippet({ ...lostResponse, count: 2 }, ['go', 'test'])?.heading).toBe(
       'In a Go test, before your tests first send this request',
     );
   });
 
-  it('replaces the condition of a transaction with a wildcard, unless another request would match too', () => {
+  it('shortens the name of a transaction with a wildcard, unless that would make the name ambiguous', () => {
     const name = 'Txn: if jobs/0 exists: delete jobs/0';
     const lineAfter = (before: string): string | undefined => {
       const run = parseRun(`${before}\n${name} !answer-lost`);

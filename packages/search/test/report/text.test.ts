@@ -161,7 +161,7 @@ describe('the list of requests in a report', () => {
     ['Put a -> taken !lease-expired', false],
     ['Put a -> taken !no-leader', false],
   ])(
-    'decides whether a request that repeats "%s" is labeled as a retry (expected: %s)',
+    'labels a repeated request as a retry only if the first one failed (first: "%s", retry: %s)',
     (first, isRetry) => {
       const result = createFinding(`${first}\nPut a -> taken`);
 
@@ -181,7 +181,7 @@ describe('the list of requests in a report', () => {
     );
   });
 
-  it('prints the legends for client letters and value comparisons only when they are needed', () => {
+  it('omits the legend for client letters with a single client, and explains "has the same value"', () => {
     expect(renderRun('A: Put a !refused\nA: Put a')).not.toContain('Each letter');
     expect(renderRun('Txn: if a has the same value: put a !refused')).toContain(
       "the key's value equals the one that the request expects",
@@ -373,7 +373,7 @@ describe('the summary of a report', () => {
 
 describe('the JUnit report', () => {
   it('escapes markup, and drops characters that XML forbids', () => {
-    // The text includes half a surrogate pair, which a truncated line of output can end with.
+    // `\ud83d` is half of a surrogate pair. Truncating a line of output can leave one behind.
     const output = [{ at: 0, text: '<a> & "b"\u0007\ud83d\uffff' }];
 
     expect(renderJunit(createFinding('Put a !refused', { output }))).toContain(
@@ -381,7 +381,7 @@ describe('the JUnit report', () => {
     );
   });
 
-  it('uses the fault ID as the test case name, and leaves --run-timeout out of the class name', () => {
+  it('names each test case after its fault ID, and its class after the command without --run-timeout', () => {
     expect(renderJunit(createFinding(''), ['--tls', '--run-timeout 5s'])).toMatch(
       /classname="corral try --tls -- go test \(\S+\)" name="#1=late-start"/,
     );

@@ -131,7 +131,7 @@ var _ = Describe("outcome", func() {
 
 func worker() { started <- true; select {} }
 
-// With PAUSES set, pause waits until the test that drives this suite has inspected it.
+// If PAUSES is set, pause blocks until the calling test writes a byte to stdin.
 func pause(name string) {
 	ran(name)
 	if os.Getenv("PAUSES") != "" {

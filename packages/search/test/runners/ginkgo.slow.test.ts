@@ -442,7 +442,7 @@ ${specs}`;
   });
 
   it.each(['go test -vet=off ./...', 'ginkgo -r --vet=off'])(
-    'makes `%s` treat a whole suite as one test when its specs cannot be listed',
+    'treats a whole suite as one test when its specs cannot be listed (command: `%s`)',
     async (command) => {
       const failing = createSuiteSource('').replace(
         'RunSpecs(',
@@ -461,7 +461,7 @@ ${specs}`;
     },
   );
 
-  it('passes the filters and arguments of `ginkgo -r` only to Ginkgo suites, and respects build tags', async () => {
+  it('passes the filters and arguments of `ginkgo -r` to Ginkgo suites, but not to plain Go tests', async () => {
     const context = project();
     const command = 'ginkgo -r -p --vet off --label-filter !slow -- -shop tea';
 

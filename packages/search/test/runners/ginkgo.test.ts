@@ -171,7 +171,7 @@ describe('ProgressInspector, which samples a running suite by requesting Ginkgo 
     });
   });
 
-  it('removes only the reports that it requested from the output, and keeps log lines inside them', () => {
+  it('hides the progress reports that it requested, but keeps other reports and interleaved log lines', () => {
     const { inspector, print } = startInSuite();
     const logged = ['  12:00 INFO reconciled', '  \t/src/operator.go:9', 'level=info'];
 
@@ -180,7 +180,7 @@ describe('ProgressInspector, which samples a running suite by requesting Ginkgo 
     expect(print([...report('It', ...logged), '    later'])).toEqual([...logged, '    later']);
   });
 
-  it('answers all calls made while a report is pending with one additional report', async () => {
+  it('batches the calls that arrive while a report is pending into one further report', async () => {
     const { inspector, print, signals } = startInSuite();
 
     const samples = [inspector.look(), inspector.look(), inspector.look()];
@@ -210,7 +210,7 @@ describe('ProgressInspector, which samples a running suite by requesting Ginkgo 
     expect((await activity)?.stacks).toEqual([]);
   });
 
-  it('does not answer a call with the late report of an earlier call that timed out', async () => {
+  it('discards a report that arrives after its call has timed out', async () => {
     const { clock, inspector, print } = startInSuite();
     const first = inspector.look();
     await clock.advance(1_000);
@@ -294,7 +294,7 @@ describe('findPrintedFailure, which parses the output when Ginkgo wrote no JSON 
   });
 });
 
-it("finds the running spec's goroutine even when Ginkgo labels an earlier goroutine as the spec's", () => {
+it("finds the goroutine of the running spec even when Ginkgo's report marks the wrong one", () => {
   const node = { name: 'ginkgo/v2/internal.(*Suite).runNode.func3', file: 'suite.go', line: 1 };
   const body = { name: 'shop.init.func1', file: 'shop_test.go', line: 2 };
   const goroutines = [

@@ -112,7 +112,7 @@ describe('the failure that is extracted from the output of a Go test', () => {
     expect(readFailure('t.Log(err)', output)?.message).toBe('TestA failed without a message');
   });
 
-  it('is the message from a mock when the application calls both a mock and a logger', () => {
+  it('is the message of a mock, not a log message that the application prints afterward', () => {
     const output = [
       outputLine(2, 'Unexpected call', 'app.go'),
       outputLine(1, 'put: EOF', 'app.go'),
@@ -275,7 +275,7 @@ describe('mayIgnoreErrors, which tells whether a Go test may have discarded an e
     expect(failure).toMatchObject({ kind: 'assertion', mayIgnoreErrors: expected });
   });
 
-  it('is true when a later check fails with an error, but not when the error is only logged', () => {
+  it('is true when a later t.Fatal reports an error, and false when t.Log reports it', () => {
     const output = [outputLine(2, 'wrong'), outputLine(3, 'EOF'), failLine];
 
     expect(readFailure('t.Errorf("wrong")\nt.Fatal(err)', output)?.mayIgnoreErrors).toBe(true);

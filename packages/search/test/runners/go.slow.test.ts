@@ -296,7 +296,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     },
   );
 
-  it('does not mistake an error that the application logs through t.Logf for the failure', async () => {
+  it('reports the t.Fatal message as the failure, not an error that the application logs with t.Logf', async () => {
     const context = createRunnerContext({
       ...goMod,
       'notes.go': goFile('io', 'func Save(logf func(string, ...any)) { logf("put: %v", io.EOF) }'),
@@ -315,7 +315,7 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     });
   });
 
-  it('reports a subtest as failed or skipped when its parent stops early, and as not run when it is gone', async () => {
+  it('reports the status of a subtest that never starts because its parent fails, skips or no longer has it', async () => {
     const text = goFile(
       'os testing',
       `func TestA(t *testing.T) {

@@ -35,7 +35,7 @@ it.each([
   expect(['TestA', 'TestB'].filter((name) => filter.selects(name)).join(' ')).toBe(expected);
 });
 
-it('keeps the deeper levels of the -run filter when it builds the pattern for a subtest', () => {
+it('builds a -run pattern for one subtest that still filters the subtests nested inside it', () => {
   expect(parseFilter({ run: 'A/b/c|B/d/e', skip: '' }).patternFor('TestA/b')).toBe('^TestA$/^b$/c');
 });
 

@@ -57,16 +57,16 @@ describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
 
   it('tells failed assertions from thrown errors, and reports whether the test or the application threw', async () => {
     const project = createSuite(`
-      it('asserts', () => { console.error('lease lost'); assert.ok(false, 'no lock'); });
-      it('rejects', () => app.put());
-      it('ifError', async () => assert.ifError(await app.put().catch((error) => error)));
-      it('wraps', () => app.put().catch((cause) => { throw new Error('put', { cause }); }));
-      it('dereferences', () => app.get().value);
-      it('misleading name', () => app.verify());`);
+      it('logs a message and then fails an assertion', () => { console.error('lease lost'); assert.ok(false, 'no lock'); });
+      it('rejects with an error from the application', () => app.put());
+      it('passes an application error to assert.ifError', async () => assert.ifError(await app.put().catch((error) => error)));
+      it('wraps an application error in its own error', () => app.put().catch((cause) => { throw new Error('put', { cause }); }));
+      it('reads a property of undefined in the test code', () => app.get().value);
+      it('gets an application error whose name ends in AssertionError', () => app.verify());`);
 
     const results = await runEachTest(runner, command, project);
 
-    expect(results['asserts']?.failure).toEqual({
+    expect(results['logs a message and then fails an assertion']?.failure).toEqual({
       kind: 'assertion',
       message: 'no lock',
       file: 'a.test.js',
@@ -74,11 +74,17 @@ describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
       at: expect.any(Number) as unknown,
     });
     expect(results).toMatchObject({
-      rejects: { failure: applicationError },
-      ifError: { failure: { ...applicationError, line: 4 } },
-      wraps: { failure: applicationError },
-      dereferences: { failure: { kind: 'error', origin: 'test' } },
-      'misleading name': { failure: { kind: 'error', origin: 'application' } },
+      'rejects with an error from the application': { failure: applicationError },
+      'passes an application error to assert.ifError': {
+        failure: { ...applicationError, line: 4 },
+      },
+      'wraps an application error in its own error': { failure: applicationError },
+      'reads a property of undefined in the test code': {
+        failure: { kind: 'error', origin: 'test' },
+      },
+      'gets an application error whose name ends in AssertionError': {
+        failure: { kind: 'error', origin: 'application' },
+      },
     });
   });
 
@@ -87,15 +93,19 @@ describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
       'app.js': `exports.decode = () => Buffer.from(undefined);`,
       'test/helpers.js': `exports.waitFor = async () => { throw new Error('no event'); };`,
       'a.test.js': `${prelude}${imports}
-        it('waits', () => require('./test/helpers.js').waitFor());
-        it('decodes', () => Buffer.from(undefined));
-        it('application decodes', () => app.decode());`,
+        it('calls a test helper that throws', () => require('./test/helpers.js').waitFor());
+        it('passes an invalid argument to a built-in module', () => Buffer.from(undefined));
+        it('calls application code that misuses a built-in module', () => app.decode());`,
     });
 
     expect(await runEachTest(runner, command, project)).toMatchObject({
-      waits: { failure: { kind: 'error', origin: 'test' } },
-      decodes: { failure: { kind: 'error', origin: 'test' } },
-      'application decodes': { failure: { kind: 'error', origin: 'application' } },
+      'calls a test helper that throws': { failure: { kind: 'error', origin: 'test' } },
+      'passes an invalid argument to a built-in module': {
+        failure: { kind: 'error', origin: 'test' },
+      },
+      'calls application code that misuses a built-in module': {
+        failure: { kind: 'error', origin: 'application' },
+      },
     });
   });
 
@@ -103,15 +113,17 @@ describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
     const project = createProject({
       'app.js': `exports.read = (reply) => reply.value; exports.call = async () => missing();`,
       'a.test.js': `${prelude}${imports}
-        it('TypeError', () => app.read());
-        it('ReferenceError', () => app.call());`,
+        it('causes a TypeError in the application', () => app.read());
+        it('causes a ReferenceError in the application', () => app.call());`,
     });
 
     const results = await runEachTest(runner, command, project);
 
     for (const name of ['TypeError', 'ReferenceError']) {
-      expect(results[name]?.failure?.origin).toBe('application');
-      expect(results[name]?.failure?.message).toMatch(new RegExp(`^${name}: (?!${name})`));
+      expect(results[`causes a ${name} in the application`]?.failure?.origin).toBe('application');
+      expect(results[`causes a ${name} in the application`]?.failure?.message).toMatch(
+        new RegExp(`^${name}: (?!${name})`),
+      );
     }
   });
 
@@ -119,21 +131,25 @@ describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
     it('classifies each kind of failed `expect` as an assertion or as an application error', async () => {
       const project = createSuite(`
         expect.extend({ toBeLocked: () => ({ pass: false, message: () => 'not locked' }) });
-        it('resolves', () => expect(app.put()).resolves.toBe(1));
-        it('not.toThrow', () => { expect(app.verify).not.toThrow(); });
-        it('rejects', () => expect(Promise.resolve()).rejects.toThrow());
-        it('custom matcher', () => expect(1).toBeLocked());
-        it('snapshot', () => expect(1).toMatchInlineSnapshot('2'));
-        it('counts', () => { expect.assertions(1); });`);
+        it('expects a failing application call to resolve', () => expect(app.put()).resolves.toBe(1));
+        it('expects a throwing application call not to throw', () => { expect(app.verify).not.toThrow(); });
+        it('expects a resolved promise to reject', () => expect(Promise.resolve()).rejects.toThrow());
+        it('fails a custom matcher', () => expect(1).toBeLocked());
+        it('does not match its inline snapshot', () => expect(1).toMatchInlineSnapshot('2'));
+        it('makes fewer assertions than it announced', () => { expect.assertions(1); });`);
       const assertion = { failure: { kind: 'assertion', at: expect.any(Number) as unknown } };
 
       expect(await runEachTest(runner, command, project)).toMatchObject({
-        resolves: { failure: { ...applicationError, line: 3 } },
-        'not.toThrow': { failure: { kind: 'error', origin: 'application' } },
-        rejects: assertion,
-        'custom matcher': assertion,
-        snapshot: assertion,
-        counts: assertion,
+        'expects a failing application call to resolve': {
+          failure: { ...applicationError, line: 3 },
+        },
+        'expects a throwing application call not to throw': {
+          failure: { kind: 'error', origin: 'application' },
+        },
+        'expects a resolved promise to reject': assertion,
+        'fails a custom matcher': assertion,
+        'does not match its inline snapshot': assertion,
+        'makes fewer assertions than it announced': assertion,
       });
     });
   }

@@ -26,8 +26,8 @@ describe('the runner for jest', () => {
         describe('lock', () => {
           it('is taken', () => ${logCall('first')});
           it('is taken', () => ${logCall('second')});
-          it('is taken (.*) "twice" ü', () => ${logCall('third')});
-          it('is free', () => {});
+          it('is taken, and has special characters in its title: (.*) "ü"', () => ${logCall('third')});
+          it('is left out because its title does not match the -t filter', () => {});
           xit('is taken later', () => {});
         });
         describe('lease', () => {
@@ -43,7 +43,7 @@ describe('the runner for jest', () => {
     expect(listIds(tests)).toEqual([
       'a.test.js > lock > is taken',
       'a.test.js > lock > is taken #2',
-      'a.test.js > lock > is taken (.*) "twice" ü',
+      'a.test.js > lock > is taken, and has special characters in its title: (.*) "ü"',
       'a.test.js > lease > is taken',
       'b.test.js > lock > is taken',
     ]);
@@ -59,7 +59,7 @@ describe('the runner for jest', () => {
   it('does not add its own frames to the stack traces that jest prints', async () => {
     const project = createProject({
       'jest.config.json': formatConfig(),
-      'a.test.js': `it('throws', () => { throw new Error('put'); });`,
+      'a.test.js': `it('throws an error', () => { throw new Error('put'); });`,
     });
 
     const { exit } = await runAlone((await jest.list(command, project))[0]!, project);
@@ -72,31 +72,39 @@ describe('the runner for jest', () => {
     const project = createProject({
       'jest.config.json': formatConfig(),
       'a.test.js': `
-        it('asserts', () => expect(1).toBe(2));
-        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
-        it('hangs', () => new Promise(() => {}), 5);
-        it('crashes', (done) => { setTimeout(() => { throw new Error('boom'); }); });
-        it('exits', () => process.exit(3));
-        describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('set-up', () => {}); });
-        describe('b', () => { afterAll(() => { throw new Error('late'); }); it('clean-up', () => {}); });`,
-      'b.test.js': `jest.retryTimes(1); let tries = 0; it('retries', () => expect(++tries).toBe(2));
-        it('counts', () => { expect.assertions(1); });`,
+        it('fails an assertion', () => expect(1).toBe(2));
+        it('throws an error with nested causes', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('exceeds its timeout', () => new Promise(() => {}), 5);
+        it('throws an uncaught error from a callback', (done) => { setTimeout(() => { throw new Error('boom'); }); });
+        it('exits the process during the test', () => process.exit(3));
+        describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('has a setup hook that throws', () => {}); });
+        describe('b', () => { afterAll(() => { throw new Error('late'); }); it('has a cleanup hook that throws', () => {}); });`,
+      'b.test.js': `jest.retryTimes(1); let tries = 0; it('fails once and passes on the retry', () => expect(++tries).toBe(2));
+        it('makes fewer assertions than it announced', () => { expect.assertions(1); });`,
       'broken.test.js': `\nthrow new Error('broken');`,
     });
     const file = 'a.test.js';
 
     expect(await runEachTest(jest, [...command, '--bail', '-i'], project)).toMatchObject({
-      asserts: { failure: { kind: 'assertion', file, line: 2 } },
-      throws: {
+      'fails an assertion': { failure: { kind: 'assertion', file, line: 2 } },
+      'throws an error with nested causes': {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
       },
-      hangs: { failure: { kind: 'timeout', file } },
-      crashes: { failure: { kind: 'crash', message: 'boom', line: 5 } },
-      exits: { status: 'failed', failure: { kind: 'crash' } },
-      'set-up': { failure: { message: 'early', line: 7, phase: 'set-up' } },
-      'clean-up': { status: 'failed', failure: { message: 'late', line: 8, phase: 'clean-up' } },
-      counts: { isRetried: true, failure: { kind: 'assertion', line: 2 } },
-      retries: { status: 'passed', isRetried: true },
+      'exceeds its timeout': { failure: { kind: 'timeout', file } },
+      'throws an uncaught error from a callback': {
+        failure: { kind: 'crash', message: 'boom', line: 5 },
+      },
+      'exits the process during the test': { status: 'failed', failure: { kind: 'crash' } },
+      'has a setup hook that throws': { failure: { message: 'early', line: 7, phase: 'set-up' } },
+      'has a cleanup hook that throws': {
+        status: 'failed',
+        failure: { message: 'late', line: 8, phase: 'clean-up' },
+      },
+      'makes fewer assertions than it announced': {
+        isRetried: true,
+        failure: { kind: 'assertion', line: 2 },
+      },
+      'fails once and passes on the retry': { status: 'passed', isRetried: true },
       'broken.test.js': { failure: { message: 'broken', line: 2 } },
     });
   });

@@ -17,8 +17,8 @@ const suite = {
     before(() => ${logCall('before lock')});
     it('is taken', () => ${logCall('first')});
     it('is taken', () => ${logCall('second')});
-    it('is taken (.*) "twice" ü', () => ${logCall('third')});
-    it('is pending');
+    it('is taken, and has special characters in its title: (.*) "ü"', () => ${logCall('third')});
+    it('is pending because it has no body');
   });`,
   'test/b.js': `setInterval(() => {}, 1000);
   beforeEach(() => ${logCall('root hook')});
@@ -39,14 +39,14 @@ describe('the runner for mocha', () => {
     expect(mocha.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
   });
 
-  it('lists tests without running them, and runs a single test together with the root hooks of all files', async () => {
+  it('lists tests without running them, and runs a single test with its own hooks and the root hooks', async () => {
     const project = createProject(suite);
 
     const tests = await mocha.list(command, project);
     expect(listIds(tests)).toEqual([
       'test/a.js > lock > is taken',
       'test/a.js > lock > is taken #2',
-      'test/a.js > lock > is taken (.*) "twice" ü',
+      'test/a.js > lock > is taken, and has special characters in its title: (.*) "ü"',
       'test/b.js > lock > is taken',
     ]);
     expect(tests[0]?.group).toBe('test/a.js > lock');
@@ -60,12 +60,14 @@ describe('the runner for mocha', () => {
 
   it('respects --grep and .only without changing the test IDs', async () => {
     const project = createProject({
-      'test/a.js': `it('a', () => {}); specify.only('a', () => {}); specify.only('b', () => {});`,
+      'test/a.js': `it('shares its title with another test', () => {});
+        specify.only('shares its title with another test', () => {});
+        specify.only('is excluded by the grep filter', () => {});`,
     });
 
-    const tests = await mocha.list([...command, '--grep', 'b', '--invert'], project);
+    const tests = await mocha.list([...command, '--grep', 'excluded', '--invert'], project);
 
-    expect(listIds(tests)).toEqual(['test/a.js > a #2']);
+    expect(listIds(tests)).toEqual(['test/a.js > shares its title with another test #2']);
     expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
@@ -81,30 +83,35 @@ describe('the runner for mocha', () => {
   it('reports the kind, message, location and phase of a failure', async () => {
     const project = createProject({
       'test/a.js': `const assert = require('assert'); let tries = 0;
-        it('asserts', () => assert.ok(false, 'no lock'));
-        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
-        it('hangs', function (done) { this.timeout(5); });
-        it('crashes', (done) => { setImmediate(() => { throw new Error('boom'); }); });
-        it('dies', () => { process.kill(process.pid, 'SIGKILL'); });
-        it('retries', function () { this.retries(2); assert.ok(++tries > 1); });
-        it('skips', function () { this.skip(); });
-        describe('a', () => { before(() => { throw new Error('early'); }); it('set-up', () => {}); });
-        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });`,
+        it('fails an assertion', () => assert.ok(false, 'no lock'));
+        it('throws an error with nested causes', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('exceeds its timeout', function (done) { this.timeout(5); });
+        it('throws an uncaught error from a callback', (done) => { setImmediate(() => { throw new Error('boom'); }); });
+        it('kills its own process with SIGKILL', () => { process.kill(process.pid, 'SIGKILL'); });
+        it('fails once and passes on the retry', function () { this.retries(2); assert.ok(++tries > 1); });
+        it('skips itself while it is running', function () { this.skip(); });
+        describe('a', () => { before(() => { throw new Error('early'); }); it('has a setup hook that throws', () => {}); });
+        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('has a cleanup hook that throws', () => {}); });`,
     });
     const file = 'test/a.js';
 
     expect(await runEachTest(mocha, command, project)).toMatchObject({
-      asserts: { failure: { kind: 'assertion', message: 'no lock', file, line: 2 } },
-      throws: {
+      'fails an assertion': { failure: { kind: 'assertion', message: 'no lock', file, line: 2 } },
+      'throws an error with nested causes': {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
       },
-      hangs: { failure: { kind: 'timeout', file } },
-      crashes: { failure: { kind: 'crash', message: 'boom', line: 5 } },
-      dies: { status: 'failed', failure: { kind: 'crash' } },
-      retries: { status: 'passed', isRetried: true },
-      skips: { status: 'skipped' },
-      'set-up': { failure: { message: 'early', line: 9, phase: 'set-up' } },
-      'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
+      'exceeds its timeout': { failure: { kind: 'timeout', file } },
+      'throws an uncaught error from a callback': {
+        failure: { kind: 'crash', message: 'boom', line: 5 },
+      },
+      'kills its own process with SIGKILL': { status: 'failed', failure: { kind: 'crash' } },
+      'fails once and passes on the retry': { status: 'passed', isRetried: true },
+      'skips itself while it is running': { status: 'skipped' },
+      'has a setup hook that throws': { failure: { message: 'early', line: 9, phase: 'set-up' } },
+      'has a cleanup hook that throws': {
+        status: 'failed',
+        failure: { message: 'late', line: 10, phase: 'clean-up' },
+      },
     });
   });
 

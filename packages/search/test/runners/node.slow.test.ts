@@ -22,7 +22,7 @@ const suite = {
       before(() => ${logCall('before lock')});
       it('is taken', () => ${logCall('first')});
       it('is taken', () => ${logCall('second')});
-      it('is taken (.*) "twice" ü', () => ${logCall('third')});
+      it('is taken, and has special characters in its title: (.*) "ü"', () => ${logCall('third')});
       it('is skipped', { skip: true }, () => {});
     });
     describe('lease', () => {
@@ -30,11 +30,11 @@ const suite = {
       it('is taken', () => ${logCall('lease')});
     });
     await new Promise((done) => setTimeout(done, 150));
-    test('comes late', async (t) => { await t.test('inner', () => ${logCall('inner')}); });`,
+    test('is declared after a top-level await', async (t) => { await t.test('runs as a subtest', () => ${logCall('inner')}); });`,
   'b.test.js': `const timer = setInterval(() => {}, 1000);
     const { test } = require('node:test');
-    test('leaves a handle', () => {});
-    test('closes it', () => clearInterval(timer));`,
+    test('leaves a timer running', () => {});
+    test('stops the running timer', () => clearInterval(timer));`,
 };
 
 describe('the runner for `node --test`', () => {
@@ -52,13 +52,13 @@ describe('the runner for `node --test`', () => {
 
     const tests = await nodeTest.list([...command, '--watch'], project);
     expect(listIds(tests)).toEqual([
-      'b.test.js > leaves a handle',
-      'b.test.js > closes it',
+      'b.test.js > leaves a timer running',
+      'b.test.js > stops the running timer',
       'test/[a].mjs > lock > is taken',
       'test/[a].mjs > lock > is taken #2',
-      'test/[a].mjs > lock > is taken (.*) "twice" ü',
+      'test/[a].mjs > lock > is taken, and has special characters in its title: (.*) "ü"',
       'test/[a].mjs > lease > is taken',
-      'test/[a].mjs > comes late',
+      'test/[a].mjs > is declared after a top-level await',
     ]);
     expect(readLog(project)).toEqual([]);
 
@@ -77,16 +77,18 @@ describe('the runner for `node --test`', () => {
     const project = createProject(suite);
 
     const tests = await nodeTest.list(
-      [...command, '--test-name-pattern', 'closes', 'b.test.js'],
+      [...command, '--test-name-pattern', 'stops', 'b.test.js'],
       project,
     );
 
-    expect(listIds(tests)).toEqual(['b.test.js > closes it']);
+    expect(listIds(tests)).toEqual(['b.test.js > stops the running timer']);
     expect((await runAlone(tests[0]!, project)).result.status).toBe('passed');
   });
 
-  it('does not delay the cleanup on Node.js versions whose --test-timeout covers the whole file', async () => {
-    const project = createProject({ 'a.test.js': `require('node:test')('puts', () => {});` });
+  it('reports no cleanup phase with --test-timeout before Node.js 24, where that timeout covers the whole file', async () => {
+    const project = createProject({
+      'a.test.js': `require('node:test')('passes immediately', () => {});`,
+    });
     const [test] = await nodeTest.list([...command, '--test-timeout=60000'], project);
 
     const { result } = await runAlone(test!, project);
@@ -99,7 +101,7 @@ describe('the runner for `node --test`', () => {
     ['node --test', nodeTest],
     ['npm test', createPackageScriptRunner([nodeTest])],
   ])(
-    'reports a run of `%s` as finished even while a child process of the test keeps it from exiting',
+    'detects that `%s` has finished its test even though a leftover child process keeps it running',
     async (line, runner) => {
       // The test spawns a child process that inherits stdout, which keeps the runner from exiting.
       // The child exits when the file `alive` is deleted.
@@ -108,7 +110,7 @@ describe('the runner for `node --test`', () => {
         alive: '',
         'a.test.js': `const { after, test } = require('node:test');
         after(() => ${logCall('after')});
-        test('leaks', () => {
+        test('leaves a child process running', () => {
           const script = 'while [ -e alive ]; do sleep 0.05; done';
           require('child_process').spawn('sh', ['-c', script], { stdio: 'inherit' }).unref();
         });`,
@@ -129,34 +131,43 @@ describe('the runner for `node --test`', () => {
   it('reports the kind, message, location and phase of a failure', async () => {
     const project = createProject({
       'a.test.js': `const { describe, it, before, afterEach } = require('node:test');
-        it('asserts', (t) => t.test('inner', () => require('assert').ok(false, 'no lock')));
-        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
-        it('hangs', { timeout: 5 }, (t) => new Promise(() => { const timer = setInterval(() => {}, 9); t.signal.onabort = () => clearInterval(timer); }));
-        it('crashes', (t, done) => { setImmediate(() => { throw new Error('boom'); }); });
-        it('dies', () => { require('fs').writeSync(2, 'test timed out after 1ms\\n'); process.kill(process.pid, 'SIGKILL'); });
-        it('crashes afterwards', () => { setTimeout(() => { throw new Error('later'); }, 20); });
-        it('skips', (t) => { t.skip(); throw new Error('no cluster'); });
-        describe('a', () => { before(() => { throw new Error('early'); }); it('set-up', () => {}); });
-        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });
-        it('exits', () => process.exit(0));`,
+        it('fails an assertion in a subtest', (t) => t.test('runs as a subtest', () => require('assert').ok(false, 'no lock')));
+        it('throws an error with nested causes', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('exceeds its timeout', { timeout: 5 }, (t) => new Promise(() => { const timer = setInterval(() => {}, 9); t.signal.onabort = () => clearInterval(timer); }));
+        it('throws an uncaught error from a callback', (t, done) => { setImmediate(() => { throw new Error('boom'); }); });
+        it('kills its own process with SIGKILL', () => { require('fs').writeSync(2, 'test timed out after 1ms\\n'); process.kill(process.pid, 'SIGKILL'); });
+        it('throws from a timer after it has returned', () => { setTimeout(() => { throw new Error('later'); }, 20); });
+        it('skips itself while it is running', (t) => { t.skip(); throw new Error('no cluster'); });
+        describe('a', () => { before(() => { throw new Error('early'); }); it('has a setup hook that throws', () => {}); });
+        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('has a cleanup hook that throws', () => {}); });
+        it('exits the process during the test', () => process.exit(0));`,
       'broken.test.js': `require('node:test');\nthrow new Error('broken');`,
       'script.test.js': `require('assert').ok(true);`,
     });
     const file = 'a.test.js';
 
     expect(await runEachTest(nodeTest, command, project)).toMatchObject({
-      asserts: { failure: { kind: 'assertion', message: 'no lock', file, line: 2 } },
-      throws: {
+      'fails an assertion in a subtest': {
+        failure: { kind: 'assertion', message: 'no lock', file, line: 2 },
+      },
+      'throws an error with nested causes': {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
       },
-      hangs: { failure: { kind: 'timeout', file } },
-      crashes: { failure: { kind: 'crash', message: 'boom', line: 5 } },
-      dies: { status: 'failed', failure: { kind: 'crash' } },
-      'crashes afterwards': { failure: { kind: 'crash', message: 'later', line: 7 } },
-      skips: { status: 'skipped' },
-      'set-up': { failure: { message: 'early', line: 9, phase: 'set-up' } },
-      'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
-      exits: { status: 'failed', failure: { kind: 'crash' } },
+      'exceeds its timeout': { failure: { kind: 'timeout', file } },
+      'throws an uncaught error from a callback': {
+        failure: { kind: 'crash', message: 'boom', line: 5 },
+      },
+      'kills its own process with SIGKILL': { status: 'failed', failure: { kind: 'crash' } },
+      'throws from a timer after it has returned': {
+        failure: { kind: 'crash', message: 'later', line: 7 },
+      },
+      'skips itself while it is running': { status: 'skipped' },
+      'has a setup hook that throws': { failure: { message: 'early', line: 9, phase: 'set-up' } },
+      'has a cleanup hook that throws': {
+        status: 'failed',
+        failure: { message: 'late', line: 10, phase: 'clean-up' },
+      },
+      'exits the process during the test': { status: 'failed', failure: { kind: 'crash' } },
       'broken.test.js': { failure: { message: 'broken', line: 2 } },
       'script.test.js': { status: 'passed' },
     });

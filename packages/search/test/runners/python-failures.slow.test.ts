@@ -142,7 +142,7 @@ class T(testtools.TestCase):
   });
 
   it.runIf(hasRunner)(
-    "shows a background thread's exception only when the test is killed without a failure of its own",
+    "reports a background thread's exception only if the test was killed and had not failed itself",
     async () => {
       const source = `
 import os, signal, threading, unittest, app

@@ -115,7 +115,7 @@ describe('the delay between the body of a Python test and its cleanup', () => {
   }
 
   it.runIf(hasModules(['pytest'], 'The pytest adapter'))(
-    'is skipped, and no phases are reported, when the event loop of an async test is unknown',
+    'does not happen for an async test whose event loop is unknown',
     async () => {
       const context = createProject('async def test(): pass');
       const [test] = await listTests([python, '-m', 'pytest'], context);
@@ -129,7 +129,7 @@ describe.each(['unittest', 'pytest'])('hasFinished() under %s', (runner) => {
     ['pass', 'passed'],
     ['self.fail()', 'failed'],
   ])(
-    'turns true only after all teardown, and a later kill does not change the result of `%s`',
+    'becomes true after the teardown, when killing the process no longer changes the result (test body: `%s`)',
     async (body, status) => {
       const context = createProject(`
 import os, threading, time, unittest

@@ -35,8 +35,8 @@ describe('the runner for vitest', () => {
       'a.test.js': `setInterval(() => {}, 1000);
         describe('lock', () => {
           it.each([1, 2])('is taken', (n) => n === 1 ? ${logCall('first')} : ${logCall('second')});
-          it('is taken (.*) "twice" ü', () => ${logCall('third')});
-          it('is free', () => {});
+          it('is taken, and has special characters in its title: (.*) "ü"', () => ${logCall('third')});
+          it('is left out because its title does not match the -t filter', () => {});
           it('is taken later');
         });
         describe('lease', () => {
@@ -54,7 +54,7 @@ describe('the runner for vitest', () => {
     expect(listIds(tests)).toEqual([
       'a.test.js > lock > is taken',
       'a.test.js > lock > is taken #2',
-      'a.test.js > lock > is taken (.*) "twice" ü',
+      'a.test.js > lock > is taken, and has special characters in its title: (.*) "ü"',
       'a.test.js > lease > is taken',
       'aa.test.js > lock > is taken',
     ]);
@@ -73,12 +73,15 @@ describe('the runner for vitest', () => {
     });
     const project = createProject({
       'vitest.config.mjs': formatConfig({ projects: [defineProject('v2'), defineProject('v3')] }),
-      'a.test.js': `it('puts', () => { throw new Error(process.env.NAME); });`,
+      'a.test.js': `it('throws the name of its project', () => { throw new Error(process.env.NAME); });`,
     });
 
     const tests = await vitest.list(command, project);
 
-    expect(listIds(tests)).toEqual(['[v2] a.test.js > puts', '[v3] a.test.js > puts']);
+    expect(listIds(tests)).toEqual([
+      '[v2] a.test.js > throws the name of its project',
+      '[v3] a.test.js > throws the name of its project',
+    ]);
     const { exit, result } = await runAlone(tests[1]!, project);
     expect(result.failure?.message).toBe('v3');
     expect(exit.lines.join('\n')).toMatch(/Tests +1 failed \(1\)/);
@@ -92,22 +95,22 @@ describe('the runner for vitest', () => {
     const project = createProject({
       'vitest.config.mjs': formatConfig({}),
       'a.test.ts': `type Gone = {\n}; let tries: number = 0;
-        it('asserts', () => expect(1).toBe(2));
-        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
-        it('hangs', () => new Promise(() => {}), 5);
-        it('crashes', () => new Promise((done) => setTimeout(() => { setTimeout(done); throw new Error('boom'); })));
-        it('dies', () => { process.kill(process.pid, 'SIGKILL'); });
-        it('retries', { 'retry': 2 }, () => expect(++tries).toBe(2));
-        describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('set-up', () => {}); });
-        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });
-        it('skips', ({ skip }) => { skip(); throw new Error('unreachable'); });`,
+        it('fails an assertion', () => expect(1).toBe(2));
+        it('throws an error with nested causes', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('exceeds its timeout', () => new Promise(() => {}), 5);
+        it('throws an uncaught error from a callback', () => new Promise((done) => setTimeout(() => { setTimeout(done); throw new Error('boom'); })));
+        it('kills its own process with SIGKILL', () => { process.kill(process.pid, 'SIGKILL'); });
+        it('fails once and passes on the retry', { 'retry': 2 }, () => expect(++tries).toBe(2));
+        describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('has a setup hook that throws', () => {}); });
+        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('has a cleanup hook that throws', () => {}); });
+        it('skips itself while it is running', ({ skip }) => { skip(); throw new Error('unreachable'); });`,
       'broken.test.js': `\nthrow new Error('broken');`,
     });
     const file = 'a.test.ts';
 
     const results = await runEachTest(vitest, [...command, 'run'], project);
 
-    expect(results['asserts']?.failure).toEqual({
+    expect(results['fails an assertion']?.failure).toEqual({
       kind: 'assertion',
       message: 'expected 1 to be 2 // Object.is equality',
       file,
@@ -115,16 +118,21 @@ describe('the runner for vitest', () => {
       at: expect.any(Number) as unknown,
     });
     expect(results).toMatchObject({
-      throws: {
+      'throws an error with nested causes': {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 4 },
       },
-      hangs: { failure: { kind: 'timeout', file } },
-      crashes: { failure: { kind: 'crash', message: 'boom', line: 6 } },
-      dies: { status: 'failed', failure: { kind: 'crash' } },
-      retries: { status: 'passed', isRetried: true },
-      skips: { status: 'skipped' },
-      'set-up': { failure: { message: 'early', line: 9, phase: 'set-up' } },
-      'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
+      'exceeds its timeout': { failure: { kind: 'timeout', file } },
+      'throws an uncaught error from a callback': {
+        failure: { kind: 'crash', message: 'boom', line: 6 },
+      },
+      'kills its own process with SIGKILL': { status: 'failed', failure: { kind: 'crash' } },
+      'fails once and passes on the retry': { status: 'passed', isRetried: true },
+      'skips itself while it is running': { status: 'skipped' },
+      'has a setup hook that throws': { failure: { message: 'early', line: 9, phase: 'set-up' } },
+      'has a cleanup hook that throws': {
+        status: 'failed',
+        failure: { message: 'late', line: 10, phase: 'clean-up' },
+      },
       'broken.test.js': { failure: { message: 'broken', line: 2 } },
     });
   });

@@ -52,7 +52,7 @@ it('injects the fault in every test that sends the request', async () => {
   expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'd' } } }]);
 });
 
-it('injects a fault into a conditional write in every test, even if all tests start with that write', async () => {
+it('injects a fault into a conditional write in every test, even when that write looks like shared setup', async () => {
   const createTest =
     (key: string): SimulatedTest =>
     ({ fault }) => {
@@ -67,7 +67,7 @@ it('injects a fault into a conditional write in every test, even if all tests st
   expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'd' } } }]);
 });
 
-it('injects only one fault into a setup request whose key differs only by the test name', async () => {
+it('injects a fault into a shared setup request only once, even if each test puts its own name in the key', async () => {
   const tests = createTests('test_ant test_bee test_cat test_dog', (name) =>
     surviving(`Put ${name}/config\nPut ${name}/${name.slice(5)}-data`),
   );
@@ -78,7 +78,7 @@ it('injects only one fault into a setup request whose key differs only by the te
   expect(faultedRuns.filter((run) => run.includes('config'))).toHaveLength(1);
 });
 
-it('starts injecting faults after the first test when the tests are slow', async () => {
+it('injects a fault into the first test before it runs the second one when the tests are slow', async () => {
   const { runs } = await searchSuite(
     createTests('a b c', (key) => surviving(`Put ${key}`, 30_000)),
   );
@@ -86,7 +86,7 @@ it('starts injecting faults after the first test when the tests are slow', async
   expect(runs.slice(0, 3).map(dropKind)).toEqual(['a', 'a: Put a', 'b']);
 });
 
-describe('low-priority faults on requests that resemble one already tried', () => {
+describe('low-priority faults, whose requests resemble a request that was already tested', () => {
   const selection = { cases: [refusePut('a')], similar: [refusePut('b'), refusePut('c')] };
 
   it('are tried when there is time left', async () => {

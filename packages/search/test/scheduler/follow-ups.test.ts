@@ -41,7 +41,7 @@ it.each([
   [true, 4],
   [false, 12],
 ])(
-  'stops repeating a requested run when its fault can never be injected (urgent: %s)',
+  'gives up on an extra run that a rule keeps requesting when its fault cannot be injected (urgent: %s)',
   async (isUrgent, count) => {
     const next: FollowUp = { purpose: 'probe', fault: refusePut('gone'), isUrgent };
     const rules: Rule[] = [

@@ -1,5 +1,5 @@
-// Tests that Corral skips faults whose error the application would most likely just pass on to the
-// test again.
+// Tests that Corral skips redundant faults. If the application has simply returned the injected
+// error twice for one kind of request, it will most likely do so again.
 import { expect, it } from 'vitest';
 import { getVerdict } from '../../src/index.js';
 import { createTests, propagating, searchSuite, surviving } from '../support/simulated-search.js';

@@ -37,7 +37,7 @@ it('excludes failing, flaky, retried, skipped and slow tests, and gives the reas
   );
 });
 
-it('excludes a test as flaky when it starts to fail without the fault too', async () => {
+it('excludes a test as flaky when it passes at first but later fails without a fault', async () => {
   const late: SimulatedTest = (context) =>
     context.fault || context.runNumber <= 4 ? buggyLock(context) : failing(context);
 
@@ -64,7 +64,7 @@ it('reports a bug when the test still fails after the test runner has retried it
   expect(getVerdict((await searchSuite({ retried })).result)).toBe('broken');
 });
 
-it('does not report success when most tests were excluded', async () => {
+it('gives the verdict "untested" when two of three tests fail even without a fault', async () => {
   const tests = { x: failing, y: failing, a: surviving('Put a\nPut b\nPut c') };
 
   expect(getVerdict((await searchSuite(tests)).result)).toBe('untested');
@@ -73,7 +73,7 @@ it('does not report success when most tests were excluded', async () => {
 describe('a test command that fails even without a fault', () => {
   const race = { ...refusePut('a'), kind: 'overtaken' } as const;
 
-  it('is tested only with faults that reorder requests, provided that it passes at least once', async () => {
+  it('is checked only for race conditions if it passes at least once', async () => {
     const { result } = await searchCommand(
       ({ fault, runNumber }) => fault !== undefined || runNumber < 4,
       { cases: [refusePut('a')], races: [race] },
@@ -90,7 +90,7 @@ describe('a test command that fails even without a fault', () => {
     ['twice', []],
     ['5 times', [race]],
   ])(
-    'is rejected after failing %s in a row, when the available reordering faults are %j',
+    'aborts the search after failing %s in a row (race faults available: %j)',
     async (count, races) => {
       await expect(searchCommand(() => true, { races })).rejects.toThrow(`${count} in a row`);
     },

@@ -1,5 +1,5 @@
-// Tests how Corral detects the random parts of keys in a slow test, which it runs only once without
-// a fault.
+// Tests how Corral detects the random parts of keys in a slow test. A slow test gets only one
+// baseline run, so Corral cannot find those parts by comparing runs.
 import { expect, it } from 'vitest';
 import { searchSuite } from '../support/simulated-search.js';
 import type { SimulatedTest } from '../support/simulated-search.js';
@@ -26,7 +26,7 @@ it('retries a fault with a wildcard when the key turns out to change between run
   expect([result.survived.length, result.missed.length]).toEqual([1, 0]);
 });
 
-it('can inject a reported fault again with --only when its wildcard stands for a constant key', async () => {
+it('reproduces a fault with --only even if a constant key was mistaken for a random one', async () => {
   const tests = { a: createSlowTest(() => 'jobs/constant1') };
   const fault = (await searchSuite(tests)).result.survived[0]!.failure;
 

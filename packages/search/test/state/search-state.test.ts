@@ -102,7 +102,7 @@ it('does not return cached state when the settings have changed', () => {
   expect(listCategories(log, { isStrict: true })).toContain('a Put a#1=answer-lost finding');
 });
 
-it('does not return cached state for a different log that ends with the same entry', () => {
+it('does not return cached state when an entry is removed from the middle of the log', () => {
   const log = recordLog().filter(({ spec }) => spec.fault?.name !== 'Put b');
 
   expect(listCategories(log)).toEqual(categories.filter((line) => !line.includes('Put b')));

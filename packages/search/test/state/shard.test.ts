@@ -27,7 +27,10 @@ it.each([
       buggyLock,
     },
   ],
-  ['the faults of few tests', { a: surviving(manyWrites), b: propagating('Put b'), buggyLock }],
+  [
+    'the faults of a suite with few tests',
+    { a: surviving(manyWrites), b: propagating('Put b'), buggyLock },
+  ],
 ])(
   'splits %s across shards, with the same results as a search without shards',
   async (_, tests) => {

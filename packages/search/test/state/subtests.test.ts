@@ -25,13 +25,13 @@ it('fails when --test selects a subtest that does not exist', async () => {
   await expect(searchSuite(tests, { test: 'a/z' })).rejects.toThrow('no such test');
 });
 
-it('falls back to the parent test when a subtest fails on its own', async () => {
+it('injects faults into the parent test when a subtest cannot pass in isolation', async () => {
   const { result } = await searchSuite({ ...tests, a: buggyLock, 'a/y': failsAlone });
 
   expect(result.findings).toMatchObject([{ outcome: { shown: { test: 'a' } } }]);
 });
 
-it('runs an ordered group as a whole once two of its tests have failed on their own', async () => {
+it('runs an ordered group as one test after two of its steps have failed in isolation', async () => {
   const group = { a: buggyLock, 'a>1': failsAlone, 'a>2': failsAlone, 'a>3': failsAlone };
 
   const { runs } = await searchSuite(group);

@@ -79,7 +79,7 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
     });
   });
 
-  it('reports no bug when the client cancels the watch at the same point without a fault', () => {
+  it('reports no bug when the client would have canceled the watch at that point anyway', () => {
     const rest = 'Put config/b\n@1000 cleanup';
     const scenario = {
       baseline: `${watch}\nPut config/a\n${event}\ncancel\n${rest}`,
@@ -115,7 +115,7 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
       expect(hold?.until(recordRun(reopened).seen)).toBe(true);
     });
 
-    it('pauses the test by delaying its next request, if it sends one', () => {
+    it('pauses the test by delaying the next request that the test sends', () => {
       const rest = 'Put jobs/a\n@1000 exit';
       const scenario = {
         baseline: `${watch}\nPut config/a\n${event}\n${rest}`,
@@ -127,7 +127,7 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
       });
     });
 
-    it('stays undecided when the test has no later request or cleanup at which it could be paused', () => {
+    it('stays undecided when the test cannot be paused, because it has no later request and no cleanup', () => {
       const scenario = {
         baseline: `${watch}\nPut config/a\n${event}\n@1000 exit`,
         trace: `${closed}\n@1000 exit`,

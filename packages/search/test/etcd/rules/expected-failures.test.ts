@@ -79,7 +79,7 @@ describe('the injected-error rule, which recognizes an error that was simply pas
 });
 
 describe('the fault-effect rule, which recognizes a test that fails on a direct effect of the fault', () => {
-  it('treats the failure as expected when the test reads a key whose lease the fault has expired', () => {
+  it('treats the failure as expected when the fault expires a lease and the test then reads the leased key', () => {
     const leased = 'LeaseGrant\nPut cache/a (lease 1)\nGet cache/a';
 
     expect(
@@ -91,7 +91,7 @@ describe('the fault-effect rule, which recognizes a test that fails on a direct 
 
 describe('the slow-recovery rule, which recognizes a test that gives up too early', () => {
   it.each([wrongValue, timeout])(
-    'treats a failure of kind $kind as expected when etcd is still unavailable at that time',
+    'treats a test failure ($kind) as expected when it happens while etcd is still unavailable',
     (failure) => {
       expect(
         classifyRun({ baseline, trace: 'Put jobs/a !unavailable\n@2000 fail', failure }).verdict,

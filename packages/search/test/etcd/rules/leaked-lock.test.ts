@@ -16,7 +16,7 @@ function createLeak(acquisition = acquire, read = 'Get jobs/a', unlock = release
 describe('the leaked-lock rule, which detects a lock that is not released after an error', () => {
   const leak = createLeak();
 
-  it('requests a run in which acquiring the lock fails, to learn whether the same call acquired it', () => {
+  it('requests an extra run that rejects the lock request, to learn whether the test or the application took the lock', () => {
     const { baseline, trace, failure } = leak;
 
     expect(classifyRun({ baseline, trace, failure })).toMatchObject({
@@ -57,7 +57,7 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     expect(classifyRun({ ...leak, trace }).verdict).toBe('finding leaked-lock');
   });
 
-  it('reports no bug when the test itself held the lock and failed before it could release it', () => {
+  it('reports no bug when the lock was taken by the test itself, not by the call that failed', () => {
     const comparisonRun = { ...leak.comparisonRun, failure: { ...injectedError, line: 12 } };
 
     expect(classifyRun({ ...leak, comparisonRun })).toMatchObject({
@@ -74,7 +74,7 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
   });
 
-  it('reports no bug when the name of the lock key contains its own lease ID', () => {
+  it('reports no bug when the lock key is named after its lease ID', () => {
     const key = 'locks/a/{lease}';
     const acquisition = `LeaseGrant\nTxn: if ${key} does not exist: put ${key}; else get ${key} (lease 1)`;
 
@@ -83,7 +83,7 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     ).toBe('propagated injected-error');
   });
 
-  it('reports no bug when the run without a fault does not delete the key either', () => {
+  it('reports no bug when the lock is never released even without a fault', () => {
     expect(classifyRun({ ...leak, baseline: `${acquire}\nGet jobs/a` }).verdict).toBe(
       'propagated injected-error',
     );

@@ -123,15 +123,18 @@ describe('the lost-lease rule, which detects an application that ignores the exp
       'LeaseKeepAlive 1 !lease-expired\n@3000 Put jobs/a',
       'to-review',
     ],
-  ])('does not treat a passed test as a success when the leader writes %s', (_, rest, category) => {
-    const baseline = `${elected}\nLeaseKeepAlive 1\nPut jobs/a`;
+  ])(
+    'does not trust a passing test when a leader with an expired lease writes %s',
+    (_, rest, category) => {
+      const baseline = `${elected}\nLeaseKeepAlive 1\nPut jobs/a`;
 
-    expect(classifyRun({ baseline, trace: `${elected}\n${rest}` }).verdict).toBe(
-      `${category} lost-lease`,
-    );
-  });
+      expect(classifyRun({ baseline, trace: `${elected}\n${rest}` }).verdict).toBe(
+        `${category} lost-lease`,
+      );
+    },
+  );
 
-  it('keeps the rule name when --strict turns a request for review into a bug report', () => {
+  it('reports a bug instead of asking for a review with --strict, under the same rule name', () => {
     const scripts = {
       baseline: `${elected}\nPut jobs/a`,
       trace: `${elected}\nPut jobs/a !lease-expired`,

@@ -19,7 +19,7 @@ describe('the lost-registration rule, which detects a service that does not regi
   const { baseline, lost, comparisonRun } = createScripts();
   const scenario = { baseline, trace: `${lost}\n@10000 cleanup`, failure: wrongValue };
 
-  it('requests a run in which a renewal is lost, to learn whether the test renews the lease itself', () => {
+  it('requests an extra run that drops a lease renewal, to learn whether the test or the application renews the lease', () => {
     expect(classifyRun(scenario)).toMatchObject({
       verdict: 'to-review lost-registration',
       next: { purpose: 'probe', fault: { name: 'LeaseKeepAlive {lease}', kind: 'renewal-lost' } },
@@ -66,7 +66,7 @@ describe('the lost-registration rule, which detects a service that does not regi
     expect(classifyRun({ baseline, trace: `${lost}\n${registerAgain}` }).verdict).toBe('survived');
   });
 
-  it('reports no bug for an earlier lease that the application had replaced before the fault', () => {
+  it('ignores an expired lease that the application had already replaced before the fault', () => {
     const start = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1 -> lease is gone\n${registerAgain}`;
     const scripts = {
       baseline: `${start}\nLeaseKeepAlive 2\n@10000 cleanup`,

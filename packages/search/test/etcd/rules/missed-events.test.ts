@@ -69,7 +69,7 @@ describe('the missed-events rule, which detects changes that a reopened watch ha
     expect(classifyRun(scenario).verdict).toBe('finding missed-events');
   });
 
-  it('reports a bug when a key changes after the client rereads the keys but before it watches again', () => {
+  it('reports a bug when a change is lost in the gap between rereading the keys and reopening the watch', () => {
     const scenario = {
       baseline: `${baseline}\nB: Put config/b\n${watch}: put config/b`,
       trace: `${closed}\nGet all below config/\nB: Put config/b\n${watch}\n@3000 exit`,
@@ -114,7 +114,7 @@ describe('the missed-events rule, which detects changes that a reopened watch ha
     );
   });
 
-  it('still reports the bug when only the test, and not the application, reads the missed key', () => {
+  it('still reports the bug when the missed key is reread only by another client', () => {
     const scripts = {
       baseline: `${baseline}\nB: Get config/a`,
       trace: `${closed}\n${watch}\nB: Get config/a\n@600 fail`,

@@ -18,7 +18,7 @@ describe('the no-failover rule, which detects a client that does not switch to a
     ['hung', { overrides: killed }],
     ['got a connection error', { failure: injectedError }],
   ])(
-    'reports a bug when the client only retries the killed member and the test %s',
+    'reports a bug when the client never switches away from the killed member and the test %s',
     (_, result) => {
       expect(
         classifyRun({ baseline, trace, comparisonRun: survivedRestart, ...result }),

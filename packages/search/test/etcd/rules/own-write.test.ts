@@ -51,7 +51,7 @@ describe('the own-write rule, which detects a retry that conflicts with its own 
     ).toBe('survived');
   });
 
-  it('does not match when the name of the key contains its own lease ID', () => {
+  it('does not match when the key is named after its lease ID', () => {
     const lock = 'Txn: if locks/{lease} does not exist: put locks/{lease} (lease 1)';
 
     expect(classifyRun(retryAfterLostResponse(lock, 'LeaseGrant')).verdict).not.toContain(

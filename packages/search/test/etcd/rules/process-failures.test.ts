@@ -92,7 +92,7 @@ describe('the rule that detects a hanging application', () => {
     expect(classifyRun({ ...scripts, output, overrides: killed }).verdict).toBe('to-review hung');
   });
 
-  it('reports no bug when the process hangs only after the test has failed with the injected error', () => {
+  it('reports no bug when the test first fails with the injected error and the process then hangs', () => {
     expect(
       classifyRun({ ...scripts, failure: injectedError, overrides: { isHung: true } }).verdict,
     ).toBe('propagated injected-error');

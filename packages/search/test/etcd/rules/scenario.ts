@@ -74,9 +74,10 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
   const { rank: category, evidence: rule, proof = [] } = outcome.classification;
   const verdict = rule === category ? category : `${category} ${rule}`;
   return {
-    // Use the word that reports print for this category.
+    // Reports print the category `passed-up` as "propagated", so the tests use that word too.
     verdict: verdict.replace('passed-up', 'propagated'),
     proof: proof.map(({ request, label }) => `${request.text} (${label})`),
+    // `isUrgent` marks a run that a rule needs for its decision, as opposed to a routine rerun.
     next: next?.isUrgent === true ? next : undefined,
   };
 }

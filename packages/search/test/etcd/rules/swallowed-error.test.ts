@@ -32,7 +32,7 @@ describe('the swallowed-error rule, which detects an application that hides a fa
     expect(classifyRun({ ...scenario, ...scripts }).verdict).toBe('finding swallowed-error');
   });
 
-  it('reports a bug when the application reports a failed read as a missing key', () => {
+  it('reports a bug when the application turns a failed read into a "key not found" error', () => {
     const failure = { ...injectedError, message: 'KeyNotFoundError: limits/a' };
 
     expect(classifyRun({ ...scenario, failure }).verdict).toBe('finding swallowed-error');

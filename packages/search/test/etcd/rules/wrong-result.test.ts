@@ -74,7 +74,7 @@ describe('the wrong-result rule, which detects a test that fails although the ap
     expect(classifyRun({ ...scripts, failure }).verdict).toBe('expected fault-effect');
   });
 
-  it('reports no bug when the test fails after a retried LeaseGrant has left an unused lease', () => {
+  it('reports no bug when the test fails after a lost LeaseGrant response, which leaves an unused lease behind', () => {
     const scripts = { baseline: 'LeaseGrant', trace: 'LeaseGrant !answer-lost\nLeaseGrant\nfail' };
 
     expect(classifyRun({ ...scripts, failure: wrongValue }).verdict).toMatch(/^expected /);
@@ -93,7 +93,7 @@ describe('the wrong-result rule, which detects a test that fails although the ap
     ['finding wrong-result', undefined],
     ['expected wrong-result', wrongValue],
   ])(
-    'returns the verdict "%s" after a slow retry, depending on whether a delay alone fails the test',
+    'blames the application for a failure after a slow retry only if the test tolerates a plain delay (verdict: %s)',
     (verdict, failure) => {
       const scenario = {
         baseline: 'Get jobs/a',

@@ -13,7 +13,7 @@ describe('the minorChange rule, which detects differences in the final objects t
     });
   });
 
-  it('does not match when another field differs too', () => {
+  it('does not match when the phase differs as well as the counter', () => {
     const script = statusOperator({ attempts: 1, phase: 'Done' }, { attempts: 2, phase: 'Failed' });
 
     expect(minorChange.check(createEvidence(script))).toBeUndefined();
@@ -23,7 +23,7 @@ describe('the minorChange rule, which detects differences in the final objects t
 describe('the changedState rule, which detects a fault that changes the final state of the objects', () => {
   const script = statusOperator({ phase: 'Done' }, { phase: 'Failed' });
 
-  it('requests another run without the fault when it has too few to know which fields vary', () => {
+  it('requests a second baseline run, because a single one cannot show which fields vary between runs', () => {
     const evidence = createEvidence(script, { baselines: [recordBaseline(script)] });
 
     expect(changedState.check(evidence)?.next).toEqual({ purpose: 'control', isUrgent: true });
@@ -43,7 +43,7 @@ describe('the changedState rule, which detects a fault that changes the final st
     });
   });
 
-  it('reports a bug after three more runs: paused without the fault, unpaused with it, and paused with it', () => {
+  it('requests one control run and two reruns with the fault before it reports a bug', () => {
     const initial = createEvidence(script);
     const controlled = {
       ...initial,
@@ -70,7 +70,7 @@ describe('the changedState rule, which detects a fault that changes the final st
     });
   });
 
-  it('does not claim that the operator is stuck until the operator has had time to recover', () => {
+  it('says only that the final state differed, as long as no rerun has given the operator time to recover', () => {
     expect(changedState.check(createEvidence(script))?.message).toBe(
       'The final state of the objects differed.',
     );

@@ -20,7 +20,7 @@ describe.each([
   { test: 'failed', rule: duplicateInFailedRun, fails: true, next: undefined },
   { test: 'passed', rule: duplicateInPassedRun, fails: false, next: { purpose: 'repetition' } },
 ])('the rule that detects duplicate objects in a test that $test', ({ rule, fails, next }) => {
-  it('reports a bug without pausing the test when both copies exist at the same time', () => {
+  it('reports a bug when two copies of an object exist at the same time', () => {
     const diagnosis = rule.check(createEvidence(createsSecondInvoice({ fails })));
 
     expect(diagnosis?.category).toBe('finding');
@@ -34,7 +34,7 @@ describe.each([
     expect(rule.check(createEvidence(script))).toBeUndefined();
   });
 
-  it('does not match when the test has the opposite result, which a separate rule handles', () => {
+  it('does not match a test with the opposite result (passed instead of failed, or vice versa)', () => {
     expect(rule.check(createEvidence(createsSecondInvoice({ fails: !fails })))).toBeUndefined();
   });
 });

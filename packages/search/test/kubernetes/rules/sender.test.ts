@@ -47,7 +47,7 @@ describe('the test-request rule, which recognizes a fault that hit the test inst
     expect(rule.check(createEvidence(failsWithError))?.category).toBe('test-request');
   });
 
-  it('matches a lost response when rejecting the same request makes the test fail with the injected error', () => {
+  it('attributes a lost response to the test when the test fails in an extra run that rejects the same request', () => {
     expect(
       rule.check(createLostResponseEvidence(() => recordFaulted(failsWithError)))?.category,
     ).toBe('test-request');
@@ -77,18 +77,18 @@ describe('the unattributed rule, which recognizes a faulted request whose sender
     });
   });
 
-  it('requests a run that rejects the request when the original fault produces no error text', () => {
+  it('asks for an extra run with a rejected request, because a lost response leaves no trace in the logs', () => {
     expect(rule.check(createLostResponseEvidence(() => undefined))?.next).toEqual(rejectionRun);
   });
 
-  it('requests no further run when rejecting the request does not identify the sender either', () => {
+  it('gives up when the extra run does not identify the sender either', () => {
     expect(rule.check(createLostResponseEvidence(() => recordFaulted(hidesError)))).toMatchObject({
       category: 'unattributed',
       next: undefined,
     });
   });
 
-  it('does not match a lost response when rejecting the same request makes the operator log the error', () => {
+  it('does not match when an extra run shows that the operator sent the request, because it logs the error', () => {
     expect(rule.check(createLostResponseEvidence(() => recordFaulted(logsError)))).toBeUndefined();
   });
 
@@ -124,7 +124,7 @@ describe('the unknown-sender rule, which handles a possible bug when the sender 
     });
   });
 
-  it('forwards a request for another run from the wrapped rule only when it is urgent', () => {
+  it('passes on the extra run that the wrapped rule asks for, but only if that run is urgent', () => {
     const urgent = { purpose: 'control', isUrgent: true } as const;
     const evidence = createEvidence(hidesError);
 

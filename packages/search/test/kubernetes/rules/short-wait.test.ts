@@ -85,7 +85,7 @@ describe('the ineffectivePause rule, which detects a test that Corral was unable
   });
 });
 
-describe('the failsWithPauseAlone rule, which detects a test that a pause breaks even without a fault', () => {
+describe('the failsWithPauseAlone rule, which detects a test that fails just because Corral paused it', () => {
   const checkWithControl = (endControl: Script) => {
     const control = recordBaseline((run) => {
       stuck(run);
@@ -97,14 +97,14 @@ describe('the failsWithPauseAlone rule, which detects a test that a pause breaks
     });
   };
 
-  it('names the assertion that fails when the test is paused without a fault', () => {
+  it('names the assertion that the pause causes to fail', () => {
     expect(checkWithControl((run) => run.fail('it is not pending', 3))).toMatchObject({
       category: 'to-review',
       message: expect.stringContaining('fail at order_test.go:3.') as string,
     });
   });
 
-  it('does not match when the paused test passes without a fault', () => {
+  it('does not match when the test tolerates the pause', () => {
     expect(checkWithControl(() => undefined)).toBeUndefined();
   });
 

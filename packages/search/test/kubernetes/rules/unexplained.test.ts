@@ -45,12 +45,12 @@ describe('the provokedError rule, which detects an operator error that the test 
     };
   }
 
-  it('asks for a manual review when an error is logged long after the fault, and also without the fault', () => {
+  it('asks for a manual review when the operator logs a late error that also occurs in runs without the fault', () => {
     expect(provokedError.check(createEvidence(logsError({})))?.category).toBe('to-review');
   });
 
   it.each([
-    ['only faulted runs log', { isInBaseline: false }],
+    ['is logged only in runs with the fault', { isInBaseline: false }],
     ['is only logged right after the fault', { at: 100 }],
   ])('ignores an error that %s', (_, options) => {
     expect(provokedError.check(createEvidence(logsError(options)))).toBeUndefined();
@@ -70,7 +70,7 @@ describe('the failedRepetition rule, which detects a test that passes with a fau
     });
   });
 
-  it('ignores a failed rerun when Corral paused the test in it', () => {
+  it('ignores a failure in a rerun that Corral paused', () => {
     const repetitions = [recordFaulted(stuckOperator(), 6_000)];
 
     expect(failedRepetition.check(createEvidence(passing, { repetitions }))).toBeUndefined();
@@ -103,7 +103,7 @@ describe('the intermittentDifference rule, which detects objects that differ in 
     });
   });
 
-  it('does not match when only one rerun lacks the difference', () => {
+  it('does not match when one rerun shows the difference and only one does not', () => {
     expect(checkWithRepetitions(harmful, harmless)).toBeUndefined();
   });
 

@@ -10,7 +10,7 @@ import {
 
 const script = stuckOperator();
 
-it('requests a rerun with a 32 s pause when the operator has not retried, to allow for a requeue', () => {
+it('requests a rerun with a 32 s pause, to give the operator time to retry its failed write', () => {
   expect(wrongResult.check(createEvidence(script))?.next).toEqual({
     purpose: 'repetition',
     pause: { afterWrites: 1, quietMs: 32_000 },
@@ -25,7 +25,7 @@ it('requests a rerun with only a 6 s pause when the operator has already retried
   });
 });
 
-it('requests a paused run without the fault after the paused run with the fault has failed', () => {
+it('requests a control run after a paused rerun fails, to check that the pause itself is harmless', () => {
   const evidence = createEvidence(script, { repetitions: [recordFaulted(script, 32_000)] });
 
   expect(wrongResult.check(evidence)?.next).toEqual({
@@ -34,7 +34,7 @@ it('requests a paused run without the fault after the paused run with the fault 
   });
 });
 
-it('reports a bug when pausing the test makes no difference, with or without the fault', () => {
+it('reports a bug when the test still fails after the operator was given 32 s to recover', () => {
   const evidence = createEvidence(script, {
     repetitions: [recordFaulted(script, 32_000)],
     baselines: [recordBaseline(script), recordBaseline(script, 6_000)],
@@ -49,7 +49,7 @@ it('reports a bug when pausing the test makes no difference, with or without the
   });
 });
 
-it('shows the paused rerun in the report when it fails at a different assertion than the first run', () => {
+it('reports the paused rerun instead of the first run when the two fail at different assertions', () => {
   const pausedRun = recordFaulted((run) => {
     script(run);
     run.fail('there is still no claim', 20);

@@ -76,7 +76,7 @@ describe('the side-by-side view of the runs with and without a fault', () => {
       undefined,
     ],
     ['nothing before the fault', 'Put x\nPut a -> taken !answer-lost', 'Put a -> taken', undefined],
-  ])('highlights as the first difference %s', (_, faulted, baseline, difference) => {
+  ])('finds the first difference between the runs: %s', (_, faulted, baseline, difference) => {
     expect(findFirstDifference(align(faulted, baseline))?.text).toBe(difference);
   });
 });

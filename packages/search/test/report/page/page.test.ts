@@ -66,7 +66,7 @@ describe('the HTML report for a finding', () => {
     );
   });
 
-  it('shows a delayed write being released after the competing write that was applied first', () => {
+  it('shows a race in order: one write is delayed, a competing write is applied, and the first is released', () => {
     const run = parseRun(
       'A: Put stock -> taken !overtaken\nA: Get x\nB: Put stock -> taken\nB: Get y',
     );
@@ -76,7 +76,7 @@ describe('the HTML report for a finding', () => {
     );
   });
 
-  it('draws one lane per client, and puts all clients from the eighth on into the last lane', () => {
+  it('draws one lane per client up to a maximum of eight, and puts further clients into the last lane', () => {
     const letters = 'ABCDEFGHIJ'.split('');
     const run = parseRun(letters.map((letter) => `${letter}: Put ${letter} !refused`).join('\n'));
     const html = renderPage(createFindings([createOutcome(run)]));
