@@ -2,7 +2,7 @@
 import { pluralize } from '@corral/kit';
 import { isReportable } from '../classifier/classify.js';
 import type { Category, ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
-import { collectFindings } from '../findings/findings.js';
+import { collectFindings, listOutcomes } from '../findings/findings.js';
 import { categoryMarks, describeExclusion, describeFault } from '../report/wording.js';
 import type { Test } from '../runners/runner.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -38,10 +38,10 @@ export class ProgressPrinter {
     const state = search.tests.find(({ test }) => test?.id === latest?.spec.test?.id);
     if (state === undefined || state.needsBaseline) return;
     this.#printNotes(search, state);
-    const duplicates = findDuplicates(search);
+    const groups = groupOutcomes(search);
     // Do not print a result yet if its rule is waiting for another run, which may change it.
     for (const trial of state.trials)
-      if (!trial.next?.isUrgent) this.#printTrial(search, state, trial, duplicates);
+      if (!trial.next?.isUrgent) this.#printTrial(search, state, trial, groups);
     if (state.exclusion !== undefined) {
       this.#printOnce(
         `  - excluded: ${describeExclusion(state.exclusion)}`,
@@ -55,9 +55,9 @@ export class ProgressPrinter {
    * final report.
    */
   finish(search: SearchState): void {
-    const duplicates = findDuplicates(search);
+    const groups = groupOutcomes(search);
     for (const state of search.tests) {
-      for (const trial of state.trials) this.#printTrial(search, state, trial, duplicates);
+      for (const trial of state.trials) this.#printTrial(search, state, trial, groups);
     }
   }
 
@@ -98,9 +98,9 @@ export class ProgressPrinter {
     { tests, candidates }: SearchState,
     state: TestState,
     { run, outcome }: Trial,
-    duplicates: ReadonlySet<Outcome>,
+    groups: OutcomeGroups,
   ): void {
-    const { mark, note } = describeResult(outcome, duplicates.has(outcome));
+    const { mark, note } = describeResult(outcome, groups);
     const name = tests.length === 1 ? '' : `${getTestName(state)}: `;
     const result = `${mark} ${name}${describeFault(outcome.failure)}${note}`;
     if (this.#printedResults.get(run) === result) return;
@@ -124,22 +124,35 @@ export function getTestName({ test }: { readonly test: Test | undefined }): stri
   return test?.id ?? 'the command';
 }
 
-/** Returns the outcomes that the report lists under a confirmed finding. */
-function findDuplicates({ tests }: SearchState): ReadonlySet<Outcome> {
+type OutcomeGroups = {
+  /** The outcomes that the report lists under a confirmed finding. */
+  readonly duplicates: ReadonlySet<Outcome>;
+  /** The outcomes that the report counts as accepted in corral-try.json. */
+  readonly accepted: ReadonlySet<Outcome>;
+};
+
+function groupOutcomes({ tests, settings }: SearchState): OutcomeGroups {
   const outcomes = tests
     .flatMap(({ trials }) => trials.map(({ outcome }) => outcome))
     .filter(({ classification }) => isReportable(classification.rank));
-  return new Set(collectFindings(outcomes, new Set()).findings.flatMap(({ alike }) => alike));
+  const { findings, toReview } = collectFindings(outcomes, settings.accepted);
+  const acceptedEntries = [...findings, ...toReview].filter(({ isAccepted }) => isAccepted);
+  return {
+    duplicates: new Set(findings.flatMap(({ alike }) => alike)),
+    accepted: new Set(acceptedEntries.flatMap(listOutcomes)),
+  };
 }
 
 function describeResult(
-  { classification, verdict, shown: run }: ClassifiedOutcome,
-  isDuplicate: boolean,
+  outcome: ClassifiedOutcome,
+  { duplicates, accepted }: OutcomeGroups,
 ): { readonly mark: string; readonly note: string } {
+  const { classification, verdict, shown: run } = outcome;
   const { rank: category, evidence: rule } = classification;
   const mark = categoryMarks[category];
+  if (accepted.has(outcome)) return { mark: '-', note: `, ${rule}, accepted` };
   if (category === 'finding' && verdict === 'broken') return { mark, note: `, ${rule}` };
-  if (isDuplicate)
+  if (duplicates.has(outcome))
     return { mark: categoryMarks.finding, note: `, ${rule}, same cause as an earlier finding` };
   if (category === 'finding')
     return { mark: categoryMarks['to-review'], note: `, ${rule}, not confirmed yet` };

@@ -90,3 +90,12 @@ it('prints "same cause" instead of asking for a review when a run matches a conf
     progress.split('\n').findLast((line) => line.includes(' b: Get users/true#1=answer-lost')),
   ).toMatch(/✗.*same cause/);
 });
+
+it('marks a fault that corral-try.json accepts as accepted, and not as a finding', async () => {
+  const accepted = new Set(['Txn lock#1=answer-lost']);
+
+  const { progress } = await searchSuite({ buggyLock }, { accepted });
+
+  expect(progress).toContain('- Txn lock#1=answer-lost, own-write, accepted');
+  expect(progress).not.toContain('✗');
+});
