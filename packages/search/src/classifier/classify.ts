@@ -22,6 +22,8 @@ export type Assessment = {
   readonly next: FollowUp | undefined;
 };
 
+const strictNote = 'Only --only and --strict report this as a finding.';
+
 export function classify(
   fault: RequestFault,
   evidence: Evidence,
@@ -70,7 +72,9 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
     // If an undecided rule has requested an urgent run, keep that request. The run may let the rule identify the
     // bug.
     const next = match?.next?.isUrgent === true ? match.next : undefined;
-    return { category: 'finding', rule: 'test-failed', message: '', next };
+    const isHarmless = match?.category === 'passed-up' || match?.category === 'expected';
+    const message = isHarmless ? `${match.message} ${strictNote}` : '';
+    return { category: 'finding', rule: 'test-failed', message, next };
   }
   return match.category === 'undecided' ? { ...match, category: 'to-review' } : match;
 }

@@ -1,5 +1,6 @@
 // The overall verdict of a search, which the exit code and all reports share.
 import { pluralize } from '@corral/kit';
+import { findInjectionProblem } from '../runs/test-run.js';
 import { isNew, listInconclusive, listOutcomes, listUntriedTestFaults } from './findings.js';
 import type { Finding, Findings } from './findings.js';
 
@@ -114,7 +115,7 @@ function describeLackOfResults(result: Findings): string {
     return `No fault was tried: ${reason} before the first run finished`;
   }
   const runs = missed.map(({ shown }) => shown);
-  const problems = runs.map(({ seen }) => seen.find(({ problem }) => problem)?.problem);
+  const problems = runs.map(findInjectionProblem);
   if (!problems.includes(undefined)) {
     return `No fault was injected: ${[...new Set(problems)].join('; ')}`;
   }

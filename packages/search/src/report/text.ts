@@ -5,6 +5,7 @@ import { isNew } from '../findings/findings.js';
 import type { Finding, Findings } from '../findings/findings.js';
 import { countTried, explainVerdict } from '../findings/verdict.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
+import { wasTargetSent } from '../runs/test-run.js';
 import { diffHeading, formatDiff } from './differences.js';
 import { formatReproduceCommand } from './reproduce-command.js';
 import type { CommandLine } from './reproduce-command.js';
@@ -175,6 +176,7 @@ function formatRow(row: TriedRow, countWidth: number): Paragraph {
  * outdated.
  */
 function suggestNames({ failure: fault, shown: run }: Outcome): Paragraph {
+  if (wasTargetSent(run)) return [];
   const names = new Set(run.seen.flatMap(({ name, isSpared }) => (isSpared === true ? [] : name)));
   const closest = [...names]
     .map((name) => ({ name, distance: editDistance(name, fault.name) }))

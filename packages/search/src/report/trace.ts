@@ -43,12 +43,15 @@ export function formatTrace(
     return { at: first.at, lines: hasGap ? ['…'.padStart(10), line] : [line] };
   });
   const phases = listTestEvents(run).map((event) => ({ at: event.at, lines: [formatLine(event)] }));
-  return [
-    ...getProtocolWording(run)
-      .listFaultEvents(run)
-      .map((event, i) => formatLine(event, i === 0 ? faultLabel : undefined)),
-    ...[...phases, ...requests].sort((a, b) => a.at - b.at).flatMap(({ lines }) => lines),
-  ];
+  const faultEvents = getProtocolWording(run)
+    .listFaultEvents(run)
+    .map((event, i) => ({
+      at: event.at,
+      lines: [formatLine(event, i === 0 ? faultLabel : undefined)],
+    }));
+  return [...faultEvents, ...phases, ...requests]
+    .sort((a, b) => a.at - b.at)
+    .flatMap(({ lines }) => lines);
 }
 
 /** Returns the labels to print next to requests: one for the faulted request, and one for each request in `proof`. */

@@ -11,6 +11,7 @@ import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import type { FaultWording, ProtocolWording } from '../runs/protocol-wording.js';
 import { findFaultedRequest, findRetry } from '../runs/test-run.js';
+import { findInjectionProblem } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
 import { summarizeDifferences, truncate } from './differences.js';
 
@@ -121,7 +122,7 @@ export function describeRates({ shown, failed, tries, plainFailed, plainTries }:
 
 /** Says why the fault was not injected. */
 export function describeMiss({ shown: run }: Outcome): string {
-  const problem = run.seen.find((request) => request.problem !== undefined)?.problem;
+  const problem = findInjectionProblem(run);
   const { status = 'passed' } = run.result ?? {};
   if (run.code !== 0) {
     return `${problem ?? 'the test failed before the fault'}: ${describeFailure(run)}`;

@@ -75,6 +75,21 @@ export function wasFaultInjected({ failure, seen, outage }: TestRun): boolean {
   return seen.filter((request) => request.failure === failure.kind).length >= (failure.times ?? 1);
 }
 
+/** Whether the client sent the request that the fault targets. */
+export function wasTargetSent({ failure: fault, seen: requests }: TestRun): boolean {
+  return requests.some(({ name, count }) => name === fault?.name && count === fault.count);
+}
+
+/**
+ * Says why a fault was not injected, if the run does not simply lack the targeted request. For example, `no-leader`
+ * does not affect the creation of a watch.
+ */
+export function findInjectionProblem(run: TestRun): string | undefined {
+  const problem = run.seen.find((request) => request.problem !== undefined)?.problem;
+  const noEffect = 'the request was sent, but the fault did not take effect';
+  return problem ?? (wasTargetSent(run) ? noEffect : undefined);
+}
+
 /** Whether no fault was injected, and no request was delayed in an attempt to inject one. */
 export function isFaultFree({ seen: requests, outage }: TestRun): boolean {
   const isUnaffected = ({ failure, problem }: RecordedRequest): boolean =>

@@ -2,7 +2,7 @@
 // search.
 import { describe, expect, it } from 'vitest';
 import { getVerdict, renderFindings, toReportObject, withAccepted } from '../../src/index.js';
-import { renderJunit, renderPage } from '../support/runs.js';
+import { parseRun, renderJunit, renderPage } from '../support/runs.js';
 import {
   buggyLock,
   createTests,
@@ -149,4 +149,25 @@ it('shows the error in every report format when a test fails before the fault is
   const json = JSON.stringify(toReportObject(result, []));
   for (const report of [renderFindings(result, []), json, renderJunit(result), renderPage(result)])
     expect(report).toContain('the test failed before the fault: address already in use');
+});
+
+it('explains that a propagated error is a finding only because of --only', async () => {
+  const { result } = await searchSuite({ a: propagating('Put a') }, { only: [refusePut('a')] });
+
+  expect(renderFindings(result, [])).toContain(
+    '✗ test-failed: The injected error was propagated to the test. Only --only and --strict report this as a finding.',
+  );
+});
+
+it('does not claim that a request was not sent if the fault had no effect on it', async () => {
+  const unaffected: SimulatedTest = () => ({
+    requests: '',
+    overrides: { seen: parseRun('Watch a').seen },
+  });
+  const only = [{ name: 'Watch a', count: 1, kind: 'no-leader' } as const];
+
+  const report = renderFindings((await searchSuite({ unaffected }, { only })).result, []);
+
+  expect(report).toMatch(/^No fault was injected: the request was sent, but the fault did not/);
+  expect(report).not.toMatch(/not sent|Requests that were sent/);
 });

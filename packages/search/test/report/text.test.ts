@@ -132,6 +132,14 @@ describe('the report of a finding', () => {
 });
 
 describe('the list of requests in a report', () => {
+  it('shows the end of a late start after the requests that came before it', () => {
+    const failure = { name: '', count: 1, kind: 'late-start' } as const;
+
+    const report = renderRun('Put a -> taken', { failure, outage: { from: 0 }, lengthMs: 3000 });
+
+    expect(report).toMatch(/etcd refuses connections.*\n.*Put a.*\n.*etcd accepts connections/);
+  });
+
   it('keeps requests for the faulted key when it shortens the list, and labels each client', () => {
     const report = renderRun(
       `A: Put a -> taken !answer-lost\n${listPuts(20, 'B: ')}\nC: Put a -> taken`,
@@ -282,7 +290,7 @@ describe('the summary of a report', () => {
   -  1 without a result: the test skipped itself after the fault:
       Put skipped#1=refused
   -  1 not injected:
-      the request was not sent (1)
+      the request was sent, but the fault did not take effect (1)
   -  1 not counted: the request may come from the test code:
       Put unattributed#1=refused
   -  1 not counted: the request came from the test code
