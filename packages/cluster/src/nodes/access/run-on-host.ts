@@ -84,7 +84,10 @@ export function runOnHost(
 export function closeOutputsWhenDrained(child: ChildProcess): void {
   const outputs = [child.stdout, child.stderr].filter((output) => output !== null);
   const closeIfDrained = (): void => {
-    if (outputs.some((output) => output.isPaused() || output.readableLength > 0)) scheduleCheck();
+    // An output that has ended stays paused.
+    const openOutputs = outputs.filter((output) => !output.readableEnded);
+    if (openOutputs.some((output) => output.isPaused() || output.readableLength > 0))
+      scheduleCheck();
     else for (const output of outputs) output.destroy();
   };
   // On a busy host the timer may fire before the pipes have been read. `setImmediate` runs the
