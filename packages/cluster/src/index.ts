@@ -17,6 +17,7 @@ export type { UnknownClusterDetails } from './client/unknown-cluster.js';
 export { removeAbandonedClusters } from './client/garbage-collection.js';
 export { mountPoints } from './model/state/mounts.js';
 export { explainDirError } from './model/state/directory-errors.js';
+export { chooseTempDir, homeAllowsPrograms } from './model/state/temp-dir.js';
 export { removeTempDir } from '@corral/kit/temporary';
 export { recoverClusters } from './client/garbage-collection.js';
 export type { RuntimeKind } from './model/plan/cluster-plan.js';

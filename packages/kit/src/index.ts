@@ -76,6 +76,9 @@ export {
   hasProcFs,
   systemBinDirs,
 } from './machine/programs.js';
+export { identifyProcess, isRunning } from './processes/process-table.js';
+export type { ProcessIdentity } from './processes/process-table.js';
+export { RunProcesses, terminationGraceMs } from './processes/run-processes.js';
 export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
 export { HeldPipeError, ownerPipeVariable, connectToOwner } from './machine/held-pipe.js';

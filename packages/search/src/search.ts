@@ -1,7 +1,6 @@
 // Runs a whole search: lists the tests, tries faults until none is left or time is up, and collects the findings.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { makeTempDir } from '@corral/kit/temporary';
 import { ConnectionMonitor } from './execution/connection-monitor.js';
 import { Deadline } from './execution/deadline.js';
 import { rejectEmptySearch } from './execution/empty-search.js';
@@ -17,8 +16,8 @@ import type { TestState } from './state/test-state.js';
 
 /** Runs a search and returns its findings. Throws ClusterError if there is no test to inject a fault into. */
 export async function runSearch(options: SearchOptions): Promise<Findings> {
+  const scratchDir = makeTempDir(options.tempDir);
   const deadline = new Deadline(options.timeMs, options.signal);
-  const scratchDir = mkdtempSync(join(tmpdir(), 'corral-try-'));
   try {
     return await searchUntil(deadline, options, scratchDir);
   } finally {

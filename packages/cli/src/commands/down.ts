@@ -160,7 +160,7 @@ export function describeGarbage(garbage: Garbage, dryRun: boolean): string {
   const partialClusters =
     garbage.clusters.length === 0
       ? 'no partly created clusters'
-      : `partly created clusters: ${garbage.clusters.join(' ')}`;
+      : `abandoned or partly created clusters: ${garbage.clusters.join(' ')}`;
   const removeVerb = dryRun ? 'would remove' : 'removed';
   const dockerSummary =
     garbage.onEngine === 0

@@ -1,7 +1,7 @@
 // Boots the temporary cluster of `corral run` and `corral try`, which exists only while the command
 // runs.
 import { randomBytes } from 'node:crypto';
-import { Cluster } from '@corral/cluster';
+import { Cluster, homeAllowsPrograms } from '@corral/cluster';
 import { ClusterError, findTool, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
@@ -108,9 +108,15 @@ export async function bootTemporaryCluster(
     cloudConfigs: {},
     ignoreUnknown: false,
   };
+  if (!homeAllowsPrograms(home)) {
+    printErr(
+      context,
+      `corral: ${home} is mounted noexec, so the tests cannot start Corral's etcd or use envtest. If they need to, set CORRAL_HOME to another directory\n`,
+    );
+  }
   context.onLeave({
     undoing: `Removing the cluster "${name}"`,
-    hint: `to remove the cluster: corral down ${name}`,
+    hint: 'the cluster removes itself. To remove the temporary files: corral gc',
   });
   const progress = createProgress(
     { ...flags, quiet: flags.verbose !== true },
@@ -122,6 +128,7 @@ export async function bootTemporaryCluster(
     environment,
     signal,
     spec,
+    isTemporary: true,
     onProgress: progress.on,
   }).finally(() => progress.close());
   const { etcd } = cluster.plan;

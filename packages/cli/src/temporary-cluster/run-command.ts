@@ -2,7 +2,14 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
-import { toSpawnableArgs, systemClock, TooLargeError } from '@corral/kit';
+import {
+  RunProcesses,
+  terminationGraceMs,
+  toSpawnableArgs,
+  systemClock,
+  TooLargeError,
+} from '@corral/kit';
+import type { Timer } from '@corral/kit';
 import { outputBytesMax } from '@corral/search';
 import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
 import type { TestRun, Inspector } from '@corral/search';
@@ -14,12 +21,10 @@ export type CommandResult = Pick<TestRun, 'from' | 'code' | 'isHung' | 'lengthMs
 const outputLinesMax = 2_000;
 /** The exit code to report for a command that timed out but then exited with 0 on SIGTERM. */
 const terminatedExitCode = 128 + constants.signals.SIGTERM;
-/** The time between SIGTERM and SIGKILL after a timeout or an abort. */
-const graceMs = 2_000;
 const sizeCheckIntervalMs = 100;
 
 /**
- * Runs the command, and kills its whole process group when it exits. Throws ClusterError
+ * Runs the command, and kills every process that it has started when it exits. Throws ClusterError
  * E_PROGRAM_MISSING or E_PROGRAM_UNFIT.
  */
 export async function runCommandUnderTest(
@@ -30,11 +35,13 @@ export async function runCommandUnderTest(
     /** If set, stdout goes to this file instead of `output`. */
     readonly stdoutFile?: string | undefined;
     readonly inspector?: Inspector | undefined;
+    /** If set, processes that have detached from the command stay alive, and the callback must end them later. */
+    readonly keepDetached?: ((processes: RunProcesses) => void) | undefined;
     readonly timeoutMs: number;
     readonly signal: AbortSignal;
   },
 ): Promise<CommandResult> {
-  const { cwd, env, stdoutFile, inspector, timeoutMs, signal } = options;
+  const { cwd, env, stdoutFile, inspector, keepDetached, timeoutMs, signal } = options;
   const recorded = new RecordedOutput(
     undefined,
     outputLinesMax,
@@ -42,30 +49,34 @@ export async function runCommandUnderTest(
   );
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
-  const [file = '', ...args] = toSpawnableArgs(command);
+  const [file = ''] = command;
+  const processes = RunProcesses.create();
+  const marked = processes.mark(toSpawnableArgs(command), { cwd, env });
+  const [program = '', ...args] = marked.args;
   const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
-  const child = spawn(file, args, {
+  const child = spawn(program, args, {
     cwd,
-    env: { ...env },
-    // Start a new process group, so that it can be killed as a whole.
+    env: marked.env,
+    // A new session keeps the terminal's signals away from the command.
     detached: true,
     stdio: ['ignore', stdout, 'pipe'],
   });
-  if (child.pid !== undefined) inspector?.attach(child.pid);
+  if (child.pid !== undefined) {
+    processes.addSession(child.pid);
+    inspector?.attach(child.pid);
+  }
+  keepDetached?.(processes);
   if (stdout !== 'pipe') closeSync(stdout);
   child.stdout?.pipe(recorded.stdio.stdout, { end: false });
   child.stderr?.pipe(recorded.stdio.stderr, { end: false });
-  const killGroup = (killSignal: NodeJS.Signals): void => {
-    if (child.pid === undefined) return;
-    try {
-      process.kill(-child.pid, killSignal);
-    } catch {
-      // The process group has already exited.
-    }
+  const kill = (): void => {
+    child.kill('SIGKILL');
   };
+  let killTimer: Timer | undefined;
   const stop = (): void => {
-    killGroup('SIGTERM');
-    systemClock.setTimer(graceMs, () => killGroup('SIGKILL'), { background: true });
+    if (child.exitCode !== null || child.signalCode !== null) return;
+    processes.terminate();
+    killTimer ??= systemClock.setTimer(terminationGraceMs, kill);
   };
   const state = { isHung: false };
   const timer = systemClock.setTimer(timeoutMs, () => {
@@ -83,17 +94,18 @@ export async function runCommandUnderTest(
           recorded.stdio.stderr.write(
             `\ncorral: killed ${file}, because its output is ${reason}\n`,
           );
-          killGroup('SIGKILL');
+          kill();
         });
   signal.addEventListener('abort', stop, { once: true });
   // The signal may have been aborted while the store was being reset.
   if (signal.aborted) stop();
+  let killing: Promise<void> | undefined;
   const code = await new Promise<number>((resolve, reject) => {
     child.once('error', (error) => reject(toSpawnError(file, 'on this machine', error)));
-    // The command's children may keep its output pipes open, even from another process group.
+    // A process that stays alive may keep the output pipes open.
     child.once('exit', () => {
       inspector?.detach();
-      killGroup('SIGKILL');
+      killing = keepDetached === undefined ? processes.kill() : processes.killSession();
       closeOutputsWhenDrained(child);
     });
     child.once('close', (exitCode, killSignal) => {
@@ -101,11 +113,13 @@ export async function runCommandUnderTest(
     });
   }).finally(() => {
     timer.cancel();
+    killTimer?.cancel();
     sizeCheck?.cancel();
     signal.removeEventListener('abort', stop);
   });
   recorded.finish();
   const durationMs = systemClock.now() - startedAt;
+  await killing;
   const { isHung } = state;
   const { lines: output } = recorded;
   return {

@@ -2,6 +2,7 @@
 // one cluster and runs the test command against it.
 import { delimiter, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
+import type { RunProcesses } from '@corral/kit';
 import type { Invocation, RunOptions, TestEnvironment as SearchEnvironment } from '@corral/search';
 import type { Context } from '../context/context.js';
 import type { Environment } from '../context/no-proxy.js';
@@ -19,6 +20,8 @@ export type TestEnvironmentOptions = {
   readonly kill: string | undefined;
   readonly command: readonly string[];
   readonly context: Context;
+  /** Receives the processes of each setup step, which may serve the tests until the search ends. */
+  readonly onSetupStep?: (processes: RunProcesses) => void;
 };
 
 export interface TestEnvironment extends SearchEnvironment {
@@ -26,10 +29,11 @@ export interface TestEnvironment extends SearchEnvironment {
 }
 
 export async function runUnderTest(
-  { command, context }: TestEnvironmentOptions,
+  { command, context, onSetupStep }: TestEnvironmentOptions,
   {
     invocation = { words: command },
     inspector,
+    isSetupStep = false,
     limitMs: timeoutMs = defaultTimeoutMs,
     signal = context.signal,
   }: RunOptions,
@@ -51,6 +55,7 @@ export async function runUnderTest(
     env,
     stdoutFile,
     inspector,
+    keepDetached: isSetupStep ? onSetupStep : undefined,
     timeoutMs,
     signal,
   });

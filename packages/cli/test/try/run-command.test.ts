@@ -1,21 +1,25 @@
 import { mkdtempSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isAlive } from '@corral/kit';
+import type { RunProcesses } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommandUnderTest } from '../../src/temporary-cluster/run-command.js';
 
-it('returns when the command exits, without waiting for its background processes', async () => {
-  const script = 'setsid sleep 300 & echo $!; exit 3';
+it('returns when the command exits, without waiting for the detached processes that it keeps', async () => {
+  const script = 'echo $(setsid sh -c "echo \\$\\$; exec sleep 300 >&2" &); exit 3';
+  const kept: RunProcesses[] = [];
   const { code, isHung, output } = await runCommandUnderTest(['sh', '-c', script], {
     cwd: '.',
     env: process.env,
+    keepDetached: (processes) => void kept.push(processes),
     timeoutMs: 60_000,
     signal: new AbortController().signal,
   });
 
-  // The background process is still running, because it has its own process group.
-  process.kill(Number(output[0]?.text));
-  expect([code, isHung]).toEqual([3, false]);
+  const isHelperAlive = isAlive(Number(output[0]?.text));
+  await kept[0]?.kill();
+  expect([code, isHung, isHelperAlive]).toEqual([3, false, true]);
 });
 
 it("passes the command's PID to an inspector and lets the inspector filter stdout", async () => {

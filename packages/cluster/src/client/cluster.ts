@@ -6,7 +6,7 @@ import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Timeline, ClusterWaiter, Workload } from '@corral/trials';
 import { clientEndpoint } from '@corral/trials/faults';
 import type { FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
-import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
+import { ClusterError, backoff, hasErrorCode, identifyProcess, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
@@ -124,6 +124,7 @@ export class Cluster extends FaultShorthands {
       if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid)) {
         throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
       }
+      if (options.isTemporary === true) state.markTemporary(identifyProcess(process.pid));
       await data?.copyTo(state).catch((error: unknown) => {
         state.remove();
         throw error;

@@ -7,7 +7,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { isAlive } from '@corral/kit';
+import { isAlive, isRunning, RunProcesses } from '@corral/kit';
 import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
 import { clusterFilter, toClusterKey } from '../nodes/docker/engine/labels.js';
 import type { ClusterKey } from '../nodes/docker/engine/labels.js';
@@ -21,6 +21,7 @@ import {
   listClusters,
   listStagingDirs,
 } from '../model/state/cluster-state.js';
+import { fallbackTempDir } from '../model/state/temp-dir.js';
 import { Cluster } from './cluster.js';
 import { waitForPreviousDaemon, isShuttingDown } from './daemon-client.js';
 
@@ -29,7 +30,7 @@ export type Garbage = {
   /** The number of Docker containers, networks and volumes. */
   readonly onEngine: number;
   readonly clusters: readonly string[];
-  /** Clusters that were skipped because their daemon is still rolling back an interrupted boot. */
+  /** Clusters that were skipped because their daemon is already removing them. */
   readonly undoing: readonly string[];
   /** The temporary directories of killed commands and tests. */
   readonly folders: readonly string[];
@@ -39,6 +40,7 @@ export type Garbage = {
  * Removes:
  * - the processes of clusters under `home` that have no daemon, even if their directory is gone
  * - the directories and Docker resources of clusters that never booted (see `wasBooted`)
+ * - temporary clusters whose owner was killed, and the commands that the owner ran
  * - the temporary directories of killed commands and tests, and the processes that use them
  * Keeps the data of a cluster that has run, so that `start` can restart it.
  */
@@ -48,23 +50,29 @@ export async function collectGarbage(
 ): Promise<Garbage> {
   const { dryRun, environment = {} } = options;
   const managedDirs = new Set<string>();
-  const unbooted: ClusterState[] = [];
+  const disposable: ClusterState[] = [];
   const rollingBack: string[] = [];
+  const abandonedRuns: RunProcesses[] = [];
   for (const name of listClusters(home)) {
     const state = new ClusterState(home, name);
+    const { owner } = state;
+    const isAbandoned = owner !== undefined && !isRunning(owner);
     if (await isDaemonListening(state)) {
       managedDirs.add(state.dir);
       // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
       // so that the other clusters are still cleaned up.
-      if (await isShuttingDown(state).catch(() => false)) rollingBack.push(name);
-    } else if (!wasBooted(state) && !isAlive(state.creatorPid)) unbooted.push(state);
+      if (isAbandoned || (await isShuttingDown(state).catch(() => false))) rollingBack.push(name);
+    } else if (isAbandoned) {
+      disposable.push(state);
+      abandonedRuns.push(RunProcesses.ownedBy(owner));
+    } else if (!wasBooted(state) && !isAlive(state.creatorPid)) disposable.push(state);
   }
   const allLeftovers = findLeftovers(join(canonicalPath(home), 'clusters'));
   const leftovers = allLeftovers.filter(({ clusterDir }) => !managedDirs.has(clusterDir));
   let dockerResourceCount = 0;
   const removed: ClusterState[] = [];
-  for (const state of unbooted) {
-    const resourceCount = isDocker(state) ? await sweepUnbooted(state, dryRun) : 0;
+  for (const state of disposable) {
+    const resourceCount = isDocker(state) ? await sweepCluster(state, dryRun) : 0;
     // The Docker daemon is not responding. Keep the cluster's directory, which is needed to find
     // its resources later.
     if (resourceCount === undefined) continue;
@@ -72,13 +80,15 @@ export async function collectGarbage(
     removed.push(state);
   }
   dockerResourceCount += await sweepOrphans(home, environment, dryRun);
-  const tempDirs = listAbandonedTempDirs(environment);
+  const tempDirs = [environment, { TMPDIR: fallbackTempDir(home) }].flatMap(listAbandonedTempDirs);
   const tempDirProcessCount = tempDirs.reduce(
     (sum, dir) => sum + findProcessesUsing(dir).length,
     0,
   );
+  const runPids = new Set(abandonedRuns.flatMap((runs) => runs.list().map(({ pid }) => pid)));
   if (!dryRun) {
     killLeftovers(leftovers);
+    for (const runs of abandonedRuns) await runs.stop();
     for (const state of removed) state.remove();
     for (const { path, creatorPid } of listStagingDirs(home)) {
       if (!isAlive(creatorPid)) rmSync(path, { recursive: true, force: true });
@@ -86,7 +96,7 @@ export async function collectGarbage(
     for (const path of tempDirs) await removeAbandonedTempDir(path);
   }
   return {
-    processes: leftovers.length + tempDirProcessCount,
+    processes: leftovers.length + tempDirProcessCount + runPids.size,
     onEngine: dockerResourceCount,
     clusters: removed.map(({ name }) => name),
     undoing: rollingBack,
@@ -129,7 +139,7 @@ function isDocker(state: ClusterState): boolean {
 }
 
 /** Returns the number of Docker resources removed, or undefined if the Docker daemon does not respond. */
-async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
+async function sweepCluster(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
   return engine === undefined
     ? undefined

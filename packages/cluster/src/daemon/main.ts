@@ -7,11 +7,13 @@ import {
   ClusterError,
   errorMessage,
   isAlive,
+  isRunning,
   jsonLogger,
   randomPrng,
+  RunProcesses,
   systemClock,
 } from '@corral/kit';
-import type { Call, CallContext } from '@corral/kit';
+import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { Controller } from './controller/controller.js';
 import { findComponent } from './dev/components.js';
 import { ClusterState } from '../model/state/cluster-state.js';
@@ -34,6 +36,7 @@ const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
 const logger = jsonLogger({ clock: systemClock, write: (line) => process.stderr.write(line) });
 const prng = randomPrng();
 const plan = state.readPlan();
+const { owner } = state;
 const dependencies = { plan, clock: systemClock, prng, logger };
 /** Assigned in `main`, before any call is accepted. */
 let controller: Controller;
@@ -273,6 +276,17 @@ function exitDaemon(orderly: boolean): void {
   void shutDown(false, orderly);
 }
 
+/** Removes a temporary cluster once its owner has been killed, and ends the commands that the owner ran. */
+function watchOwner(identity: ProcessIdentity): void {
+  const timer = systemClock.every(500, () => {
+    if (isRunning(identity)) return;
+    timer.cancel();
+    void RunProcesses.ownedBy(identity)
+      .stop()
+      .then(() => shutDown(true, false));
+  });
+}
+
 async function main(): Promise<void> {
   controller = new Controller({
     ...dependencies,
@@ -292,6 +306,7 @@ async function main(): Promise<void> {
     process.stderr.write(`${errorMessage(error)}\n`);
     process.exit(1);
   }
+  if (owner !== undefined) watchOwner(owner);
   // Exit if the state directory is deleted or replaced, since this daemon then has no cluster to
   // manage.
   const secret = tryReadSecret();

@@ -10,8 +10,8 @@ import { isAlive } from '../machine/programs.js';
 const namePattern = /^corral-work\.(\d+)\./;
 
 /** Creates a temporary directory. The caller removes it when the work is done. */
-export function makeTempDir(): string {
-  return mkdtempSync(join(tmpdir(), `corral-work.${process.pid}.`));
+export function makeTempDir(parent: string = tmpdir()): string {
+  return mkdtempSync(join(parent, `corral-work.${process.pid}.`));
 }
 
 /** Lists the current user's temporary directories whose creating process has exited. */

@@ -1,7 +1,15 @@
 // Finds programs on this machine, waits for them to exit, and checks whether a process is running.
 import type { ChildProcess } from 'node:child_process';
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import {
+  accessSync,
+  closeSync,
+  constants,
+  existsSync,
+  openSync,
+  readFileSync,
+  readSync,
+} from 'node:fs';
+import { delimiter, join, resolve as resolvePath } from 'node:path';
 import { errorMessage, systemErrorCode } from '../errors/errors.js';
 
 /** The directories of system programs. The sbin directories are often missing from PATH. */
@@ -38,6 +46,37 @@ export function findTool(
     }
   }
   return undefined;
+}
+
+/** Whether `program` exists and may be executed. The same must hold for a script's interpreter. */
+export function isExecutable(
+  program: string,
+  cwd: string,
+  environment: Readonly<Record<string, string | undefined>>,
+): boolean {
+  const path = program.includes('/')
+    ? resolvePath(cwd, program)
+    : findTool(program, environment, []);
+  if (path === undefined) return false;
+  try {
+    accessSync(path, constants.X_OK);
+    const [, interpreter = path] = /^#![ \t]*([^ \t\n]+)/.exec(readFileStart(path)) ?? [];
+    accessSync(interpreter, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Reads as many bytes as Linux inspects to find a script's interpreter. */
+function readFileStart(path: string): string {
+  const buffer = Buffer.alloc(256);
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  try {
+    return buffer.toString('utf8', 0, readSync(fd, buffer));
+  } finally {
+    closeSync(fd);
+  }
 }
 
 /** Resolves with the child's exit code, or with 1 if a signal killed it. Rejects if the child could not start. */

@@ -78,7 +78,7 @@ async function queryRunner(
   ) => {
     if (!progress.hasCompiled) print('compiling (does not count against --time)\n');
     progress.hasCompiled = true;
-    const runOptions = { invocation, limitMs: Infinity, signal };
+    const runOptions = { invocation, isSetupStep: true, limitMs: Infinity, signal };
     const run = await deadline.suspendDuring(() =>
       mayWaitForServer ? monitor.observe(runOptions) : environment.run(runOptions),
     );

@@ -20,6 +20,8 @@ export type SearchOptions = {
   readonly open: () => Promise<TestEnvironment>;
   /** The command whose tests are run one at a time. If undefined, the whole command counts as one test. */
   readonly suite?: Suite | undefined;
+  /** Where to put temporary files, which include programs. The default is the system's temporary directory. */
+  readonly tempDir?: string;
   /** The maximum number of test environments. */
   readonly jobs: number;
   /** If not empty, only these faults are injected, and every failed test is a finding. */

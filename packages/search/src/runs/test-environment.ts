@@ -37,6 +37,8 @@ export type RunOptions = {
   /** Default: the user's whole command. */
   readonly invocation?: Invocation | undefined;
   readonly inspector?: Inspector | undefined;
+  /** Whether the command prepares the tests. The daemons that it starts then live until the search ends. */
+  readonly isSetupStep?: boolean;
   /** Whether a test that starts a server must get a new one, instead of one from an earlier run. */
   readonly needsNewServer?: boolean;
   /** The fault to inject. */

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { eventEndTime, highestEventId } from '@corral/cluster/words';
-import { ClusterError, seededPrng, shellQuote, systemClock } from '@corral/kit';
+import { ClusterError, RunProcesses, seededPrng, shellQuote, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { withUserPath } from '../../context/user-path.js';
@@ -232,9 +232,11 @@ async function runOnce(
   const finished = new AbortController();
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
-  const running = runWithStdio(command, recorded.stdio, {
+  const processes = RunProcesses.create();
+  const { args, env } = processes.mark(command, { cwd: context.folder, env: environment });
+  const running = runWithStdio(args, recorded.stdio, {
     cwd: context.folder,
-    env: environment,
+    env,
     where: 'on this machine',
     isAlone: true,
   });
@@ -242,6 +244,7 @@ async function runOnce(
   const code = await (warning?.monitor(running) ?? running).finally(() => finished.abort());
   const durationMs = systemClock.now() - startedAt;
   recorded.finish();
+  await processes.stop();
   const { missedFaults, faultExitCode } = await injecting;
   await warning?.check();
   const { events } = await cluster.events(lastEventId);

@@ -1,6 +1,8 @@
 // Implements `corral try`, which reruns a project's tests with one fault at a time, to find the
 // faults that the project does not survive.
+import { chooseTempDir } from '@corral/cluster';
 import { exitCodes } from '@corral/kit';
+import type { RunProcesses } from '@corral/kit';
 import { runSearch, templateRunner } from '@corral/search';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
@@ -22,7 +24,10 @@ export async function runTry(
   const tryOptions = readTryOptions(flags, context);
   requireProgram(command, context);
   const { kill } = flags;
-  const options = { kill, command, context, only: tryOptions.only };
+  const tempDir = chooseTempDir(context.home);
+  const setupSteps: RunProcesses[] = [];
+  const onSetupStep = (processes: RunProcesses): void => void setupSteps.push(processes);
+  const options = { kill, command, context, onSetupStep, only: tryOptions.only };
   const setup = await (await loadProtocol(flags)).prepareSearch(flags, options);
   const { protocol, openTestEnvironment, jobsMax = Infinity } = setup;
   const jobs = Math.min(tryOptions.jobs, jobsMax);
@@ -47,6 +52,7 @@ export async function runTry(
     const findings = await runSearch({
       ...tryOptions,
       suite,
+      tempDir,
       jobs,
       protocol,
       open,
@@ -63,6 +69,7 @@ export async function runTry(
     if (problem !== undefined) throw problem;
     return verdict === 'untested' ? exitCodes.E_TIMEOUT : 0;
   } finally {
+    await Promise.all(setupSteps.map((processes) => processes.stop()));
     await Promise.all(testEnvironments.map((testEnvironment) => testEnvironment.close()));
   }
 }

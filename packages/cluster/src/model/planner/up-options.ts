@@ -12,6 +12,8 @@ export type UpOptions = {
   readonly pull?: boolean | undefined;
   /** If the boot fails, leaves the cluster stopped instead of removing it. */
   readonly keepOnFailure?: boolean;
+  /** If true, the cluster is removed when this process exits, and the runs that it started are ended. */
+  readonly isTemporary?: boolean;
   /** Selects the Docker daemon, through the same variables as the docker CLI (DOCKER_HOST and so on). */
   readonly environment?: Environment;
 };

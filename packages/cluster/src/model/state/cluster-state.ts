@@ -19,6 +19,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
+import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';
 import { removeTree } from './remove-tree.js';
@@ -126,6 +127,19 @@ export class ClusterState {
   get creatorPid(): number {
     const path = join(this.dir, 'maker');
     return existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
+  }
+
+  /** The process with which a temporary cluster ends. Undefined for other clusters. */
+  get owner(): ProcessIdentity | undefined {
+    try {
+      return JSON.parse(readFileSync(join(this.dir, 'owner.json'), 'utf8')) as ProcessIdentity;
+    } catch {
+      return undefined;
+    }
+  }
+
+  markTemporary(owner: ProcessIdentity): void {
+    writeFileSync(join(this.dir, 'owner.json'), JSON.stringify(owner), { mode: 0o600 });
   }
 
   /**

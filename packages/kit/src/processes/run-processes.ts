@@ -1,0 +1,169 @@
+// Finds and ends all processes that one run of a command has started, including those that have
+// left its session or lost their parent. Each run has an ID, which its processes inherit in two ways:
+// - in an environment variable
+// - as the value of RLIMIT_LOCKS, which Linux does not enforce. This mark survives an empty
+//   environment, and servers such as Redis and nginx that overwrite theirs with a process title.
+// An ID starts with the identity of its owner, the process that started the run. So another process
+// can end the runs of a killed owner without any record of them.
+import { spawnSync } from 'node:child_process';
+import { findTool, hasProcFs, isExecutable } from '../machine/programs.js';
+import { systemClock } from '../seams/clock.js';
+import { identifyProcess, isRunning, listProcessesSince, signalProcess } from './process-table.js';
+import type { ProcessEntry, ProcessIdentity } from './process-table.js';
+import { isSharedDaemon } from './shared-daemons.js';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Holds several IDs, separated by commas, if runs are nested. */
+const runIdsVariable = 'CORRAL_RUN_IDS';
+/** The time between SIGTERM and SIGKILL. */
+export const terminationGraceMs = 2_000;
+/** A process that is blocked in the kernel may outlast SIGKILL. */
+const killTimeoutMs = 5_000;
+const pollIntervalMs = 5;
+
+let runCount = 0;
+let limitTool: { readonly path: string | undefined } | undefined;
+
+export class RunProcesses {
+  readonly #owner: ProcessIdentity;
+  /** The ID of one run, or the prefix that the IDs of all the owner's runs share. */
+  readonly #id: string;
+  #sessionLeader: ProcessIdentity | undefined;
+
+  private constructor(owner: ProcessIdentity, runNumber = '') {
+    this.#owner = owner;
+    // The 19 digits of an ID fit into a resource limit.
+    this.#id = `7${toDigits(owner.pid, 7)}${toDigits(owner.startTime, 5)}${runNumber}`;
+  }
+
+  /** Creates a run that this process owns. */
+  static create(): RunProcesses {
+    return new RunProcesses(identifyProcess(process.pid), toDigits(runCount++, 6));
+  }
+
+  /** Covers all runs that `owner` has started. */
+  static ownedBy(owner: ProcessIdentity): RunProcesses {
+    return new RunProcesses(owner);
+  }
+
+  /** Returns the arguments and the environment with which to start the run's command. */
+  mark(
+    args: readonly string[],
+    { cwd, env }: { readonly cwd: string; readonly env: Environment },
+  ): { readonly args: readonly string[]; readonly env: Environment } {
+    const limitArgs = [`--locks=${this.#id}:`, '--'];
+    limitTool ??= { path: findLimitTool(limitArgs) };
+    const { path } = limitTool;
+    // A program that cannot start is spawned directly, so that the caller gets the system's error.
+    const canSetLimit = path !== undefined && isExecutable(args[0] ?? '', cwd, env);
+    return {
+      args: canSetLimit ? [path, ...limitArgs, ...args] : args,
+      env: { ...env, [runIdsVariable]: [env[runIdsVariable] ?? [], this.#id].flat().join(',') },
+    };
+  }
+
+  /** Call this right after the command has been spawned in a session of its own. */
+  addSession(pid: number): void {
+    this.#sessionLeader = identifyProcess(pid);
+  }
+
+  list(): readonly ProcessIdentity[] {
+    return this.#select((entry) => this.#isInSession(entry) || this.#isMarked(entry));
+  }
+
+  /** Sends SIGTERM, without waiting. */
+  terminate(): void {
+    this.#signal(this.list(), 'SIGTERM');
+  }
+
+  /** Sends SIGKILL, and waits until the processes are gone. */
+  kill(): Promise<void> {
+    return this.#killAll(() => this.list());
+  }
+
+  /** Like `kill`, but spares the processes that have detached from the command's session. */
+  async killSession(): Promise<void> {
+    await this.#killAll(() => this.#select((entry) => this.#isInSession(entry)));
+    this.#sessionLeader = undefined;
+  }
+
+  /** Sends SIGTERM, and kills what is still running after the grace period. */
+  async stop(): Promise<void> {
+    const signaled = this.#signal(this.list(), 'SIGTERM');
+    if (signaled.length === 0) return;
+    await waitForExit(signaled, systemClock.now() + terminationGraceMs);
+    await this.kill();
+  }
+
+  async #killAll(list: () => readonly ProcessIdentity[]): Promise<void> {
+    const deadline = systemClock.now() + killTimeoutMs;
+    // Repeat, because a process may fork just before it is killed.
+    while (systemClock.now() < deadline) {
+      const signaled = this.#signal(list(), 'SIGKILL');
+      if (signaled.length === 0) return;
+      await waitForExit(signaled, deadline);
+    }
+  }
+
+  /** Returns the processes that received the signal. */
+  #signal(targets: readonly ProcessIdentity[], signal: NodeJS.Signals): readonly ProcessIdentity[] {
+    try {
+      // Without a process table, only the command's process group can be reached.
+      if (this.#sessionLeader && !hasProcFs()) process.kill(-this.#sessionLeader.pid, signal);
+    } catch {
+      // The process group has already exited.
+    }
+    return targets.filter((target) => signalProcess(target, signal));
+  }
+
+  /** Selects the matching processes and their descendants, except for shared daemons and theirs. */
+  #select(matches: (entry: ProcessEntry) => boolean): readonly ProcessEntry[] {
+    const entries = listProcessesSince(this.#owner.startTime).filter(
+      ({ pid }) => pid !== process.pid && pid !== this.#owner.pid,
+    );
+    const entriesByPid = new Map(entries.map((entry) => [entry.pid, entry]));
+    return entries.filter((entry) => {
+      const lineage = new Set([entry]);
+      for (const { parentPid, startTime } of lineage) {
+        const parent = entriesByPid.get(parentPid);
+        if (parent !== undefined && parent.startTime <= startTime) lineage.add(parent);
+      }
+      const chain = [...lineage];
+      // The search for a daemon ends at the oldest match, because an owner may itself run under one.
+      const runChain = chain.slice(0, chain.findLastIndex(matches) + 1);
+      const isShared = ({ pid, args }: ProcessEntry): boolean =>
+        pid !== this.#sessionLeader?.pid && isSharedDaemon(args);
+      return runChain.length > 0 && !runChain.some(isShared);
+    });
+  }
+
+  #isMarked({ environment, fileLockLimit = '' }: ProcessEntry): boolean {
+    const variable = environment.find((entry) => entry.startsWith(`${runIdsVariable}=`)) ?? '';
+    const ids = [fileLockLimit, ...variable.slice(runIdsVariable.length + 1).split(',')];
+    return ids.some((id) => id.startsWith(this.#id));
+  }
+
+  #isInSession({ sessionId }: ProcessEntry): boolean {
+    if (sessionId !== this.#sessionLeader?.pid) return false;
+    // The leader's PID can be reused once its session is empty.
+    return [0, this.#sessionLeader.startTime].includes(identifyProcess(sessionId).startTime);
+  }
+}
+
+function toDigits(value: number, count: number): string {
+  return String(value).padStart(count, '0').slice(-count);
+}
+
+/** Returns the path of util-linux's prlimit, if it is installed and may set the limit. */
+function findLimitTool(limitArgs: readonly string[]): string | undefined {
+  const path = findTool('prlimit', undefined);
+  if (path === undefined) return undefined;
+  const { status } = spawnSync(path, [...limitArgs, path, '--version'], { stdio: 'ignore' });
+  return status === 0 ? path : undefined;
+}
+
+async function waitForExit(targets: readonly ProcessIdentity[], deadline: number): Promise<void> {
+  while (targets.some(isRunning) && systemClock.now() < deadline)
+    await systemClock.sleep(pollIntervalMs);
+}

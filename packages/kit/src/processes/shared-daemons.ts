@@ -1,0 +1,34 @@
+// Recognizes the daemons that tools start on first use and then share with later builds and other
+// terminals. Such a daemon does not belong to the run that happened to start it.
+import { basename } from 'node:path';
+
+/**
+ * Each pattern matches a command line whose program has no directory. All are anchored at the
+ * program, so that a shell command that only mentions a daemon does not match.
+ */
+const daemonPatterns = [
+  /^java .* org\.gradle\.launcher\.daemon\.bootstrap\.GradleDaemon\b/,
+  /^java .* org\.jetbrains\.kotlin\.daemon\.KotlinCompileDaemon\b/,
+  /^java .* org\.mvndaemon\.mvnd\.(common\.MavenDaemon|daemon\.Server)\b/,
+  /^java .* (bloop\.(Bloop)?Server|mill\.\S*(Server|Daemon)Main|--detach-stdio)\b/,
+  /^(bazel|blaze)\(.*\)/,
+  /^(buck2d\[|pantsd )/,
+  /^sccache$/,
+  /^node .*\/nx\/(dist\/)?src\/daemon\/server\/start\.js\b/,
+  /^turbo (\S+ )*daemon\b/,
+  /^watchman .*--foreground\b/,
+  /^(dotnet .*)?(VBCSCompiler\b|MSBuild\.dll .*\/nodeReuse:true)/,
+  /^adb .*fork-server\b/,
+  /^git[ -](fsmonitor|credential-cache)--daemon\b/,
+  /^(gpg-agent|dirmngr|keyboxd)\b/,
+  /^ssh: .*\[mux\]/,
+  // Podman has no central daemon. Killing these processes would corrupt its record of the containers.
+  /^(conmon|rootlessport|slirp4netns|pasta|aardvark-dns|fuse-overlayfs|catatonit -P)\b/,
+];
+
+export function isSharedDaemon([program = '', ...args]: readonly string[]): boolean {
+  // A process that has set its title has the whole text in its first argument.
+  const name = /^[^/]* /.test(program) ? program : basename(program);
+  const commandLine = [name, ...args].join(' ');
+  return daemonPatterns.some((pattern) => pattern.test(commandLine));
+}
