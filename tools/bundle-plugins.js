@@ -35,7 +35,7 @@ export const inlineRunnerPlugins = {
     handler(id) {
       const dir = join(id, '../../../plugins');
       const entries = readdirSync(dir, { recursive: true, encoding: 'utf8' })
-        .filter((path) => /\.([cm]?js|py)$/.test(path))
+        .filter((path) => /\.([cm]?js|py|go)$/.test(path))
         .sort()
         .map((path) => [path, readFileSync(join(dir, path), 'utf8')]);
       return `const textByPath = ${JSON.stringify(Object.fromEntries(entries))};

@@ -157,6 +157,10 @@ export class Testbed implements AsyncDisposable {
       ...this.#shims.variables,
       KUBECONFIG: secrets.writeKubeconfig('operator', await openProxyPort(false)),
       CORRAL_DIRECT_KUBECONFIG: secrets.writeKubeconfig('test', await openProxyPort(true)),
+      CORRAL_RECONCILE_ADDRESS:
+        this.#options.isForSearch === true
+          ? await this.witness.serveDirectCalls(() => this.#changeLog.flush())
+          : undefined,
       // Otherwise kubectl caches discovery data for each port in the user's home directory.
       KUBECACHEDIR: join(dir, 'cache'),
       // Otherwise tests that run in a pod would use the surrounding cluster.

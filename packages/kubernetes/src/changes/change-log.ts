@@ -43,6 +43,11 @@ export class ChangeLog {
     (await this.#catchUp())?.exclude(prefix);
   }
 
+  /** Resolves once all earlier changes are recorded, so that their times precede whatever happens next. */
+  async flush(): Promise<void> {
+    await this.#catchUp();
+  }
+
   /** Marks the recording as incomplete. Used when the run has a server whose objects cannot be observed. */
   invalidate(): void {
     this.#run?.recording.invalidate();

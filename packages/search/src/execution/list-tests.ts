@@ -62,7 +62,7 @@ export async function listTests(
 async function queryRunner(
   runner: Runner,
   { command, cwd, env }: Suite,
-  { signal, say: print }: SearchOptions,
+  { protocol, signal, say: print }: SearchOptions,
   { environment, monitor, deadline, scratchDir }: Dependencies,
 ): Promise<readonly Test[]> {
   const toExit = (run: RunResult) => ({ code: run.code, lines: getOutputLines(run) });
@@ -74,7 +74,7 @@ async function queryRunner(
   };
   const compile: RunnerContext['compile'] = async (
     invocation,
-    { mayWaitForServer = false } = {},
+    { mayWaitForServer = false, isOptional = false } = {},
   ) => {
     if (!progress.hasCompiled) print('compiling (does not count against --time)\n');
     progress.hasCompiled = true;
@@ -84,7 +84,7 @@ async function queryRunner(
     );
     // Do not record a failed build if the step may need a server. Such a step may have failed only because it could
     // not reach one.
-    if (run.code !== 0 && !mayWaitForServer) monitor.recordFailedBuild(getOutputLines(run));
+    if (run.code !== 0 && !mayWaitForServer && !isOptional) monitor.recordFailedBuild(getOutputLines(run));
     return toExit(run);
   };
   const list = (): Promise<readonly Test[]> =>
@@ -92,6 +92,8 @@ async function queryRunner(
       cwd,
       env,
       scratch: mkdtempSync(join(scratchDir, 'tests-')),
+      isOperatorSuite: protocol.name === 'kubernetes',
+      warn: (message) => print(`${message}\n`),
       exec,
       compile,
     });

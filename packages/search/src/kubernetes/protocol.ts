@@ -1,10 +1,12 @@
 // Decides which faults a search injects into which clients of an API server, and in which order.
-import { ClusterError } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import type { RequestFault, RequestFaultKind } from '@corral/witness';
 import {
   bypassHelp,
   inferRoles,
   isBackgroundResource,
+  isEnvtestResource,
+  isFromDirectCall,
   isInformerRequest,
   isTestRequest,
   selectFaults,
@@ -34,6 +36,8 @@ const tiers: Readonly<Record<RequestFaultKind<'kubernetes'>, number>> = {
   throttled: 8,
 };
 const informerTier = 7;
+const directCallsNote =
+  'the tests call Reconcile directly; after a fault, Corral calls it again, as a manager would';
 
 /**
  * Creates the protocol for Kubernetes. A client is treated as the operator if its name contains the text in
@@ -60,7 +64,10 @@ export function kubernetesProtocol({
       const hasWork = requests.some((request) => isOperatorWork(request, roles));
       return {
         ...(hasWork ? faults : { cases: [], similar: [], races: [] }),
-        said: describeRoles(roles, requests, ambiguousNames.size > 0),
+        said: [
+          ...(requests.some(isFromDirectCall) ? [directCallsNote] : []),
+          ...describeRoles(roles, requests, ambiguousNames.size > 0),
+        ],
         spares: (request) => isTestRequest(roles, request as KubernetesRequestRecord),
         tierOf: (fault, request) =>
           rateFault(
@@ -94,7 +101,7 @@ function isOperatorWork(request: KubernetesRequestRecord, roles: Roles): boolean
     isSpared !== true &&
     !isTestRequest(roles, request) &&
     !isBackgroundResource(request) &&
-    (sort === 'event' || (verb !== 'list' && verb !== 'watch'))
+    (sort === 'event' || isFromDirectCall(request) || (verb !== 'list' && verb !== 'watch'))
   );
 }
 
@@ -112,9 +119,11 @@ function describeRoles(
     'the test and the operator share one client: a request is attributed to the operator only if the operator logs its error';
   const describeClient = (caller: string): string =>
     caller.replace(/^(.*) in the test's process$/s, 'a client inside the test process, $1');
+  const directCallers = requests.filter(isFromDirectCall).map(({ caller }) => caller.name);
+  const others = roles.others.filter((caller) => !directCallers.includes(caller));
   return [
     ...roles.operators.map((caller) => `detected the operator: ${describeClient(caller)}`),
-    ...roles.others.map((caller) => `no faults are injected for: ${describeClient(caller)}`),
+    ...others.map((caller) => `no faults are injected for: ${describeClient(caller)}`),
     ...(hasAmbiguousRequests ? [sharedClientNote] : []),
   ];
 }
@@ -137,21 +146,37 @@ function rateFault(
 
 function createNoOperatorError(
   requests: readonly KubernetesRequestRecord[],
-  { operators }: Roles,
+  { isOperator }: Roles,
   operator: string | undefined,
 ): ClusterError {
   const clients = [...new Set(requests.map(({ caller }) => `\n  ${caller.name}`))].join('');
-  if (operator !== undefined && operators.length === 0) {
+  if (operator !== undefined && !requests.some(({ caller }) => isOperator(caller))) {
     return new ClusterError(
       'E_USAGE',
       `--operator ${operator}: no client matches this text. These clients sent requests:${clients}`,
     );
   }
-  const message = `the command passed, but Corral detected no operator: no client both watches objects and acts on them. These clients sent requests:${clients}`;
+  const reason =
+    operator === undefined
+      ? 'Corral detected no operator: no client both watches objects and acts on them'
+      : `the clients that match --operator ${operator} sent no request for the operator, only for the test code or envtest`;
+  const candidate = operator === undefined ? findUnwatchingOperator(requests) : undefined;
+  const message = `the command passed, but ${reason}. These clients sent requests:${clients}`;
+  const remedy =
+    'start the manager in your tests, or call Reconcile from a _test.go file that Corral compiles with go test or ginkgo';
   return new ClusterError('E_FAILED', message, {
-    remedies: [
-      'start the manager in your tests: a test that calls Reconcile directly receives every error, and nothing retries',
-      '--operator TEXT  # selects an operator that does not use watches',
-    ],
+    remedies:
+      candidate === undefined
+        ? [remedy]
+        : [remedy, `--operator ${shellQuote(candidate)}  # selects an operator that does not use watches`],
+  });
+}
+
+/** Returns a text for `--operator` that would give the search faults to try, if there is one. */
+function findUnwatchingOperator(requests: readonly KubernetesRequestRecord[]): string | undefined {
+  const programs = new Set(requests.map(({ caller }) => caller.program).filter(Boolean));
+  return [...programs].find((program) => {
+    const roles = inferRoles(requests, { usesDirect: false, word: program });
+    return requests.some((request) => isOperatorWork(request, roles) && !isEnvtestResource(request));
   });
 }

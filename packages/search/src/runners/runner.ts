@@ -39,13 +39,23 @@ export type RunnerContext = {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** An empty directory for binaries, plug-ins and result files. It is removed after the search. */
   readonly scratch: string;
+  /** Whether the tests are those of a Kubernetes operator. */
+  readonly isOperatorSuite?: boolean;
+  /** Tells the user about a limit of the search that they may be able to remove. */
+  readonly warn?: (message: string) => void;
   /**
    * Runs a process that executes the user's code, for example to list the tests. Its duration
    * counts toward the `--time` limit.
    */
   exec(invocation: Invocation): Promise<Exit>;
-  /** Runs a build step. Its duration does not count toward the `--time` limit. */
-  compile(invocation: Invocation, options?: { readonly mayWaitForServer?: boolean }): Promise<Exit>;
+  /**
+   * Runs a build step. Its duration does not count toward the `--time` limit. `isOptional` means that the tests can
+   * run even if the step fails.
+   */
+  compile(
+    invocation: Invocation,
+    options?: { readonly mayWaitForServer?: boolean; readonly isOptional?: boolean },
+  ): Promise<Exit>;
 };
 
 export type Runner = {

@@ -4,6 +4,7 @@ import type { RequestFaultKind, RecordedRequest } from '../requests/types.js';
 import type { PendingFault } from '../injection/pending-faults.js';
 import { ProxyPort } from './connections/proxy-port.js';
 import type { ProxyPortOptions } from './connections/proxy-port.js';
+import { ReconcileServer } from './connections/reconcile-server.js';
 import { KubernetesRun } from './injection/kubernetes-run.js';
 import type { KubernetesRunOptions } from './injection/kubernetes-run.js';
 
@@ -14,6 +15,7 @@ export class KubernetesFaultProxy {
   readonly #clock: Clock;
   readonly #ports = new Set<ProxyPort>();
   #run: KubernetesRun;
+  #reconcileServer: ReconcileServer | undefined;
   #hasReceivedRequest = false;
 
   constructor(clock: Clock) {
@@ -36,6 +38,16 @@ export class KubernetesFaultProxy {
       port.close();
     };
     return { url: port.url, close };
+  }
+
+  /**
+   * Lets tests report their direct calls of `Reconcile`, and returns the address for that. `beforeReturn` is awaited
+   * at the end of each call.
+   */
+  serveDirectCalls(beforeReturn: () => Promise<unknown>): Promise<string> {
+    const startCall = () => this.#run.directCalls.start();
+    this.#reconcileServer = new ReconcileServer({ clock: this.#clock, startCall, beforeReturn });
+    return this.#reconcileServer.listen();
   }
 
   /**
@@ -84,5 +96,6 @@ export class KubernetesFaultProxy {
   close(): void {
     for (const port of this.#ports) port.close();
     this.#ports.clear();
+    this.#reconcileServer?.close();
   }
 }

@@ -3,7 +3,7 @@
 import type { Pause } from '@corral/witness/kubernetes';
 import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { countTestSteps, measureQuietMs } from './timeline.js';
+import { countTestSteps, findFaultedCall, hasOnlyDirectCalls, measureQuietMs } from './timeline.js';
 
 /** The default time that an operator gets to recover. Informers back off for up to 5 s after two errors. */
 export const defaultRecoveryMs = 6_000;
@@ -33,18 +33,20 @@ export function hasWaited(run: TestRun, quietMs: number): boolean {
 
 /** Returns a pause at the step where the test in `run` made its final checks. */
 export function createPause(run: TestRun, quietMs: number): Pause {
-  return { afterWrites: countTestSteps(run), quietMs };
+  const reconcileCall = findFaultedCall(run);
+  return { afterWrites: countTestSteps(run), quietMs, ...(reconcileCall && { reconcileCall }) };
 }
 
 /** Returns the first run that was paused at the same step as `pause`, and for at least as long. */
 export function findPausedRun(
   runs: readonly TestRun[],
-  { afterWrites, quietMs }: Pause,
+  { afterWrites, quietMs, reconcileCall }: Pause,
 ): TestRun | undefined {
-  return runs.find(({ pause }) => pause?.afterWrites === afterWrites && pause.quietMs >= quietMs);
+  return runs.find(({ pause }) => pause?.afterWrites === afterWrites && pause.quietMs >= quietMs && pause.reconcileCall === reconcileCall);
 }
 
 export function describeNoRecovery(run: TestRun): string {
+  if (hasOnlyDirectCalls(run)) return 'The operator did not recover when Corral called Reconcile again.';
   const seconds = Math.floor(measureQuietMs(run) / 1000);
   return `The operator did not recover: no object changed for ${seconds} s.`;
 }

@@ -21,6 +21,19 @@ export function getRequests({ seen: requests }: TestRun): readonly KubernetesReq
   return requests as readonly KubernetesRequestRecord[];
 }
 
+/** Returns the number of the direct call of `Reconcile` that got the fault, if any. */
+export function findFaultedCall(run: TestRun): number | undefined {
+  return (findFaultedRequest(run) as KubernetesRequestRecord | undefined)?.reconcileCall;
+}
+
+/** Whether the fault hit a direct call of `Reconcile`, and no manager was running. */
+export function hasOnlyDirectCalls(run: TestRun): boolean {
+  return (
+    findFaultedCall(run) !== undefined &&
+    getRequests(run).every(({ sort, isSpared }) => sort !== 'watch' || isSpared === true)
+  );
+}
+
 /**
  * Returns the time at which to compare a run's objects with those of other runs. This is normally just before the
  * test's cleanup. If the cleanup failed, it is the time of that failure.
@@ -69,6 +82,8 @@ export function findMatchingTime(baseline: TestRun, run: TestRun): number {
  * fault had ended and the operator was still running.
  */
 export function measureQuietMs(run: TestRun): number {
+  // Without a manager, nothing happens while the test waits. Only a paused run lets the reconciler finish its work.
+  if (hasOnlyDirectCalls(run)) return run.pause?.reconcileCall === undefined ? 0 : Infinity;
   const end = Math.min(findCheckTime(run), findOperatorEnd(run));
   const faultEnd = findFaultEnd(getRequests(run));
   // `faultEnd` is Infinity if the operator never resumed a closed watch. The operator is to blame for that, so

@@ -6,6 +6,7 @@ import type { TestRun } from '../../runs/test-run.js';
 import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
 import { crashed } from './crashed.js';
+import { guardAgainstExtraCall, unrepeatableCall } from './direct-call.js';
 import { duplicateInFailedRun, duplicateInPassedRun } from './duplicate.js';
 import {
   createTestRequestRule,
@@ -29,24 +30,25 @@ import {
 import { wrongResult } from './wrong-result.js';
 
 const harmRules: readonly Rule[] = [
-  // These rules apply if the first run with the fault failed.
   testFailed,
   crashed,
-  duplicateInFailedRun,
+  unrepeatableCall,
+  // These rules apply if the first run with the fault failed.
+  guardAgainstExtraCall(duplicateInFailedRun),
   passesWithPause,
   changedAfterFailure,
   ineffectivePause,
   failsWithPauseAlone,
   unchangedState,
   provokedError,
-  wrongResult,
+  guardAgainstExtraCall(wrongResult),
   // These rules apply if the first run with the fault passed.
   failedRepetition,
   intermittentDifference,
-  duplicateInPassedRun,
+  guardAgainstExtraCall(duplicateInPassedRun),
   minorChange,
   unfinishedState,
-  changedState,
+  guardAgainstExtraCall(changedState),
 ];
 
 export function createRules(roles: Roles): readonly Rule[] {

@@ -96,6 +96,6 @@ function withDirectory(cwd: string, context: RunnerContext): RunnerContext {
   return {
     ...context,
     exec: (invocation) => context.exec({ ...invocation, cwd }),
-    compile: (invocation) => context.compile({ ...invocation, cwd }),
+    compile: (invocation, options) => context.compile({ ...invocation, cwd }, options),
   };
 }

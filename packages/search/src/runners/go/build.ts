@@ -2,11 +2,13 @@
 // script instead of each binary. The script saves the binary and its arguments. That way, Go itself interprets the
 // flags, GOFLAGS and package patterns, and none of the user's code runs.
 import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
+import { errorMessage } from '@corral/kit';
 import { readOutput, readProjectFile } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
+import { callsReconcile, readOverlay, writeOverlay } from './direct-calls.js';
 import { listTestFiles } from './source.js';
 
 export type TestBinary = {
@@ -19,6 +21,8 @@ export type TestBinary = {
   readonly start: Omit<Invocation, 'words'>;
   readonly tests: readonly { readonly name: string; readonly file?: string | undefined }[];
 };
+
+type CommandParts = Readonly<Record<'head' | 'goArgs' | 'binaryArgs', readonly string[]>>;
 
 // This script saves a test binary and its arguments. It also saves _testmain.go, the generated list of its tests.
 const saveBinaryScript = [
@@ -42,6 +46,60 @@ export async function buildBinaries(
 ): Promise<TestBinary[]> {
   const parts = splitCommand(command);
   if (parts === undefined) throw new TestListingError('the command is not `go test`');
+  const binaries = await build(parts, context);
+  if (context.isOperatorSuite !== true) return binaries;
+  const callers = binaries.flatMap(({ directory }) => listTestFiles(directory)).filter(callsReconcile);
+  if (callers.length === 0) return binaries;
+  const optionalContext: RunnerContext = {
+    ...context,
+    compile: (invocation) => context.compile(invocation, { isOptional: true }),
+  };
+  return buildWithOverlay(parts, callers, optionalContext).catch((error: unknown) => {
+    context.warn?.(
+      `direct calls of Reconcile get no faults, because the tests do not compile with Corral's wrapper around them: ${errorMessage(error)}`,
+    );
+    return binaries;
+  });
+}
+
+/** Builds the tests again, with a wrapper around the direct calls of `Reconcile` in `testFiles`. */
+async function buildWithOverlay(
+  parts: CommandParts,
+  testFiles: readonly string[],
+  context: RunnerContext,
+): Promise<TestBinary[]> {
+  // Go accepts only one overlay, so Corral's must include the user's. GOFLAGS may be set with `go env -w`.
+  const stdoutFile = join(mkdtempSync(join(context.scratch, 'go-')), 'flags');
+  const words = [parts.head[0] ?? 'go', 'env', 'GOFLAGS'];
+  requireSuccess('go env', await context.compile({ words, stdoutFile }));
+  const defaultFlags = [...readOutput(stdoutFile).matchAll(/"([^"]*)"|'([^']*)'|\S+/g)].map(
+    ([word, doubleQuoted, singleQuoted]) => doubleQuoted ?? singleQuoted ?? word,
+  );
+  const defaultFile = takeFlag(defaultFlags, 'overlay').value;
+  const { value: userFile = defaultFile, rest } = takeFlag(parts.goArgs, 'overlay');
+  const cwd = resolve(context.cwd, takeFlag(parts.head, 'C').value ?? '.');
+  const overlay = writeOverlay(testFiles, userFile ? readOverlay(userFile, cwd) : {}, context.scratch);
+  // The first build has already vetted the code, and some versions of vet cannot read an overlay's new files.
+  const goArgs = [`-overlay=${overlay}`, '-vet=off', ...takeFlag(rest, 'vet').rest];
+  return build({ ...parts, goArgs }, context);
+}
+
+/** Returns the last value of a flag, and the arguments without that flag. */
+function takeFlag(
+  args: readonly string[],
+  name: string,
+): { readonly value: string | undefined; readonly rest: readonly string[] } {
+  const [rest, queue] = [[] as string[], [...args]];
+  let value: string | undefined;
+  for (let arg = queue.shift(); arg !== undefined; arg = queue.shift()) {
+    const [, flag, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+    if (flag === name) value = attached ?? queue.shift();
+    else rest.push(arg);
+  }
+  return { value, rest };
+}
+
+async function build(parts: CommandParts, context: RunnerContext): Promise<TestBinary[]> {
   const saved = mkdtempSync(join(context.scratch, 'go-'));
   const exit = await context.compile({
     words: [
@@ -70,7 +128,7 @@ export async function buildBinaries(
  */
 function splitCommand(
   command: readonly string[],
-): Record<'head' | 'goArgs' | 'binaryArgs', readonly string[]> | undefined {
+): CommandParts | undefined {
   if (!/^go(?:1\.[\w.]+|tip)?$/.test(basename(command[0] ?? ''))) return undefined;
   const skipChdir = (index: number): number =>
     index + (/^--?C$/.test(command[index] ?? '') ? 2 : Number(/^--?C=/.test(command[index] ?? '')));

@@ -67,6 +67,11 @@ export function listTestFiles(directory: string): string[] {
     .map((file) => join(directory, file));
 }
 
+/** Replaces comments and literals with spaces, so that every other character keeps its offset. */
+export function blankCommentsAndLiterals(source: string): string {
+  return source.replace(commentOrLiteral, (token) => token.replace(/[^\n]/g, ' '));
+}
+
 /** Returns the index of the line that closes the brackets which the line at `start` opens. */
 export function findStatementEnd(code: readonly string[], start: number): number {
   let depth = 0;

@@ -18,6 +18,7 @@ import type { ApiRequest } from '../requests/api-request.js';
 import { mayBeTest, unknownProgram } from '../requests/request-record.js';
 import type { Caller, RequestInfo, KubernetesRequestRecord } from '../requests/request-record.js';
 import { staleMs } from '../requests/timeline.js';
+import { DirectCalls } from './direct-calls.js';
 import { TestPauser } from './test-pauser.js';
 import type { Pause } from './test-pauser.js';
 import { SenderDetector } from './sender-detector.js';
@@ -53,6 +54,10 @@ export class KubernetesRun extends Run {
   sharesPortWithTest = false;
   /** The ports that the operator listens on, except for ephemeral ones. Only runs without a fault scan for them. */
   readonly fixedPorts = new Set<number>();
+  readonly directCalls = new DirectCalls({
+    requests: this.requests as unknown as KubernetesRequestRecord[],
+    getCallToSettle: () => this.#pauser.callToSettle,
+  });
   readonly #isExempt: (request: RequestInfo) => boolean;
   readonly #senderDetector: SenderDetector | undefined;
   readonly #pauser: TestPauser;
@@ -97,6 +102,8 @@ export class KubernetesRun extends Run {
     if (this.isIdle) return;
     const { apiRequest, connection, isDirect } = call;
     const caller = this.#identifyCaller(call, connection);
+    const directOrigin =
+      mayBeTest(caller) && !isDirect ? this.directCalls.attribute(apiRequest) : undefined;
     if (
       this.#senderDetector !== undefined &&
       mayBeTest(caller) &&
@@ -105,6 +112,7 @@ export class KubernetesRun extends Run {
       const origin = await this.#senderDetector.detectOrigin(apiRequest);
       this.#origins.set(call, isDirect ? { ...origin, sender: 'test' } : origin);
     }
+    if (directOrigin) this.#origins.set(call, { ...this.#origins.get(call), ...directOrigin });
     const info = this.#buildRequestInfo(call, '');
     if (!isDirect && !this.#isExempt(info)) return;
     const released = this.#pauser.waitBefore(info, getRequestType(apiRequest) === 'write');

@@ -17,7 +17,7 @@ type TestActivity = {
   readonly stacks: readonly (readonly string[])[];
 };
 
-export type RequestOrigin = Pick<RequestInfo, 'sender' | 'phase'>;
+export type RequestOrigin = Pick<RequestInfo, 'sender' | 'phase' | 'reconcileCall'>;
 
 /**
  * Once the test has sent the same read this many times, further identical reads are assumed to be

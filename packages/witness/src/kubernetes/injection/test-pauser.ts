@@ -14,6 +14,8 @@ export type Pause = {
   readonly afterWrites: number;
   /** The pause ends once the operator has sent nothing for this long. */
   readonly quietMs: number;
+  /** The direct call of `Reconcile` to repeat until it has nothing left to do. Waiting would not help such a test. */
+  readonly reconcileCall?: number | undefined;
 };
 
 /**
@@ -35,6 +37,7 @@ export class TestPauser {
   readonly #clock: Clock;
   readonly #run: RunView;
   readonly #hasFault: boolean;
+  readonly #callToSettle: number | undefined;
   #pause: Pause | undefined;
   #activePause: Promise<void> | undefined;
   #isCleaningUp = false;
@@ -48,7 +51,12 @@ export class TestPauser {
     this.#clock = clock;
     this.#run = run;
     this.#pause = pause;
+    this.#callToSettle = pause?.reconcileCall;
     this.#hasFault = hasFault;
+  }
+
+  get callToSettle(): number | undefined {
+    return this.#callToSettle;
   }
 
   /** Resolves when this request from the test may be forwarded. */

@@ -22,6 +22,8 @@ export type RequestInfo = {
   readonly sender?: 'test' | 'operator';
   /** The test's phase at the time of the request. Set only if the test's process could be inspected. */
   readonly phase?: Phase;
+  /** If the test called `Reconcile` directly, and the request is from such a call: the call's number, from 1. */
+  readonly reconcileCall?: number;
   readonly verb: Verb;
   readonly resource: string;
   /**
@@ -43,6 +45,10 @@ export type KubernetesRequestRecord = RecordedRequest &
 
 export function mayBeTest({ isTest, program }: Caller): boolean {
   return isTest || program === unknownProgram;
+}
+
+export function isFromDirectCall({ reconcileCall }: RequestInfo): boolean {
+  return reconcileCall !== undefined;
 }
 
 /** envtest installs and removes CRDs and webhook configurations. */

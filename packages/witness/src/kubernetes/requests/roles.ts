@@ -1,5 +1,5 @@
 // Determines which clients in a run belong to the operator, and which to the test.
-import { isBackgroundResource, mayBeTest } from './request-record.js';
+import { isBackgroundResource, isFromDirectCall, mayBeTest } from './request-record.js';
 import type { Caller, RequestInfo, KubernetesRequestRecord } from './request-record.js';
 
 /** The arrays hold caller names. */
@@ -39,7 +39,10 @@ export function inferRoles(
   requests: readonly KubernetesRequestRecord[],
   { usesDirect, word: nameFragment }: RoleHints,
 ): Roles {
-  const candidates = requests.filter(({ isSpared }) => isSpared !== true);
+  // A direct call of `Reconcile` uses the test's client, so its requests say nothing about that client's role.
+  const candidates = requests.filter(
+    (request) => request.isSpared !== true && !isFromDirectCall(request),
+  );
   const distinctCallers = (subset: readonly RequestInfo[]): readonly Caller[] => [
     ...new Map(subset.map(({ caller }) => [caller.name, caller])).values(),
   ];
@@ -78,7 +81,9 @@ export function inferRoles(
 }
 
 /** An operator reads from its cache, so a `get` through a shared client is attributed to the test. */
-export function isTestRequest(roles: Roles, { caller, verb, sender }: RequestInfo): boolean {
+export function isTestRequest(roles: Roles, request: RequestInfo): boolean {
+  if (isFromDirectCall(request)) return false;
+  const { caller, verb, sender } = request;
   const { isOperator, shared, isInTest = false } = roles;
   if (sender !== undefined) return sender === 'test' || !(isInTest || isOperator(caller));
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));

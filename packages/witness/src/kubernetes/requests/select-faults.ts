@@ -6,7 +6,7 @@ import type { KeyVocabulary } from '../../requests/vocabulary.js';
 import { computeDelayMs } from '../../requests/race-delay.js';
 import { isTestRequest } from './roles.js';
 import type { Roles } from './roles.js';
-import { isBackgroundResource, isEnvtestResource, mayBeTest } from './request-record.js';
+import { isBackgroundResource, isEnvtestResource, isFromDirectCall, mayBeTest } from './request-record.js';
 import type { KubernetesRequestRecord } from './request-record.js';
 import { isInformerRequest } from './timeline.js';
 
@@ -29,6 +29,12 @@ type FaultRule = {
   /** If true, one fault per request type (read, write and so on) is enough. */
   readonly groupsByType?: boolean;
 };
+
+/**
+ * The faults for a direct call of `Reconcile`. The others need watches, or a second client that runs during the call.
+ * `throttled` is left out because client-go retries it before the reconciler sees an error.
+ */
+const directCallKinds: readonly RequestFaultKind[] = ['answer-lost', 'conflict', 'refused'];
 
 /** `runs` holds the requests of the baseline runs. */
 export function selectFaults(
@@ -188,7 +194,10 @@ function groupFaults(
   readonly boundaries: readonly RequestFault[];
   readonly remaining: readonly RequestFault[];
 }[] {
-  const classes = groupBy(requests.filter(appliesTo), (request) =>
+  const targets = requests.filter(
+    (request) => appliesTo(request) && (!isFromDirectCall(request) || directCallKinds.includes(kind)),
+  );
+  const classes = groupBy(targets, (request) =>
     groupsByType ? request.sort : request.class,
   );
   return classes.map((members) => {
@@ -215,7 +224,7 @@ function findRaces(
     const isFromOtherSender = (other: KubernetesRequestRecord): boolean =>
       other.client !== request.client ||
       (ambiguous.includes(request) && other.class !== request.class);
-    if (request.sort !== 'write' || !request.isOfOne) return [];
+    if (request.sort !== 'write' || !request.isOfOne || isFromDirectCall(request)) return [];
     const competitor = run.find(
       // Ignore writes during cleanup. Delaying a write until then would only show that the test
       // does not wait for it.

@@ -1,0 +1,55 @@
+// Rules for faults in a test's direct call of `Reconcile`. Corral's retry may take the operator one step further than
+// the test expects, which is not a bug. The paused run without a fault shows what such extra calls do on their own.
+import type { Evidence, Rule } from '../../classifier/rule.js';
+import type { TestRun } from '../../runs/test-run.js';
+import { findDifferences, includesDifference, isDuplicate } from '../analysis/differences.js';
+import type { ObjectDifference } from '../analysis/differences.js';
+import { createPause, defaultRecoveryMs, findPausedRun } from '../analysis/pauses.js';
+import { findFaultedCall } from '../analysis/timeline.js';
+
+const category = 'to-review';
+
+/** Lets `rule` report a finding only once the extra calls are ruled out as the cause. */
+export function guardAgainstExtraCall(rule: Rule): Rule {
+  return {
+    name: rule.name,
+    check(evidence) {
+      const diagnosis = rule.check(evidence);
+      const { run } = evidence;
+      if (diagnosis === undefined || findFaultedCall(run) === undefined) return diagnosis;
+      if (findControl(evidence) !== undefined) return diagnosis;
+      const pause = createPause(run, defaultRecoveryMs);
+      return { ...diagnosis, next: { purpose: 'control', pause, isUrgent: true } };
+    },
+  };
+}
+
+/** Matches if extra calls alone fail the test or create duplicates, so that the effect of the fault is unknown. */
+export const unrepeatableCall: Rule = {
+  name: 'unexplained',
+  check(evidence) {
+    const { run, baselines } = evidence;
+    const control = findFaultedCall(run) === undefined ? undefined : findControl(evidence);
+    if (control === undefined) return undefined;
+    const unpaused = baselines.filter(({ pause }) => pause === undefined);
+    const differences = findDifferences(run, unpaused) ?? [];
+    const duplicates = differences.filter(isDuplicate);
+    const versusControl = findDifferences(run, [{ ...control, pause: undefined }]) ?? [];
+    const exceedsControl = (duplicate: ObjectDifference): boolean =>
+      includesDifference(versusControl, duplicate);
+    if (duplicates.some(exceedsControl)) return undefined;
+    if (duplicates.length > 0) {
+      const message =
+        'Calling Reconcile again creates more objects, even without the fault. Unless that is intended, Reconcile is not idempotent.';
+      return { category, message, differences };
+    }
+    if (control.code === 0 || (run.code === 0 && differences.length === 0)) return undefined;
+    const message =
+      'The test depends on how often Reconcile is called: it also fails without the fault if Corral calls Reconcile again.';
+    return { category, message, differences };
+  },
+};
+
+function findControl({ run, baselines }: Evidence): TestRun | undefined {
+  return findPausedRun(baselines, createPause(run, defaultRecoveryMs));
+}

@@ -1,0 +1,87 @@
+// Rewrites test files that call `Reconcile` directly, so that Corral can call it again after a fault, as a manager
+// would. The rewritten files go into an overlay for `go test`, and keep their line numbers.
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { readProjectFile } from '../files.js';
+import { readPlugin } from '../plugins.js';
+import { blankCommentsAndLiterals } from './source.js';
+
+/** Maps each file that Go sees to the file that has its content. An empty path hides the file. */
+export type Overlay = Readonly<Record<string, string>>;
+
+const callPattern = /\.\s*Reconcile\(/g;
+const identifierCharacter = /[\p{L}\p{N}_]/u;
+
+export function callsReconcile(testFile: string): boolean {
+  const source = readProjectFile(testFile).toString();
+  return source.includes('Reconcile(') && wrapCalls(source) !== source;
+}
+
+/** Reads the file of an `-overlay` flag. Its paths are relative to `cwd`, the directory in which Go runs. */
+export function readOverlay(file: string, cwd: string): Overlay {
+  const text = readProjectFile(resolve(cwd, file)).toString();
+  const overlay = JSON.parse(text) as Readonly<Record<string, Overlay | undefined>>;
+  // Go ignores the case of JSON field names.
+  const [, files] = Object.entries(overlay).find(([name]) => /^replace$/i.test(name)) ?? [];
+  return Object.fromEntries(
+    Object.entries(files ?? {}).map(([from, to]) => [resolve(cwd, from), to && resolve(cwd, to)]),
+  );
+}
+
+/** Writes an overlay that extends the user's, and returns the path for the `-overlay` flag. */
+export function writeOverlay(
+  testFiles: readonly string[],
+  userOverlay: Overlay,
+  scratch: string,
+): string {
+  const dir = mkdtempSync(join(scratch, 'overlay-'));
+  const overlay = { ...userOverlay };
+  let count = 0;
+  const replace = (path: string, source: string): void => {
+    overlay[path] = join(dir, `${count++}.go`);
+    writeFileSync(overlay[path], source);
+  };
+  for (const path of testFiles.filter((file) => userOverlay[file] !== '')) {
+    const source = readProjectFile(userOverlay[path] ?? path).toString();
+    const [clause = '', name] =
+      /\bpackage\s+([^\s;]+)/.exec(blankCommentsAndLiterals(source)) ?? [];
+    replace(path, wrapCalls(source));
+    // A directory can have two test packages, `x` and `x_test`, and each needs its own copy.
+    replace(
+      join(dirname(path), `corral_${name}_reconcile_test.go`),
+      readPlugin('go/reconcile.go').replace(/^package corral$/m, clause),
+    );
+  }
+  const file = join(dir, 'overlay.json');
+  writeFileSync(file, JSON.stringify({ Replace: overlay }));
+  return file;
+}
+
+/** Turns each `r.Reconcile(...)` into `corralReconcile(r.Reconcile)(...)`. */
+export function wrapCalls(source: string): string {
+  const code = blankCommentsAndLiterals(source);
+  const insertions = [...code.matchAll(callPattern)].flatMap(({ 0: call, index }) => [
+    { offset: findOperandStart(code, index), text: 'corralReconcile(' },
+    { offset: index + call.length - 1, text: ')' },
+  ]);
+  return insertions
+    .toSorted((a, b) => b.offset - a.offset)
+    .reduce((result, { offset, text }) => result.slice(0, offset) + text + result.slice(offset), source);
+}
+
+/** Returns the start of the expression that ends at `end`, such as `(&R{c})` or `suite.reconcilers[0]`. */
+function findOperandStart(code: string, end: number): number {
+  let start = end;
+  for (let depth = 0; start > 0; start -= 1) {
+    const character = code.charAt(start - 1);
+    if (')]}'.includes(character)) depth += 1;
+    else if (depth > 0) depth -= Number('([{'.includes(character));
+    else if (character !== '.' && !identifierCharacter.test(character)) {
+      // A chain of calls continues on the next line after a dot.
+      const before = code.slice(0, start).trimEnd();
+      if (!before.endsWith('.')) break;
+      start = before.length;
+    }
+  }
+  return start;
+}

@@ -1,0 +1,66 @@
+// Serves the Go code that wraps a test's direct calls of `Reconcile` (plugins/go/reconcile.go in the search package).
+// A call lasts as long as its connection, so it also ends if the reconciler panics.
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import type { Clock } from '@corral/kit';
+import type { DirectCall } from '../injection/direct-calls.js';
+
+export type ReconcileServerOptions = {
+  readonly clock: Clock;
+  readonly startCall: () => DirectCall;
+  /** Awaited before a call returns to the test. */
+  readonly beforeReturn: () => Promise<unknown>;
+};
+
+export class ReconcileServer {
+  readonly #options: ReconcileServerOptions;
+  readonly #server = createServer({ noDelay: true }, (socket) => void this.#serve(socket));
+  readonly #sockets = new Set<Socket>();
+
+  constructor(options: ReconcileServerOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the address as `host:port`. */
+  async listen(): Promise<string> {
+    await once(this.#server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
+    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  close(): void {
+    this.#server.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async #serve(socket: Socket): Promise<void> {
+    this.#sockets.add(socket);
+    socket.on('error', () => socket.destroy());
+    socket.once('close', () => this.#sockets.delete(socket));
+    try {
+      socket.end(await this.#runAttempts(socket));
+    } catch {
+      // The test's process has exited, or the run has already failed with an internal error.
+      socket.destroy();
+    }
+  }
+
+  /** Returns the last response. The call ends before it is sent, so that it cannot get the test's next request. */
+  async #runAttempts(socket: Socket): Promise<string> {
+    const { clock, startCall, beforeReturn } = this.#options;
+    using call = startCall();
+    socket.write('call false\n');
+    for await (const line of createInterface(socket)) {
+      const outcome = line === 'requeue' ? line : 'done';
+      const { wasFaulted, retryAfterMs } = call.finishAttempt(outcome);
+      if (retryAfterMs === undefined) {
+        await beforeReturn();
+        return `return ${wasFaulted}\n`;
+      }
+      await clock.sleep(retryAfterMs);
+      socket.write(`call ${wasFaulted}\n`);
+    }
+    return '';
+  }
+}
