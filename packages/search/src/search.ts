@@ -6,10 +6,13 @@ import { Deadline } from './execution/deadline.js';
 import { rejectEmptySearch } from './execution/empty-search.js';
 import { listTests, wholeCommand } from './execution/list-tests.js';
 import type { TestList } from './execution/list-tests.js';
-import type { SearchOptions } from './execution/options.js';
+import type { SearchOptions, Suite } from './execution/options.js';
 import { summarizeSearch } from './execution/results.js';
+import { createWrapper, searchWrapper } from './execution/search-wrapper.js';
+import type { CommandSearch } from './execution/search-wrapper.js';
 import { WorkerPool } from './execution/worker-pool.js';
 import type { Findings } from './findings/findings.js';
+import type { TestEnvironment } from './runs/test-environment.js';
 import type { SearchSettings } from './state/settings.js';
 import { selectWorkload } from './state/shard.js';
 import type { TestState } from './state/test-state.js';
@@ -31,25 +34,42 @@ async function searchUntil(
   options: SearchOptions,
   scratchDir: string,
 ): Promise<Findings> {
-  const { suite, shard, signal, say: print } = options;
-  const environment = await options.open();
+  const { shard, signal, say: print } = options;
+  const wrapper = createWrapper(options, scratchDir);
+  const open = async (): Promise<TestEnvironment> => {
+    const opened = await options.open();
+    return wrapper?.adapt(opened) ?? opened;
+  };
+  const environment = await open();
   const monitor = new ConnectionMonitor(environment, options);
-  const search = (testList: TestList) =>
-    new WorkerPool(options, createSettings(options, testList), monitor, deadline).run();
   const isShard = (shard?.count ?? 1) > 1;
-  let list = await listTests(options, { environment, monitor, deadline, scratchDir });
-  let result = await search(list);
-  const canFallBack = suite?.test === undefined && suite?.runner === undefined && !isShard;
-  if (canFallBack && !deadline.hasPassed && result.state.tests.every(mayNeedOtherTests)) {
+  // The pools run one after another, so they share their additional test environments.
+  const additional: Promise<TestEnvironment>[] = [];
+  const runPool = async (list: TestList): Promise<CommandSearch> => {
+    let count = 0;
+    const poolOptions = { ...options, open: () => (additional[count++] ??= open()) };
+    const pool = new WorkerPool(poolOptions, createSettings(options, list), monitor, deadline);
+    return { ...(await pool.run()), runner: list.runner };
+  };
+  const search = async (suite: Suite | undefined, whole: TestList): Promise<CommandSearch> => {
+    const dependencies = { environment, monitor, deadline, scratchDir, whole };
+    const list = await listTests({ ...options, suite }, dependencies);
+    const result = await runPool(list);
+    const canFallBack =
+      list !== whole && suite?.test === undefined && suite?.runner === undefined && !isShard;
+    if (!canFallBack || deadline.hasPassed || !result.state.tests.every(mayNeedOtherTests))
+      return result;
     print(
       'no test that sends requests passes in isolation, so each run executes the whole command\n',
     );
-    list = wholeCommand;
-    result = await search(list);
-  }
+    return runPool(whole);
+  };
+  const result = await (wrapper === undefined
+    ? search(options.suite, wholeCommand)
+    : searchWrapper(options, { wrapper, monitor, deadline, search }));
   rejectEmptySearch(result.state, options, monitor, deadline);
   return summarizeSearch(result, {
-    runner: list.runner,
+    runner: result.runner,
     isShard,
     isInterrupted: signal.aborted,
     spentMs: deadline.elapsedMs,

@@ -34,6 +34,8 @@ export async function runUnderTest(
     invocation = { words: command },
     inspector,
     isSetupStep = false,
+    userVariables,
+    intercept,
     limitMs: timeoutMs = defaultTimeoutMs,
     signal = context.signal,
   }: RunOptions,
@@ -45,20 +47,25 @@ export async function runUnderTest(
 ): Promise<CommandResult> {
   // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
   // because the search chooses the faults.
-  const base = { ...withUserPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
+  const base = {
+    ...withUserPath(context.environment),
+    ...userVariables,
+    PYTHONUNBUFFERED: '1',
+    CORRAL_TRY: '1',
+  };
   const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
-  const env = applyInvocationEnv(invocation, standardEnv);
-  const { words: argv, cwd = '.', stdoutFile } = invocation;
+  const start = (launched: Invocation): Promise<CommandResult> =>
+    runCommandUnderTest(launched.words, {
+      cwd: resolve(context.folder, launched.cwd ?? '.'),
+      env: applyInvocationEnv(launched, standardEnv),
+      stdoutFile: launched.stdoutFile,
+      inspector,
+      keepDetached: isSetupStep ? onSetupStep : undefined,
+      timeoutMs,
+      signal,
+    });
   await setup.onStart();
-  return runCommandUnderTest(argv, {
-    cwd: resolve(context.folder, cwd),
-    env,
-    stdoutFile,
-    inspector,
-    keepDetached: isSetupStep ? onSetupStep : undefined,
-    timeoutMs,
-    signal,
-  });
+  return intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation);
 }
 
 function applyInvocationEnv(

@@ -23,6 +23,8 @@ type Dependencies = {
   readonly monitor: ConnectionMonitor;
   readonly deadline: Deadline;
   readonly scratchDir: string;
+  /** The list in which the whole command is the only test. */
+  readonly whole: TestList;
 };
 
 export const wholeCommand: TestList = { runner: undefined, tests: [undefined] };
@@ -36,9 +38,11 @@ export async function listTests(
   dependencies: Dependencies,
 ): Promise<TestList> {
   const { suite, only, say: print } = options;
-  if (suite === undefined) return wholeCommand;
+  const { whole } = dependencies;
+  if (suite === undefined || (suite.test !== undefined && suite.test === whole.tests[0]?.id))
+    return whole;
   const isListRequired = suite.test !== undefined || suite.runner !== undefined;
-  if (!isListRequired && only.length > 0) return wholeCommand;
+  if (!isListRequired && only.length > 0) return whole;
   const runner = suite.runner ?? detectRunner(suite.command, suite);
   try {
     if (runner === undefined)
@@ -50,12 +54,12 @@ export async function listTests(
     print(`${runner.name}: ${pluralize(tests.length, 'test')} found, running one at a time\n`);
     return { runner: runner.name, tests };
   } catch (error) {
-    if (dependencies.deadline.hasPassed) return wholeCommand;
+    if (dependencies.deadline.hasPassed) return whole;
     if (!(error instanceof TestListingError)) throw error;
     if (isListRequired)
       throw new ClusterError('E_USAGE', `cannot list the tests: ${error.message}`);
     print(`each run executes the whole command (see --list): ${error.message}\n`);
-    return wholeCommand;
+    return whole;
   }
 }
 

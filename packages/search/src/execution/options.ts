@@ -40,4 +40,6 @@ export type SearchOptions = {
   readonly signal: AbortSignal;
   /** Prints a progress message for the user. */
   readonly say: (text: string) => void;
+  /** Prints a message that the user must see even without progress messages. Default: `say`. */
+  readonly warn?: (text: string) => void;
 };

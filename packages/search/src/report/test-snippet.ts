@@ -39,7 +39,7 @@ export function createTestSnippet(
   if (fault.name === '' || kind.startsWith('killed-') || times > 1) return undefined;
   const wording = getProtocolWording(run);
   const name = wording.toNamePattern(fault.name, run);
-  const language = detectLanguage(command);
+  const language = detectLanguage(run.command ?? command);
   const format =
     language === vitest && !wording.hasTestLibrary ? formatJavaScript : language?.format;
   const { heading, lines } = (format ?? formatShell)({ ...fault, name });

@@ -1,7 +1,7 @@
 // The interface through which a search runs commands. The CLI implements it for each protocol.
 import type { RequestFault, KeyVocabulary, RecordedRequest } from '@corral/witness';
 import type { Pause } from '@corral/witness/kubernetes';
-import type { Inspector, Invocation } from '../runners/runner.js';
+import type { Inspector, Invocation, RunnerContext } from '../runners/runner.js';
 import type { TestRun } from './test-run.js';
 
 /** Runs one command at a time, each time against an empty store behind the fault proxy. */
@@ -39,6 +39,13 @@ export type RunOptions = {
   readonly inspector?: Inspector | undefined;
   /** Whether the command prepares the tests. The daemons that it starts then live until the search ends. */
   readonly isSetupStep?: boolean;
+  /**
+   * Changes to the user's environment, such as those of a Makefile's recipe. Unlike `invocation.env`, they do not
+   * override the variables that Corral sets.
+   */
+  readonly userVariables?: RunnerContext['env'] | undefined;
+  /** Called instead of starting the command. The run ends when it resolves, even if a process lives on. */
+  readonly intercept?: ((launch: Launch) => Promise<CommandResult>) | undefined;
   /** Whether a test that starts a server must get a new one, instead of one from an earlier run. */
   readonly needsNewServer?: boolean;
   /** The fault to inject. */
@@ -52,6 +59,17 @@ export type RunOptions = {
   readonly limitMs?: number;
   /** Kills the command when aborted. The default is the signal that interrupts `corral try` itself. */
   readonly signal?: AbortSignal;
+};
+
+export type CommandResult = Pick<TestRun, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
+
+/** A command that is ready to start. */
+export type Launch = {
+  readonly invocation: Invocation;
+  /** The command's environment, without the variables of `invocation`. */
+  readonly env: RunnerContext['env'];
+  /** Resolves when the process has exited. */
+  readonly start: (invocation: Invocation) => Promise<CommandResult>;
 };
 
 /** Returns whether the test itself sent a request, given the protocol's record of that request. */

@@ -51,6 +51,8 @@ export type TestRun = {
   readonly outage?: { readonly from: number };
   /** The ID of the test. Undefined if the whole command ran. */
   readonly test?: string | undefined;
+  /** The test command, if a wrapper such as `make` started it. */
+  readonly command?: readonly string[];
   /** The result according to the test runner. */
   readonly result?: TestResult | undefined;
   /**

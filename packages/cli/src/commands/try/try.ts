@@ -59,6 +59,7 @@ export async function runTry(
       kill,
       signal,
       say: log,
+      warn: (text) => printErr(context, text),
     });
     const verdict = await reportFindings(findings, tryOptions, { command, flags, context });
     if (verdict === 'broken') return 9;

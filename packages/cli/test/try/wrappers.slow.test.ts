@@ -1,0 +1,185 @@
+// Tests `corral try` on commands that start their test runner themselves, such as `make test`.
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { reportNotTested } from '@corral/kit/testing';
+import { afterAll, expect, it } from 'vitest';
+import { runInProcess, createTempHome } from '../run-cli.js';
+
+const home = createTempHome(afterAll);
+const PATH = `${join(import.meta.dirname, '../../bin')}:${process.env['PATH'] ?? ''}`;
+const oneFault = ['--test', 'a.test.mjs > a', '--only', 'PUT /v2/keys/a#1=refused'];
+const put = (key: string): string => `curl -sSf -XPUT "$CORRAL_URL/v2/keys/${key}" -dvalue=1`;
+
+type Report = {
+  readonly findings: readonly { readonly test: string; readonly again: string }[];
+  readonly coverage: object;
+};
+
+/** Creates a project with this `test.sh`. Each test logs its name to `log`, and writes the key of that name. */
+function createProject(script: string, testPrelude = '') {
+  const cwd = mkdtempSync(join(home, "it's a project-"));
+  const log = join(cwd, 'log');
+  const createTest = (name: string): string => `
+    import assert from 'node:assert';
+    import { appendFileSync } from 'node:fs';
+    import { test } from 'node:test';
+    test('${name}', async () => {
+      ${testPrelude}
+      appendFileSync(${JSON.stringify(log)}, '${name}\\n');
+      const url = process.env.SHOP_URL ?? process.env.CORRAL_URL;
+      assert.ok((await fetch(url + '/v2/keys/${name}?value=1', { method: 'PUT' })).ok);
+    });`;
+  const files = {
+    'test.sh': script,
+    'a.test.mjs': createTest('a'),
+    'sub/b.test.mjs': createTest('b'),
+  };
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(cwd, name)), { recursive: true });
+    writeFileSync(join(cwd, name), text);
+  }
+  return {
+    cwd,
+    /** Returns the lines of `log`, without repetitions. */
+    readLog: () =>
+      readFileSync(log, 'utf8')
+        .trim()
+        .split('\n')
+        .filter((line, i, lines) => line !== lines[i - 1]),
+    search: (options: readonly string[], extra: Partial<Parameters<typeof runInProcess>[1]> = {}) =>
+      runInProcess(['try', '--central', '1', ...options, '--', 'sh', 'test.sh'], {
+        home,
+        cwd,
+        environment: { PATH, REMOVED: '1' },
+        ...extra,
+      }),
+  };
+}
+
+/** Returns options that press Ctrl-C as soon as the progress output matches. */
+function interruptAt(pattern: RegExp) {
+  const interruption = new AbortController();
+  const onStderr = (text: string): void => {
+    if (pattern.test(text)) interruption.abort();
+  };
+  return { signal: interruption.signal, onStderr };
+}
+
+it('searches each test command between the setup and the teardown, with its directory and variables', async () => {
+  const { search, readLog } = createProject(
+    `set -e
+    node -e 'console.log("setup")' >>log
+    unset REMOVED
+    export COLOR='dark red' SHOP_URL=$CORRAL_URL NODE_OPTIONS=--expose-gc
+    node --test a.test.mjs
+    echo between >>log
+    (cd sub && node --test b.test.mjs)
+    echo teardown >>log`,
+    `assert.deepEqual([process.env.COLOR, process.env.REMOVED], ['dark red', undefined]);
+    assert.ok(globalThis.gc);`,
+  );
+
+  const { code, stdout, stderr } = await search(['--jobs', '2', '-o', 'json']);
+
+  expect(code, stderr).toBe(0);
+  expect(readLog()).toEqual(['setup', 'a', 'between', 'b', 'teardown']);
+  expect((JSON.parse(stdout) as Report).coverage).toMatchObject({ tests: 2, faulted: 2 });
+  expect(stderr).toContain('running 2 jobs in parallel');
+}, 300_000);
+
+const hasMake = spawnSync('make', ['--version']).status === 0;
+if (!hasMake) reportNotTested('corral try with make is not tested here: apt-get install make');
+
+it.runIf(hasMake)(
+  'finds the --test in any recipe of make, and reproduces it through make',
+  async () => {
+    const { cwd, readLog } = createProject('');
+    const recipes = [
+      'cd sub && node --test',
+      `${put('x')} -XDELETE || true`,
+      'node --test a.test.mjs',
+    ];
+    writeFileSync(join(cwd, 'Makefile'), `test:\n\t${recipes.join('\n\t').replace('$', '$$$$')}\n`);
+    const args = ['try', '--central', '1', ...oneFault, '--', 'make', 'test'];
+
+    const { code, stdout, stderr } = await runInProcess(args, { home, cwd, environment: { PATH } });
+
+    expect(code, stderr).toBe(9);
+    expect(stdout).toMatch(/Reproduce: +corral try --test 'a.test.mjs > a' .* -- make test\n/);
+    expect(stdout).toContain('In a JavaScript test');
+    expect(readLog()).toEqual(['a']);
+  },
+);
+
+it('rejects a --test that no test command has', async () => {
+  const { code, stderr } = await createProject('cd sub && node --test').search(oneFault);
+
+  expect([code, stderr]).toEqual([2, expect.stringContaining('the command has no such test')]);
+});
+
+it('shows the output of a wrapper that fails before its runner', async () => {
+  const { search } = createProject('echo no compiler; exit 3; node --test');
+
+  const { stderr } = await search(oneFault);
+
+  expect(stderr).toMatch(/sh exited with 3 before it started a supported .*\n +no compiler/);
+});
+
+it('warns of a step that fails after the search, even with --quiet', async () => {
+  const { search } = createProject('node --test a.test.mjs && cat cover.out && node --test sub');
+
+  const { stderr } = await search([...oneFault, '--quiet']);
+
+  expect(stderr).toMatch(/any later test command was not searched.*\n +cat: cover.out/);
+});
+
+it.each([
+  ['writes keys in its setup', `${put('seed')}; node --test a.test.mjs`, 'uses the store before'],
+  ['bypasses the shims', `'${process.execPath}' --test a.test.mjs`, 'did not start one from PATH'],
+])('runs a wrapper as a whole if it %s', async (_, script, reason) => {
+  const { search } = createProject(script);
+
+  const { stderr } = await search([], interruptAt(/#1=/));
+
+  expect(stderr).toMatch(new RegExp(`each run executes the whole command.*${reason}[^]*#1=`));
+});
+
+it('also searches the whole command if a later step uses the store', async () => {
+  const { search } = createProject(`node --test a.test.mjs; ${put('late')}`);
+
+  const { stderr } = await search(['--jobs', '1'], interruptAt(/whole command/));
+
+  expect(stderr).toContain('sh also uses the store after its last supported test runner');
+}, 300_000);
+
+it('fails if the time runs out before a later test command', async () => {
+  const { search } = createProject(
+    'node --test a.test.mjs; node --test sub/b.test.mjs',
+    'await new Promise(() => setInterval(() => {}, 1000));',
+  );
+
+  const { code, stderr } = await search(['--time', '15s']);
+
+  expect(stderr).toContain('--time ran out before "node --test sub/b.test.mjs" was searched');
+  expect(code).toBe(6);
+});
+
+it('lets the wrapper run its teardown after Ctrl-C', async () => {
+  const { search, readLog } = createProject('node --test a.test.mjs; echo "exit $?" >>log');
+
+  const { code } = await search([], interruptAt(/1 test found/));
+
+  expect([code, readLog().at(-1)]).toEqual([130, 'exit 130']);
+});
+
+it('stops if the waiting test command is killed', async () => {
+  const { search } = createProject(
+    'GROUP=$$ node --test a.test.mjs',
+    `process.kill(-process.env.GROUP, 'SIGKILL');`,
+  );
+
+  const { code, stderr } = await search(oneFault);
+
+  expect([code, stderr]).toEqual([1, expect.stringContaining('was killed while it waited')]);
+});

@@ -1,0 +1,69 @@
+// Writes the shims that a wrapper finds on PATH in place of the test runners. A shim asks Corral about a call that
+// may run tests. It passes any other call to the real program, without starting another process.
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { findTool, shellQuote } from '@corral/kit';
+import { readPlugin } from '../runners/plugins.js';
+import type { RunnerContext } from '../runners/runner.js';
+
+export type ShimOptions = Pick<RunnerContext, 'env'> & {
+  readonly port: number;
+  readonly secret: string;
+};
+
+/** The names of the programs that get a shim, each with a shell pattern for the arguments that may run tests. */
+const programs: readonly (readonly [name: RegExp, args: string])[] = [
+  [/^go(1\.[\w.]+|tip)?$/, `*' test '* | *ginkgo* | *gotestsum*`],
+  [/^((python|pypy)(3(\.\d+t?)?)?|uv|poetry|pipenv|pdm)$/, '*py*test* | *unittest*'],
+  [/^(node(js|\d+)?|tsx)$/, '*--test* | *mocha* | *jest* | *vitest*'],
+  [/^(cargo|mvn|npm)$/, `*' t'* | *' run'* | *' exec '* | *' x '*`],
+  [/^(ginkgo|gotestsum|py\.?test(-3(\.\d+)?)?|npx|yarn|pnpm|_?mocha|jest|vitest)$/, '*'],
+];
+
+/** Writes the shims below `dir`, and returns the directory to add to PATH. */
+export function writeShims(dir: string, { env, port, secret }: ShimOptions): string {
+  const [binDir, client] = [join(dir, 'bin'), join(dir, 'shim-client.cjs')];
+  mkdirSync(binDir, { recursive: true });
+  writeFileSync(client, readPlugin('javascript/shim-client.cjs'));
+  writeFileSync(join(dir, 'server.json'), JSON.stringify({ port, secret }), { mode: 0o600 });
+  // Only installed programs get a shim, because wrappers choose their runner with `command -v`.
+  for (const name of new Set((env['PATH'] ?? '').split(delimiter).flatMap(listDirectory))) {
+    const [, args] = programs.find(([pattern]) => pattern.test(name)) ?? [];
+    if (args === undefined || findTool(name, env, []) === undefined) continue;
+    writeFileSync(join(binDir, name), renderShim(name, args, binDir, client), { mode: 0o700 });
+  }
+  return binDir;
+}
+
+function listDirectory(dir: string): readonly string[] {
+  try {
+    return readdirSync(dir);
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * The shim first removes its directory from PATH. Otherwise a version manager such as pyenv, which also looks for
+ * the next program on PATH, would call the shim again.
+ */
+function renderShim(name: string, argsPattern: string, binDir: string, client: string): string {
+  const entry = shellQuote(`:${binDir}:`);
+  const node = [process.execPath, client].map(shellQuote).join(' ');
+  return `#!/bin/sh
+corral_entry=${entry}
+PATH=:$PATH:
+while [ "\${PATH#*"$corral_entry"}" != "$PATH" ]; do
+  PATH=\${PATH%%"$corral_entry"*}:\${PATH#*"$corral_entry"}
+done
+PATH=\${PATH#:}
+PATH=\${PATH%:}
+case " $* " in ${argsPattern})
+  trap '' TERM
+  corral_code=$(set -- "$NODE_OPTIONS" "$NODE_V8_COVERAGE" ${name} "$@"; unset NODE_OPTIONS NODE_V8_COVERAGE; exec ${node} "$@") || exit
+  [ -z "$corral_code" ] || exit "$corral_code"
+  trap - TERM
+esac
+exec ${name} "$@"
+`;
+}
