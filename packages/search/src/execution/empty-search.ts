@@ -17,13 +17,16 @@ const outputLinesMax = 20;
 
 /** Throws ClusterError if the search found no fault to try. */
 export function rejectEmptySearch(
-  { tests }: SearchState,
+  { tests, settings }: SearchState,
   { protocol, kill, shard, signal, say: print }: SearchOptions,
   monitor: ConnectionMonitor,
   deadline: Deadline,
 ): void {
   if (signal.aborted) return;
   const runs = tests.flatMap(({ baselines }) => baselines);
+  // The tests that send requests may all belong to other shards.
+  const hasOtherTests = (shard?.count ?? 1) > 1 && settings.ownsFault === undefined;
+  if (hasOtherTests && tests.every(isIdle)) return;
   if (!monitor.isConnected && protocol.unreachable !== undefined) {
     if (runs.length > 0 || monitor.hasPrintedAdvice)
       throw createNoRequestError(runs, monitor, deadline);
@@ -46,6 +49,12 @@ export function rejectEmptySearch(
     throw createExclusionError(first, first.exclusion, protocol.run);
   }
   if (first === undefined && shard === undefined) throw protocol.unasked(runs);
+}
+
+/** Whether the test was skipped, or passed without a request. */
+function isIdle({ needsBaseline, exclusion, baselines }: TestState): boolean {
+  if (exclusion !== undefined) return exclusion.reason === 'skipped';
+  return !needsBaseline && baselines.every(({ seen }) => seen.length === 0);
 }
 
 function createNoRequestError(

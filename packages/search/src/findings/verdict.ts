@@ -10,8 +10,9 @@ import type { Finding, Findings } from './findings.js';
  * - `survived`: no new bug was found.
  * - `passed-up`: no new bug was found, but some faults made a test fail in an expected way.
  * - `untested`: the runs are not enough to show that the application is safe.
+ * - `empty`: this shard's part of the search contains no fault. The other shards may have some.
  */
-export type Verdict = 'broken' | 'survived' | 'passed-up' | 'untested';
+export type Verdict = 'broken' | 'survived' | 'passed-up' | 'untested' | 'empty';
 
 /** Returns the overall verdict. Findings that the user has accepted do not make it `broken`. */
 export function getVerdict(result: Findings): Verdict {
@@ -29,6 +30,7 @@ export function explainVerdict(result: Findings): {
     const headline = `${pluralize(findings.length, 'finding')}, caused by ${faults}`;
     return { verdict: 'broken', headline };
   }
+  if (isEmptyShard(result)) return { verdict: 'empty', headline: describeEmptyShard(result) };
   const doubt = describeDoubt(result);
   if (doubt !== undefined) return { verdict: 'untested', headline: doubt };
   const verdict = passedUp.length + expected.length > 0 ? 'passed-up' : 'survived';
@@ -66,6 +68,20 @@ function countUncheckedTests({ coverage }: Findings): number {
   return unrun.length + unchecked.length;
 }
 
+/** Whether the search is a shard that checked all of its tests, and found no fault to try in them. */
+function isEmptyShard(result: Findings): boolean {
+  const { coverage, problems, similar } = result;
+  if (coverage?.isShard !== true || coverage.isInterrupted === true) return false;
+  const hasOnlySkips = coverage.setAside.every(({ reason }) => reason === 'skipped');
+  const lists = [problems, similar, coverage.unrun];
+  return hasOnlySkips && countPlanned(result) === 0 && lists.every(({ length }) => length === 0);
+}
+
+function describeEmptyShard({ coverage }: Findings): string {
+  const tests = pluralize(coverage?.tests ?? 0, 'test');
+  return `This shard is empty: it has no fault to try in its ${tests}. If all shards are empty, your tests do not connect to Corral`;
+}
+
 /** Returns why a search without new findings is not a success, or undefined if it is one. */
 function describeDoubt(result: Findings): string | undefined {
   const { findings, missed, failsAlone, problems, coverage } = result;
@@ -97,16 +113,13 @@ function describeDoubt(result: Findings): string | undefined {
 }
 
 function describeLackOfResults(result: Findings): string {
-  const { missed, ofTest, unattributed, skipped = [], untried, coverage } = result;
+  const { missed, ofTest, unattributed, skipped = [], coverage } = result;
   if (listInconclusive(result).length > 0) return 'All runs with a fault were inconclusive';
   if (skipped.length > 0) return 'No result: the test skipped itself after the fault';
   if (ofTest.length + unattributed.length > 0) {
     return 'Corral could not confirm that any fault hit a request from the operator';
   }
   if (missed.length === 0) {
-    if (coverage?.isShard === true && coverage.unrun.length + untried.length === 0) {
-      return 'This shard has no faults to try: use fewer shards';
-    }
     if (coverage === undefined || coverage.unrun.length < coverage.tests) {
       return 'No fault was tried';
     }

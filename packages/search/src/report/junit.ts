@@ -94,6 +94,7 @@ function listTestCases(result: Findings, commandLine: CommandLine): readonly Tes
     ...(needsVerdictCase
       ? [{ name: 'enough was tried', element: 'error', message: headline } as const]
       : []),
+    ...(verdict === 'empty' ? [skip({ name: 'this shard' }, headline)] : []),
   ];
 }
 

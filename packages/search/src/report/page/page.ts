@@ -17,7 +17,7 @@ import { arrowSymbols } from './arrows.js';
 import { renderFinding, renderList, renderRunToReview } from './finding.js';
 import { pageStyle } from './style.js';
 
-const verdictMarks = { broken: '✗', survived: '✓', 'passed-up': '↑', untested: '?' };
+const verdictMarks = { broken: '✗', survived: '✓', 'passed-up': '↑', untested: '?', empty: '-' };
 
 /**
  * Writes the HTML report to `path`. `command`, `options` and `variables` say how the search was started. They are
