@@ -4,6 +4,7 @@ import { makeTempDir } from '@corral/kit/temporary';
 import { ConnectionMonitor } from './execution/connection-monitor.js';
 import { Deadline } from './execution/deadline.js';
 import { rejectEmptySearch } from './execution/empty-search.js';
+import { checkWholeCommand, rejectFailingSuite } from './execution/failing-suite.js';
 import { listTests, wholeCommand } from './execution/list-tests.js';
 import type { TestList } from './execution/list-tests.js';
 import type { SearchOptions, Suite } from './execution/options.js';
@@ -57,8 +58,11 @@ async function searchUntil(
     const result = await runPool(list);
     const canFallBack =
       list !== whole && suite?.test === undefined && suite?.runner === undefined && !isShard;
-    if (!canFallBack || deadline.hasPassed || !result.state.tests.every(mayNeedOtherTests))
-      return result;
+    if (!canFallBack || deadline.hasPassed) return result;
+    const needsWhole =
+      (await checkWholeCommand(result.state, options, dependencies)) ??
+      result.state.tests.every(mayNeedOtherTests);
+    if (!needsWhole) return result;
     print(
       'no test that sends requests passes in isolation, so each run executes the whole command\n',
     );
@@ -67,6 +71,7 @@ async function searchUntil(
   const result = await (wrapper === undefined
     ? search(options.suite, wholeCommand)
     : searchWrapper(options, { wrapper, monitor, deadline, search }));
+  rejectFailingSuite(result.state, options, monitor);
   rejectEmptySearch(result.state, options, monitor, deadline);
   return summarizeSearch(result, {
     runner: result.runner,

@@ -36,6 +36,12 @@ export class ConnectionMonitor implements TestEnvironment {
     return this.#isConnected;
   }
 
+  /** The start of a `corral run` command that serves the same addresses. It does not open the default port by itself. */
+  get runCommand(): string {
+    const portOption = this.#hasDefaultPort ? ` --port ${this.#environment.usualPort?.number}` : '';
+    return `${this.#options.protocol.run}${portOption}`;
+  }
+
   get hasPrintedAdvice(): boolean {
     return this.#hasPrintedAdvice;
   }

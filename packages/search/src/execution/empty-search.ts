@@ -46,7 +46,7 @@ export function rejectEmptySearch(
   const excluded = tests.filter(({ exclusion }) => exclusion !== undefined);
   const [first] = excluded;
   if (first?.exclusion !== undefined && excluded.length === tests.length) {
-    throw createExclusionError(first, first.exclusion, protocol.run);
+    throw createExclusionError(first, first.exclusion, monitor.runCommand);
   }
   if (first === undefined && shard === undefined) throw protocol.unasked(runs);
 }
@@ -79,7 +79,7 @@ function createNoRequestError(
 function createExclusionError(
   state: TestState,
   { reason, shown: run }: Exclusion,
-  runCommand: SearchOptions['protocol']['run'],
+  runCommand: string,
 ): ClusterError {
   const name = getTestName(state);
   const runCount = state.baselines.length;

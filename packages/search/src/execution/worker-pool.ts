@@ -3,8 +3,9 @@ import { errorMessage } from '@corral/kit';
 import { summarizeFailure } from '../runs/failure-summary.js';
 import type { TestEnvironment } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';
-import { createParallelCheckSpec } from '../scheduler/run-specs.js';
+import { createBaselineSpec, createParallelCheckSpec } from '../scheduler/run-specs.js';
 import { scheduleRun } from '../scheduler/scheduler.js';
+import { findCommonFailure } from '../state/common-failure.js';
 import type { LogEntry, RunSpec } from '../state/run-log.js';
 import { deriveState } from '../state/search-state.js';
 import type { SearchState } from '../state/search-state.js';
@@ -78,7 +79,11 @@ export class WorkerPool {
     const running = [...this.#jobs].map(({ spec }) => spec);
     const isBlocked = this.#deadline.hasPassed || running.some(({ isExclusive }) => isExclusive);
     if (environment === undefined || isBlocked) return false;
-    const spec = scheduleRun(this.#state, running, this.#deadline.elapsedMs);
+    const failure = findCommonFailure(this.#state.tests);
+    const spec =
+      failure === undefined
+        ? scheduleRun(this.#state, running, this.#deadline.elapsedMs)
+        : failure.nextSample && createBaselineSpec(this.#state, failure.nextSample);
     if (spec === undefined || (spec.isExclusive && running.length > 0)) return false;
     this.#idle.shift();
     for (const job of this.#jobs) job.wasConcurrent = true;

@@ -1,0 +1,78 @@
+// Ends a search in which every test fails without a fault for the same reason.
+import { ClusterError } from '@corral/kit';
+import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
+import { findCommonFailure } from '../state/common-failure.js';
+import type { CommonFailure } from '../state/common-failure.js';
+import type { SearchState } from '../state/search-state.js';
+import type { ConnectionMonitor } from './connection-monitor.js';
+import type { Deadline } from './deadline.js';
+import type { TestList } from './list-tests.js';
+import type { SearchOptions } from './options.js';
+
+/**
+ * If the tests share one failure when they run alone, runs them once as a whole, and returns whether they passed.
+ * Otherwise returns undefined.
+ */
+export async function checkWholeCommand(
+  state: SearchState,
+  { say: print }: SearchOptions,
+  {
+    monitor,
+    deadline,
+    whole,
+  }: { readonly monitor: ConnectionMonitor; readonly deadline: Deadline; readonly whole: TestList },
+): Promise<boolean | undefined> {
+  const failure = findConfirmedFailure(state);
+  if (failure === undefined || failure.run.isHung) return undefined;
+  print(
+    `${describeFailure(failure, state.tests.length)}\nchecking whether the tests pass as a whole\n`,
+  );
+  const invocation = whole.tests[0]?.start().invocation;
+  const { code } = await monitor.run({ invocation, limitMs: Infinity, signal: deadline.signal });
+  return code === 0 && !deadline.hasPassed;
+}
+
+/** Throws ClusterError E_FAILED if the tests share one failure. */
+export function rejectFailingSuite(
+  state: SearchState,
+  { protocol, signal }: SearchOptions,
+  monitor: ConnectionMonitor,
+): void {
+  const { tests } = state;
+  const failure = findConfirmedFailure(state);
+  if (failure === undefined || signal.aborted) return;
+  const message = describeFailure(failure, tests.length);
+  if (!monitor.isConnected && protocol.unreachable !== undefined) {
+    throw monitor.createNoRequestError(
+      `, and ${message}\nIf the cause is not the connection, fix that first`,
+    );
+  }
+  throw new ClusterError('E_FAILED', message, {
+    remedies: [
+      ...(failure.run.isHung ? (['increase --run-timeout'] as const) : []),
+      `make them pass without faults first: ${monitor.runCommand} -- COMMAND`,
+      ...(failure.failedCount < tests.length
+        ? (['--test ID  # searches one test that you know to pass'] as const)
+        : []),
+    ],
+  });
+}
+
+function findConfirmedFailure({ tests }: SearchState): CommonFailure | undefined {
+  const failure = findCommonFailure(tests);
+  return failure?.nextSample === undefined ? failure : undefined;
+}
+
+function describeFailure({ run, failedCount }: CommonFailure, testCount: number): string {
+  const subject =
+    failedCount === testCount
+      ? `all ${testCount} tests`
+      : `all ${failedCount} tests that were sampled from the ${testCount}`;
+  const summary = summarizeFailure(run);
+  const location = formatLocation(summary);
+  const lines = [...summary.message, ...(location === undefined ? [] : [`at ${location}`])];
+  const problem = run.isHung
+    ? 'timed out without a fault'
+    : 'failed without a fault, for the same reason';
+  return `${subject} ${problem}. For example, ${run.test}:${lines.map((line) => `\n  ${line}`).join('')}`;
+}
