@@ -1,5 +1,6 @@
 // Defines the options that several commands share. `corral --help` loads every file in this
 // directory, so none may import the cluster package or a command's implementation.
+import { Option } from 'commander';
 import type { Command } from 'commander';
 
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
@@ -60,6 +61,15 @@ export const controllersOption = [
   '--controllers',
   'with --kubernetes: also run the built-in controllers and the scheduler, with simulated nodes that accept every pod',
 ] as const;
+
+export const tlsCertOption = new Option(
+  '--tls-cert <file>',
+  'like --tls, but serve this PEM certificate, for tests that trust only their own CA; it must be valid for 127.0.0.1 or localhost',
+).implies({ tls: true });
+export const tlsKeyOption = new Option(
+  '--tls-key <file>',
+  'the unencrypted PEM key for --tls-cert',
+).implies({ tls: true });
 
 export const portOption = [
   '--port <number>',

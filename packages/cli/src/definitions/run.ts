@@ -10,6 +10,8 @@ import {
   envOption,
   kubernetesOption,
   portOption,
+  tlsCertOption,
+  tlsKeyOption,
 } from './options.js';
 
 export function addRunCommand(
@@ -41,6 +43,8 @@ export function addRunCommand(
         .option(...kubernetesOption)
         .option(...controllersOption)
         .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
+        .addOption(tlsCertOption)
+        .addOption(tlsKeyOption)
         .option('--central <number>', 'number of etcd members (default: 3)')
         .option('--workers <number>', 'number of worker nodes (default: 0)')
         .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
@@ -74,9 +78,13 @@ Examples:
 Exits with the command's exit code, or with 11 if the command finishes before
 any fault is injected.`,
     )
-    .action(async (args: readonly string[], flags: RunFlags) =>
-      exit(
-        await (await import('../commands/run/run.js')).runWithCluster(args, flags, context, runCli),
-      ),
-    );
+    .action(async (command: readonly string[], flags: RunFlags) => {
+      const { runWithCluster } = await import('../commands/run/run.js');
+      const { adaptRemedies } = await import('../temporary-cluster/remedies.js');
+      try {
+        exit(await runWithCluster(command, flags, context, runCli));
+      } catch (error) {
+        throw adaptRemedies(error, { name: 'run', flags, command });
+      }
+    });
 }

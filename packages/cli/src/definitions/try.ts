@@ -11,6 +11,8 @@ import {
   envOption,
   kubernetesOption,
   portOption,
+  tlsCertOption,
+  tlsKeyOption,
 } from './options.js';
 
 const helpText = `
@@ -113,6 +115,8 @@ export function addTryCommand(
             'with --kubernetes: select the operator by part of its program name, user or user agent (default: the clients that use watches)',
           )
           .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
+          .addOption(tlsCertOption)
+          .addOption(tlsKeyOption)
           .option('--central <number>', 'number of etcd members (default: 3; 1 with --kubernetes)')
           .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
           .option('--failover <mode>', 'failover mode: etcd or quick, as for corral up')
@@ -121,7 +125,13 @@ export function addTryCommand(
     ),
   )
     .addHelpText('after', helpText)
-    .action(async (args: readonly string[], flags: TryFlags) =>
-      exit(await (await import('../commands/try/try.js')).runTry(args, flags, context)),
-    );
+    .action(async (command: readonly string[], flags: TryFlags) => {
+      const { runTry } = await import('../commands/try/try.js');
+      const { adaptRemedies } = await import('../temporary-cluster/remedies.js');
+      try {
+        exit(await runTry(command, flags, context));
+      } catch (error) {
+        throw adaptRemedies(error, { name: 'try', flags, command });
+      }
+    });
 }

@@ -62,7 +62,8 @@ export function fillTemplates(
   urls: string,
   port: number | undefined,
 ): Readonly<Record<string, string>> {
-  const host = '127.0.0.1';
+  // The endpoints use a host name if the TLS certificate is not valid for the address.
+  const host = urls.startsWith('https://localhost:') ? 'localhost' : '127.0.0.1';
   const url = `${urls.startsWith('https:') ? 'https' : 'http'}://${host}:${port}`;
   const values = { urls, url, host, port: String(port) };
   return Object.fromEntries(

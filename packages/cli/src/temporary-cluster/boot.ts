@@ -31,6 +31,9 @@ export type BootFlags = CommonOptions & {
   readonly env?: readonly string[];
   /** The test command connects to the store over TLS. */
   readonly tls?: boolean;
+  /** The files of the server's certificate and key. They imply `tls`. */
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
   /** The test command is a client of a Kubernetes API server. */
   readonly kubernetes?: boolean;
   readonly controllers?: boolean;
@@ -48,10 +51,13 @@ export function formatBootFlags(flags: BootFlags): readonly string[] {
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
       flags[name] === true ? `--${name}` : [],
     ),
+    ...(flags.tlsCert === undefined ? [] : [`--tls-cert ${shellQuote(flags.tlsCert)}`]),
+    ...(flags.tlsKey === undefined ? [] : [`--tls-key ${shellQuote(flags.tlsKey)}`]),
   ];
 }
 
-export function checkBootFlags({ tls, kubernetes, controllers, port, env }: BootFlags): void {
+export function checkBootFlags(flags: BootFlags): void {
+  const { tls, tlsCert, tlsKey, kubernetes, controllers, port, env } = flags;
   const hasAddressFlag = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
   if (hasAddressFlag && kubernetes === true) {
     throw new UsageError(
@@ -63,7 +69,14 @@ export function checkBootFlags({ tls, kubernetes, controllers, port, env }: Boot
   }
   if (tls === true && kubernetes === true) {
     throw new UsageError(
-      '--tls only applies to etcd clients; remove it, because the API server always uses TLS',
+      (tlsCert ?? tlsKey) === undefined
+        ? '--tls only applies to etcd clients; remove it, because the API server always uses TLS'
+        : "--tls-cert and --tls-key only apply to etcd clients; remove them, because KUBECONFIG contains the API server's CA",
+    );
+  }
+  if ((tlsCert === undefined) !== (tlsKey === undefined)) {
+    throw new UsageError(
+      tlsKey === undefined ? '--tls-cert requires --tls-key' : '--tls-key requires --tls-cert',
     );
   }
 }
@@ -129,11 +142,19 @@ export async function bootTemporaryCluster(
     signal,
     spec,
     isTemporary: true,
-    onProgress: progress.on,
+    onProgress: (event) =>
+      progress.on(
+        event.kind === 'warning' ? { ...event, text: withoutCloudConfigAdvice(event.text) } : event,
+      ),
   }).finally(() => progress.close());
   const { etcd } = cluster.plan;
   if (etcd !== undefined && flags.quiet !== true) {
     printErr(context, `corral: the members run etcd ${etcd.version} (${etcd.file})\n`);
   }
   return cluster;
+}
+
+/** A temporary cluster has no cloud-config. */
+function withoutCloudConfigAdvice(warning: string): string {
+  return warning.replace(/\. Set [^.]* cloud-config$/, '');
 }

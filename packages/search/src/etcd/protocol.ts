@@ -16,9 +16,9 @@ import { etcdRules } from './rules/index.js';
 const connectionAdvice: NonNullable<Protocol['unreachable']> = {
   said: 'The tests must read ETCD_ENDPOINTS, connect to a port that Corral listens on, or start etcd from PATH. Corral cannot inject faults into an embedded etcd or a container that the tests start.',
   remedies: [
-    '--port PORT  # before the --, if the tests connect to a fixed port on localhost',
+    '--port PORT  # before the --, and without --jobs, if the tests connect to a fixed port on localhost',
     "--env 'NAME={urls}'  # if they read another environment variable; {url}, {host} and {port} also work",
-    '--kubernetes  # if they test a Kubernetes operator',
+    '--kubernetes  # instead of --port, --env and --tls, if they test a Kubernetes operator',
   ],
 };
 

@@ -22,6 +22,7 @@ import { buildCommandEnv } from '../../temporary-cluster/command-env.js';
 import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
 import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
+import { adaptFaultAdvice } from '../../temporary-cluster/remedies.js';
 import { renderTimeline } from './timeline.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import type { RunRecord } from './timeline.js';
@@ -289,7 +290,10 @@ async function runFaultCommand(
   const argv = ['fault', ...args, ...extraArgs, '-q', '-n', cluster.name];
   const code = await runCli(argv, { ...context, streams });
   if (code !== 0)
-    printErr(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
+    printErr(
+      context,
+      `corral: cannot inject the fault "${args.join(' ')}": ${adaptFaultAdvice(errorOutput)}`,
+    );
   return code;
 }
 

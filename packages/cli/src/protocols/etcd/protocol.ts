@@ -4,6 +4,7 @@ import { UsageError } from '../../render/error.js';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { failoverMembersMin } from './leader-killer.js';
+import { readOwnCertificate } from './own-certificate.js';
 
 export const etcd: CommandProtocol = {
   prepareRun: async (flags, context) =>
@@ -23,6 +24,7 @@ export const etcd: CommandProtocol = {
         `--jobs ${flags.jobs}: only one cluster can listen on the port given with --port. Use --jobs 1, or --env instead of --port`,
       );
     }
+    const ownCertificate = readOwnCertificate(flags, options.context.folder);
     const [{ etcdProtocol }, { EtcdTestEnvironment }] = await Promise.all([
       import('@corral/search'),
       import('./test-environment.js'),
@@ -30,7 +32,8 @@ export const etcd: CommandProtocol = {
     const boot = () => bootTemporaryCluster('try', flags, options.context);
     return {
       protocol: etcdProtocol({ canLoseLeader }),
-      openTestEnvironment: () => EtcdTestEnvironment.open({ ...options, boot, flags }),
+      openTestEnvironment: () =>
+        EtcdTestEnvironment.open({ ...options, boot, flags, ownCertificate }),
       ...(hasFixedPort && { jobsMax: 1 }),
     };
   },

@@ -3,6 +3,7 @@ import { requireLocalPorts } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { FaultProxy, findFreePort } from '@corral/witness';
+import type { ProxyTlsOptions } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetup } from '../../temporary-cluster/protocol.js';
@@ -10,10 +11,12 @@ import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import { LocalPorts, rethrowPortError } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
-import { issueClusterCertificates } from './tls.js';
+import { readOwnCertificate } from './own-certificate.js';
+import { provideCertificates } from './tls.js';
 
 /** Validates the addresses before the cluster boots. Throws UsageError, or ClusterError E_PORT_TAKEN. */
 export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetup> {
+  const ownCertificate = readOwnCertificate(flags, context.folder);
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
   await requireLocalPorts(ports).catch(rethrowPortError);
@@ -25,7 +28,9 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
     async createHarness(cluster) {
       await cluster.requests.watch();
       const shim = await EtcdShim.open({ cluster, context, templates: addresses.templates });
-      const transport = isTls ? await openTlsProxy(cluster, ports) : createDirectHarness(cluster);
+      const transport = isTls
+        ? await openTlsProxy(cluster, ports, ownCertificate)
+        : createDirectHarness(cluster);
       return {
         ...transport,
         finalize: (environment) => shim.addToPath(withTemplates(environment, addresses)),
@@ -50,8 +55,12 @@ function createDirectHarness(cluster: Cluster): RunHarness {
   return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
 }
 
-async function openTlsProxy(cluster: Cluster, portNumbers: readonly number[]): Promise<RunHarness> {
-  const { tls, variables } = issueClusterCertificates(cluster.folder);
+async function openTlsProxy(
+  cluster: Cluster,
+  portNumbers: readonly number[],
+  ownCertificate: ProxyTlsOptions | undefined,
+): Promise<RunHarness> {
+  const { tls, variables } = provideCertificates(cluster.folder, ownCertificate);
   const members = await cluster.endpoints();
   const forwardingUrls = (cluster.plan.ports ?? []).map((port) => `http://127.0.0.1:${port}`);
   const faultProxy = await FaultProxy.open({

@@ -6,6 +6,7 @@ import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { TestRun, RunOptions, DefaultPort } from '@corral/search';
 import { PassThroughProxy, FaultProxy } from '@corral/witness';
+import type { ProxyTlsOptions } from '@corral/witness';
 import { hasAddress } from '../../options/env-templates.js';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
@@ -16,7 +17,7 @@ import type {
 } from '../../temporary-cluster/test-environment.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import type { Addresses } from './addresses.js';
-import { issueClusterCertificates } from './tls.js';
+import { provideCertificates } from './tls.js';
 import type { ClusterCertificates } from './tls.js';
 import { LeaderKiller } from './leader-killer.js';
 import { LocalPorts } from './local-ports.js';
@@ -42,6 +43,7 @@ type Resources = {
 
 type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
   readonly flags: BootFlags;
+  readonly ownCertificate?: ProxyTlsOptions | undefined;
 };
 
 export class EtcdTestEnvironment implements TestEnvironment {
@@ -199,7 +201,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
 
 /** If a step fails, closes the proxies and removes the cluster. */
 async function createResources(
-  { boot, flags, context }: EtcdTestEnvironmentOptions,
+  { boot, flags, ownCertificate, context }: EtcdTestEnvironmentOptions,
   addresses: Addresses,
   ports: LocalPorts,
 ): Promise<Resources> {
@@ -211,7 +213,8 @@ async function createResources(
       directMemberUrls(cluster),
       cluster.endpoints(),
     ]);
-    const certificates = flags.tls === true ? issueClusterCertificates(cluster.folder) : undefined;
+    const certificates =
+      flags.tls === true ? provideCertificates(cluster.folder, ownCertificate) : undefined;
     const proxyOptions = { clock: systemClock, tls: certificates?.tls };
     directProxy = await PassThroughProxy.open({ ...proxyOptions, member: members.at(-1) ?? '' });
     const leaderKiller = new LeaderKiller(cluster, members, directProxy);

@@ -10,7 +10,12 @@ export type ClusterCertificates = {
   readonly variables: Readonly<Record<string, string>>;
 };
 
-export function issueClusterCertificates(clusterDir: string): ClusterCertificates {
+/** A suite that has its own certificate also knows its CA, so it gets no variables. */
+export function provideCertificates(
+  clusterDir: string,
+  ownCertificate: ProxyTlsOptions | undefined,
+): ClusterCertificates {
+  if (ownCertificate !== undefined) return { tls: ownCertificate, variables: {} };
   const { authority, server, issueClient } = issueCertificates({
     authorityName: 'corral',
     hosts: ['127.0.0.1', 'localhost', '::1'],

@@ -25,12 +25,14 @@ export type MemberProxyOptions = {
   readonly tls: ProxyTlsOptions | undefined;
 };
 
-/** All values are in PEM format. */
+/** The certificates and the key are in PEM format. */
 export type ProxyTlsOptions = {
   readonly cert: string;
   readonly key: string;
   /** The proxy requests a client certificate signed by this CA, but does not require one. */
   readonly ca: string;
+  /** The name for the proxy's URL, if the certificate is not valid for 127.0.0.1. It must resolve to that address. */
+  readonly hostName?: string;
 };
 
 /**
@@ -42,6 +44,7 @@ const alpnProtocols = ['http/1.1', 'h2'];
 export class MemberProxy {
   readonly #clock: Clock;
   readonly #secureContext: SecureContext | undefined;
+  readonly #hostName: string;
   readonly #member: Address;
   readonly #onConnection: (connection: ProxiedConnection) => void;
   readonly #admitConnection: () => boolean;
@@ -69,6 +72,7 @@ export class MemberProxy {
     this.#onConnection = onConnection;
     this.#admitConnection = admitConnection;
     this.#secureContext = tls && createSecureContext(tls);
+    this.#hostName = tls?.hostName ?? host;
   }
 
   static async open(options: MemberProxyOptions): Promise<MemberProxy> {
@@ -86,7 +90,7 @@ export class MemberProxy {
   }
 
   get url(): string {
-    return `http${this.#secureContext === undefined ? '' : 's'}://${host}:${this.#port}`;
+    return `http${this.#secureContext === undefined ? '' : 's'}://${this.#hostName}:${this.#port}`;
   }
 
   get isMemberUp(): boolean {
