@@ -39,6 +39,10 @@ export type BootFlags = CommonOptions & {
   readonly controllers?: boolean;
 };
 
+export const etcdClientPort = 2379;
+/** The members' ports if they leave etcd's default ports free, so that a test can listen on 0.0.0.0:2379. */
+const sparePorts = { client: 6479, peer: 6480 };
+
 export function formatBootFlags(flags: BootFlags): readonly string[] {
   const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
   const presentNames = names.filter((name) => flags[name] !== undefined);
@@ -118,6 +122,8 @@ export async function bootTemporaryCluster(
     central: readInteger('--central', flags.central ?? '3'),
     workers: readInteger('--workers', flags.workers ?? '0'),
     ports,
+    memberPorts:
+      runtime === 'process' && canMoveMembers(commandName, flags) ? sparePorts : undefined,
     cloudConfigs: {},
     ignoreUnknown: false,
   };
@@ -157,4 +163,12 @@ export async function bootTemporaryCluster(
 /** A temporary cluster has no cloud-config. */
 function withoutCloudConfigAdvice(warning: string): string {
   return warning.replace(/\. Set [^.]* cloud-config$/, '');
+}
+
+/**
+ * The tests of a search never get the members' addresses. Under `corral run` they do, and may combine such a host
+ * with port 2379, unless `--port` says that they use another port.
+ */
+function canMoveMembers(commandName: 'run' | 'try', { port }: BootFlags): boolean {
+  return commandName === 'try' || readPorts(port)?.includes(etcdClientPort) === false;
 }

@@ -8,7 +8,7 @@ import type { TestRun, RunOptions, DefaultPort } from '@corral/search';
 import { PassThroughProxy, FaultProxy } from '@corral/witness';
 import type { ProxyTlsOptions } from '@corral/witness';
 import { hasAddress } from '../../options/env-templates.js';
-import { directMemberUrls } from '../../temporary-cluster/boot.js';
+import { directMemberUrls, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/test-environment.js';
 import type {
@@ -26,7 +26,6 @@ import { readStoredKeys } from './stored-keys.js';
 import { TestHold } from './test-hold.js';
 
 const recoveryTimeoutMs = 60_000;
-const etcdPort = 2379;
 
 type Resources = {
   readonly cluster: Cluster;
@@ -73,10 +72,10 @@ export class EtcdTestEnvironment implements TestEnvironment {
     this.#resources = resources;
     const hasExplicitAddress = addresses.ports.length > 0 || addresses.templates.some(hasAddress);
     this.usualPort = {
-      number: etcdPort,
-      isFree: () => ports.isFree(etcdPort),
-      take: () => (hasExplicitAddress ? Promise.resolve(false) : ports.tryToAdd(etcdPort)),
-      releaseIfUnused: () => ports.releaseIfUnused(etcdPort),
+      number: etcdClientPort,
+      isFree: () => ports.isFree(etcdClientPort),
+      take: () => (hasExplicitAddress ? Promise.resolve(false) : ports.tryToAdd(etcdClientPort)),
+      releaseIfUnused: () => ports.releaseIfUnused(etcdClientPort),
     };
   }
 

@@ -48,6 +48,8 @@ export type ClusterSpec = {
   readonly from?: string | undefined;
   /** Ports on localhost that forward to a live member, for clients that only take one fixed address. */
   readonly ports?: readonly number[] | undefined;
+  /** Replaces etcd's ports 2379 and 2380 in the built-in cloud-configs. */
+  readonly memberPorts?: { readonly client: number; readonly peer: number } | undefined;
   /** Reports unknown cloud-config keys as warnings instead of errors. */
   readonly ignoreUnknown: boolean;
   /**

@@ -178,7 +178,8 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   const name = nodeName(role, index);
   const machineId = createHash('md5').update(`${spec.name}/${name}`).digest('hex');
   const userFile = spec.cloudConfigs[role];
-  const cloudConfig = userFile ?? builtInCloudConfig(role, shared, spec.preset);
+  const cloudConfig =
+    userFile ?? withMemberPorts(builtInCloudConfig(role, shared, spec.preset), spec);
   const address = nodeAddress(shared.runtime, shared.number, number);
   // By default, CoreOS names a member after its machine ID. With a built-in cloud-config, use the
   // node's name instead.
@@ -198,6 +199,14 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
     ...spec,
     enableV3: spec.enableV3 ?? getsV3ByDefault(node),
   });
+}
+
+function withMemberPorts(file: CloudConfigFile, { memberPorts }: ClusterSpec): CloudConfigFile {
+  if (memberPorts === undefined) return file;
+  const text = file.text
+    .replace(/:2379$/gm, `:${memberPorts.client}`)
+    .replace(/:2380$/gm, `:${memberPorts.peer}`);
+  return { ...file, text };
 }
 
 function publicProxyEnvironment(
