@@ -1,6 +1,5 @@
 // Parses and validates the flags of `corral try` before any cluster boots.
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { readAccepted, parseFaultId } from '@corral/search';
@@ -15,6 +14,7 @@ import { selectProtocolName } from '../../protocols/load-protocol.js';
 import { UsageError } from '../../render/error.js';
 import { checkBootFlags } from '../../temporary-cluster/boot.js';
 import type { SearchFlags } from '../../temporary-cluster/protocol.js';
+import { chooseDefaultJobs } from './default-jobs.js';
 
 export type TryFlags = SearchFlags & {
   readonly time?: string;
@@ -56,8 +56,7 @@ export type TryOptions = {
 /** Throws UsageError. */
 export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
   checkBootFlags(flags);
-  // Use half the CPUs, because each job runs both a cluster and the test command.
-  const defaultJobs = Math.max(1, Math.floor(availableParallelism() / 2));
+  const defaultJobs = chooseDefaultJobs(selectProtocolName(flags));
   const jobs = readInteger('--jobs', flags.jobs ?? String(defaultJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: must be at least 1');
   if (flags.kill?.trim() === '')

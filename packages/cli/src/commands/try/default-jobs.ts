@@ -1,0 +1,79 @@
+// Chooses how many jobs a search runs if `--jobs` is not given.
+import { readFileSync } from 'node:fs';
+import { availableParallelism, freemem } from 'node:os';
+import { join } from 'node:path';
+import type { ProtocolName } from '@corral/witness';
+
+export type Machine = {
+  readonly cpuCount: number;
+  /** The memory that the whole machine can provide without swapping. */
+  readonly availableBytes: number;
+  /** Returns an empty string if the file does not exist. */
+  readonly readFile: (path: string) => string;
+};
+
+const mebibyte = 2 ** 20;
+/**
+ * The memory of one job, with an allowance for its tests. Three members and their daemon take about 100 MiB. A
+ * kube-apiserver takes about 270 MiB, and a job with envtest runs several.
+ */
+const jobBytes: Readonly<Record<ProtocolName, number>> = {
+  etcd: 512 * mebibyte,
+  kubernetes: 1536 * mebibyte,
+};
+
+/** The memory controller's files in cgroup v2 and v1. `entry` matches its line in /proc/self/cgroup. */
+const cgroupVersions = [
+  {
+    entry: /^0::(.*)$/m,
+    root: '/sys/fs/cgroup',
+    limitFiles: ['memory.max', 'memory.high'],
+    usageFile: 'memory.current',
+    cache: /^(?:in)?active_file (\d+)$/gm,
+  },
+  {
+    entry: /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)$/m,
+    root: '/sys/fs/cgroup/memory',
+    limitFiles: ['memory.limit_in_bytes'],
+    usageFile: 'memory.usage_in_bytes',
+    cache: /^total_(?:in)?active_file (\d+)$/gm,
+  },
+];
+
+export function chooseDefaultJobs(protocol: ProtocolName, machine = inspectMachine()): number {
+  const availableBytes = Math.min(machine.availableBytes, ...listCgroupHeadrooms(machine));
+  // Use half the CPUs, because each job runs both a cluster and the test command.
+  const jobs = Math.min(machine.cpuCount / 2, availableBytes / jobBytes[protocol]);
+  return Math.max(1, Math.floor(jobs));
+}
+
+function inspectMachine(): Machine {
+  return {
+    cpuCount: availableParallelism(),
+    availableBytes: freemem(),
+    readFile(path) {
+      try {
+        return readFileSync(path, 'utf8');
+      } catch {
+        return '';
+      }
+    },
+  };
+}
+
+/**
+ * Returns the bytes that are left under each limit of this process's cgroup and its ancestors. Node's
+ * `availableMemory` ignores the ancestors, and counts the page cache as used although the kernel reclaims it.
+ */
+function listCgroupHeadrooms({ readFile }: Machine): readonly number[] {
+  return cgroupVersions.flatMap(({ entry, root, limitFiles, usageFile, cache }) => {
+    const names = entry.exec(readFile('/proc/self/cgroup'))?.[1]?.split('/') ?? [];
+    return names.flatMap((_, i) => {
+      const read = (file: string): string => readFile(join(root, ...names.slice(0, i + 1), file));
+      const cacheSizes = [...read('memory.stat').matchAll(cache)].map(([, bytes]) => Number(bytes));
+      const usedBytes = cacheSizes.reduce((rest, bytes) => rest - bytes, Number(read(usageFile)));
+      const limits = limitFiles.map((file) => parseInt(read(file), 10)).filter(Number.isFinite);
+      return limits.map((limit) => limit - usedBytes);
+    });
+  });
+}
