@@ -74,6 +74,7 @@ export {
   findTool,
   isAlive,
   hasProcFs,
+  isExecutable,
   systemBinDirs,
 } from './machine/programs.js';
 export { identifyProcess, isRunning } from './processes/process-table.js';

@@ -32,6 +32,9 @@ Connecting:
   free), or start etcd from PATH. For anything else, use --port or --env.
   Requests to CORRAL_DIRECT_ENDPOINTS get no faults: use it for test setup and
   assertions.
+  Corral stops if a test connects to your own etcd on port 2379 or, with
+  --kubernetes, to a cluster in ~/.kube/config. It cannot prevent that first
+  connection, and needs strace to be sure of seeing it.
 
 Kubernetes:
   With --kubernetes, Corral injects faults into an operator's requests to the
@@ -97,7 +100,7 @@ export function addTryCommand(
           )
           .option(
             '--jobs <number>',
-            'number of clusters to run in parallel, if the tests allow it (default: half the CPUs)',
+            'number of clusters to run in parallel, if the tests allow it (default: half the CPUs, or fewer if memory is short)',
           )
           .option(
             '--accept',

@@ -3,6 +3,7 @@ import type { Cluster } from '@corral/cluster';
 import type { Protocol } from '@corral/search';
 import type { RequestFault } from '@corral/witness';
 import type { Context } from '../context/context.js';
+import type { ForeignServer } from '../foreign-servers/foreign-servers.js';
 import type { BootFlags } from './boot.js';
 import type { TestEnvironment, TestEnvironmentOptions } from './test-environment.js';
 import type { RunHarness } from './run-harness.js';
@@ -27,8 +28,10 @@ export type SearchSetup = {
   readonly jobsMax?: number;
 };
 
-/** Both methods run before any cluster boots, and throw UsageError or ClusterError if the flags cannot work. */
+/** The methods run before any cluster boots, and throw UsageError or ClusterError if the flags cannot work. */
 export interface CommandProtocol {
+  /** Lists where the tests may find one of the user's own servers instead of Corral's. */
+  listForeignServers(flags: BootFlags, context: Context): Promise<readonly ForeignServer[]>;
   prepareRun(flags: BootFlags, context: Context): Promise<RunSetup>;
   prepareSearch(
     flags: SearchFlags,

@@ -7,6 +7,7 @@ import type { Invocation, RunOptions, TestEnvironment as SearchEnvironment } fro
 import type { Context } from '../context/context.js';
 import type { Environment } from '../context/no-proxy.js';
 import { withUserPath } from '../context/user-path.js';
+import type { ForeignServerGuard } from '../foreign-servers/guard.js';
 import { runCommandUnderTest } from './run-command.js';
 import type { CommandResult } from './run-command.js';
 import { buildCommandEnv } from './command-env.js';
@@ -20,6 +21,7 @@ export type TestEnvironmentOptions = {
   readonly kill: string | undefined;
   readonly command: readonly string[];
   readonly context: Context;
+  readonly guard: ForeignServerGuard;
   /** Receives the processes of each setup step, which may serve the tests until the search ends. */
   readonly onSetupStep?: (processes: RunProcesses) => void;
 };
@@ -29,9 +31,10 @@ export interface TestEnvironment extends SearchEnvironment {
 }
 
 export async function runUnderTest(
-  { command, context, onSetupStep }: TestEnvironmentOptions,
+  { command, context, guard, onSetupStep }: TestEnvironmentOptions,
   {
     invocation = { words: command },
+    testId,
     inspector,
     isSetupStep = false,
     userVariables,
@@ -54,18 +57,25 @@ export async function runUnderTest(
     CORRAL_TRY: '1',
   };
   const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
-  const start = (launched: Invocation): Promise<CommandResult> =>
-    runCommandUnderTest(launched.words, {
-      cwd: resolve(context.folder, launched.cwd ?? '.'),
-      env: applyInvocationEnv(launched, standardEnv),
-      stdoutFile: launched.stdoutFile,
-      inspector,
-      keepDetached: isSetupStep ? onSetupStep : undefined,
-      timeoutMs,
-      signal,
-    });
-  await setup.onStart();
-  return intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation);
+  const result = await guard.watch(testId, async (guardSignal) => {
+    const start = (launched: Invocation): Promise<CommandResult> => {
+      const cwd = resolve(context.folder, launched.cwd ?? '.');
+      const env = applyInvocationEnv(launched, standardEnv);
+      return runCommandUnderTest(guard.wrap(launched.words, cwd, env), {
+        cwd,
+        env,
+        stdoutFile: launched.stdoutFile,
+        inspector,
+        keepDetached: isSetupStep ? onSetupStep : undefined,
+        timeoutMs,
+        signal: AbortSignal.any([signal, guardSignal]),
+      });
+    };
+    await setup.onStart();
+    return intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation);
+  });
+  if (guard.error !== undefined) throw guard.error;
+  return result;
 }
 
 function applyInvocationEnv(

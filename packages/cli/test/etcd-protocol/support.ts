@@ -7,6 +7,7 @@ import type { RunOptions } from '@corral/search';
 import { findFreePort } from '@corral/witness';
 import { onTestFinished } from 'vitest';
 import type { Context } from '../../src/context/context.js';
+import { ForeignServerGuard } from '../../src/foreign-servers/guard.js';
 import { etcd } from '../../src/protocols/etcd/protocol.js';
 import type { BootFlags } from '../../src/temporary-cluster/boot.js';
 import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
@@ -63,7 +64,9 @@ export async function openTestEnvironment(
     ask: undefined,
     onLeave: () => undefined,
   };
-  const options = { kill: undefined, command: ['false'], context, only: [] };
+  const command = ['false'];
+  const guard = new ForeignServerGuard([], { command, mayRepeat: true, isQuiet: true, context });
+  const options = { kill: undefined, command, context, guard, only: [] };
   const setup = await etcd.prepareSearch(flags, options);
   return setup.openTestEnvironment();
 }

@@ -22,6 +22,8 @@ const daemonPatterns = [
   /^git[ -](fsmonitor|credential-cache)--daemon\b/,
   /^(gpg-agent|dirmngr|keyboxd)\b/,
   /^ssh: .*\[mux\]/,
+  // Corral's connection tracer exits with the last process that it traces. Killing it would break a shared daemon.
+  /^strace -DDD .* -o \/proc\/\d+\/fd\//,
   // Podman has no central daemon. Killing these processes would corrupt its record of the containers.
   /^(conmon|rootlessport|slirp4netns|pasta|aardvark-dns|fuse-overlayfs|catatonit -P)\b/,
 ];

@@ -20,10 +20,13 @@ export class ConnectionMonitor implements TestEnvironment {
   readonly #environment: TestEnvironment;
   readonly #options: SearchOptions;
   #isConnected = false;
+  #hasRun = false;
   #silentMs = 0;
   #hasPrintedAdvice = false;
   #portRequest: Promise<boolean> | undefined;
   #hasDefaultPort = false;
+  /** Whether another program listened on the default port at the last check. */
+  #isPortInUse = false;
   /** The output of a failed build. Cleared if the command passes anyway. */
   #buildErrors: readonly string[] | undefined;
 
@@ -47,36 +50,30 @@ export class ConnectionMonitor implements TestEnvironment {
   }
 
   /**
-   * Runs a command. Throws ClusterError E_FAILED if no request arrives and another program listens on the default
+   * Runs a command. Throws ClusterError E_FAILED if the whole command sends no request and another program listens on the default
    * port.
    */
   async run(options: RunOptions): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
     const isAborted = (): boolean => options.signal?.aborted === true;
-    if (options.invocation !== undefined && (await this.#isPortInUse())) {
-      // Another program is listening on the default port, so first check that the tests connect to Corral and not
-      // to that program. The check runs the user's whole command, because a single test may send no request at all.
-      const connected = new AbortController();
-      const signal = AbortSignal.any([
-        connected.signal,
-        ...(options.signal ? [options.signal] : []),
-      ]);
-      const result = await this.observe({ signal, limitMs: Infinity }, () => connected.abort());
-      if (!this.isConnected && !isAborted()) throw this.#createPortInUseError();
-      return { ...result, isToRepeat: true };
-    }
+    // The test environment watches the connections of the tests, but not those of a container that they start. So
+    // the whole command must not run after runs that may all have used another program on the default port.
+    const isWholeCommand = options.invocation === undefined;
+    if (isWholeCommand && this.#hasRun && (await this.#checkPortInUse()))
+      throw this.createNoRequestError('');
+    this.#hasRun = true;
     const hadDefaultPort = this.#hasDefaultPort;
     const result = await this.observe(options);
     if (hadDefaultPort || isAborted()) return result;
     if (this.isConnected)
       return { ...result, isToRepeat: this.#hasDefaultPort && result.code !== 0 };
     if (await this.listenOnDefaultPort()) return { ...result, isToRepeat: true };
-    if (await this.#isPortInUse()) throw this.#createPortInUseError();
+    if ((await this.#checkPortInUse()) && isWholeCommand) throw this.createNoRequestError('');
     return result;
   }
 
   /** Like `run`, but for a command that may not need a server, such as one that lists the tests. */
-  async observe(options: RunOptions, onRequest?: () => void): Promise<RunResult> {
+  async observe(options: RunOptions): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
     const { protocol, silenceMs = protocol.silenceMs ?? defaultSilenceMs } = this.#options;
     let checkedAt = systemClock.now();
@@ -85,8 +82,7 @@ export class ConnectionMonitor implements TestEnvironment {
       const now = systemClock.now();
       this.#silentMs += now - checkedAt;
       checkedAt = now;
-      if (this.#isConnected) return onRequest?.();
-      if (this.#silentMs < silenceMs) return;
+      if (this.#isConnected || this.#silentMs < silenceMs) return;
       // Ignore an error here. `run` awaits the same promise and reports it.
       this.listenOnDefaultPort().catch(() => undefined);
       if (this.#silentMs >= 2 * silenceMs) this.printAdvice();
@@ -137,7 +133,11 @@ export class ConnectionMonitor implements TestEnvironment {
       });
     }
     const { said: advice = '', remedies = [] } = this.#options.protocol.unreachable ?? {};
-    return new ClusterError('E_FAILED', `no request reached the cluster${details}. ${advice}`, {
+    const portNote = this.#isPortInUse
+      ? `Port ${this.#environment.usualPort?.number} is in use by another program. Your tests may be connecting to that server and deleting its keys, so Corral will not run them again. `
+      : '';
+    const message = `no request reached the cluster${details}. ${portNote}${advice}`;
+    return new ClusterError('E_FAILED', message, {
       remedies,
       details: { log },
     });
@@ -161,13 +161,8 @@ export class ConnectionMonitor implements TestEnvironment {
     }
   }
 
-  async #isPortInUse(): Promise<boolean> {
-    return (await this.#environment.usualPort?.isFree()) === false;
-  }
-
-  #createPortInUseError(): ClusterError {
-    return this.createNoRequestError(
-      `, and port ${this.#environment.usualPort?.number} is in use by another program. Your tests may be connecting to that server and deleting its keys, so Corral will not run them again`,
-    );
+  async #checkPortInUse(): Promise<boolean> {
+    this.#isPortInUse = (await this.#environment.usualPort?.isFree()) === false;
+    return this.#isPortInUse;
   }
 }

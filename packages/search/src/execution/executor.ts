@@ -25,6 +25,7 @@ export async function executeRun(
   using lingering = watchForLingering(prepared);
   const rawRun = await environment.run({
     invocation: prepared?.invocation,
+    testId: test?.id,
     inspector: prepared?.inspector,
     failure: fault,
     vocabulary: context?.vocabulary,

@@ -36,6 +36,8 @@ export interface DefaultPort {
 export type RunOptions = {
   /** Default: the user's whole command. */
   readonly invocation?: Invocation | undefined;
+  /** The test that the invocation runs, for messages. */
+  readonly testId?: string | undefined;
   readonly inspector?: Inspector | undefined;
   /** Whether the command prepares the tests. The daemons that it starts then live until the search ends. */
   readonly isSetupStep?: boolean;

@@ -71,13 +71,17 @@ it('runs jobs in parallel when the tests get the etcd address from an environmen
   expect(progress).toContain('jobs in parallel');
 });
 
-it.each<Scenario>([{}, { isWholeCommand: true }, { hasAddress: true }])(
-  'fails after a single run when another program is using the default etcd port (%j)',
-  async (scenario) => {
+it.each<[Scenario, string]>([
+  [{}, 'pure a b c d'],
+  [{ isWholeCommand: true }, 'command'],
+  [{ hasAddress: true }, 'pure a b c d'],
+])(
+  'runs each test once when no request arrives and another program is using the default etcd port (%j)',
+  async (scenario, expectedRuns) => {
     const { runs, search } = startSearch({ ...scenario, isPortInUse: true });
 
-    await expect(search).rejects.toThrow(/port 2379 is in use.*embedded etcd/s);
-    expect(runs).toEqual(['command']);
+    await expect(search).rejects.toThrow(/Port 2379 is in use.*embedded etcd/s);
+    expect(runs.join(' ')).toBe(expectedRuns);
   },
 );
 

@@ -8,6 +8,7 @@ import { ClusterError, RunProcesses, seededPrng, shellQuote, systemClock } from 
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { withUserPath } from '../../context/user-path.js';
+import { ForeignServerGuard } from '../../foreign-servers/guard.js';
 import { loadProtocol } from '../../protocols/load-protocol.js';
 import { UsageError } from '../../render/error.js';
 import { readInteger } from '../../options/options.js';
@@ -44,6 +45,7 @@ type RunSession = {
   readonly context: Context;
   readonly runCli: RunCli;
   readonly harness: RunHarness;
+  readonly guard: ForeignServerGuard;
   readonly warning: NoRequestsWarning | undefined;
 };
 
@@ -70,7 +72,14 @@ export async function runWithCluster(
   if (repeat === 0) throw new UsageError('--repeat 0: must be at least 1');
   checkBootFlags(flags);
   requireProgram(command, context);
-  const { ports, createHarness } = await (await loadProtocol(flags)).prepareRun(flags, context);
+  const protocol = await loadProtocol(flags);
+  const { ports, createHarness } = await protocol.prepareRun(flags, context);
+  const guard = new ForeignServerGuard(await protocol.listForeignServers(flags, context), {
+    command,
+    mayRepeat: repeat > 1 || faults.length > 0,
+    isQuiet: flags.quiet === true,
+    context,
+  });
   const cluster = await bootTemporaryCluster('run', flags, context, ports);
   let harness: RunHarness | undefined;
   try {
@@ -82,7 +91,7 @@ export async function runWithCluster(
     harness = await createHarness(cluster);
     const checkUsage = faults.length > 0 ? harness.checkUsage : undefined;
     const warning = checkUsage && new NoRequestsWarning(checkUsage, context);
-    const session = { cluster, command, flags, context, runCli, harness, warning };
+    const session = { cluster, command, flags, context, runCli, harness, guard, warning };
     const code = await runRepeatedly(session, faults, { repeat, seed }).finally(() =>
       warning?.finish(),
     );
@@ -90,6 +99,7 @@ export async function runWithCluster(
     if (shouldCheckBypass && flags.quiet !== true) warnOfBypass(harness, context);
     return code;
   } finally {
+    guard.close();
     await harness?.close();
     await cluster.down();
   }
@@ -219,11 +229,19 @@ type CompletedRun = RunRecord & {
   readonly faultExitCode: number;
 };
 
-async function runOnce(
+/** A run that connects to a foreign server is not cut short, but no further run starts. */
+function runOnce(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
 ): Promise<CompletedRun> {
-  const { cluster, command, context, harness, warning } = session;
+  return session.guard.watch(undefined, () => runWithFaults(session, faults));
+}
+
+async function runWithFaults(
+  session: RunSession,
+  faults: readonly Required<PlannedFault>[],
+): Promise<CompletedRun> {
+  const { cluster, command, context, harness, guard, warning } = session;
   const lastEventId = highestEventId((await cluster.events()).events);
   // Many test runners disable colors when their output is piped.
   const colorVariables = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
@@ -234,7 +252,10 @@ async function runOnce(
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
   const processes = RunProcesses.create();
-  const { args, env } = processes.mark(command, { cwd: context.folder, env: environment });
+  const { args, env } = processes.mark(guard.wrap(command, context.folder, environment), {
+    cwd: context.folder,
+    env: environment,
+  });
   const running = runWithStdio(args, recorded.stdio, {
     cwd: context.folder,
     env,

@@ -7,6 +7,7 @@ import { runSearch, templateRunner } from '@corral/search';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { withUserPath } from '../../context/user-path.js';
+import { ForeignServerGuard } from '../../foreign-servers/guard.js';
 import { loadProtocol } from '../../protocols/load-protocol.js';
 import { errorExitCode } from '../../render/error.js';
 import { requireProgram } from '../../temporary-cluster/boot.js';
@@ -27,10 +28,20 @@ export async function runTry(
   const tempDir = chooseTempDir(context.home);
   const setupSteps: RunProcesses[] = [];
   const onSetupStep = (processes: RunProcesses): void => void setupSteps.push(processes);
-  const options = { kill, command, context, onSetupStep, only: tryOptions.only };
-  const setup = await (await loadProtocol(flags)).prepareSearch(flags, options);
+  const commandProtocol = await loadProtocol(flags);
+  const foreignServers = await commandProtocol.listForeignServers(flags, context);
+  const isQuiet = flags.quiet === true;
+  const guard = new ForeignServerGuard(foreignServers, {
+    command,
+    mayRepeat: true,
+    isQuiet,
+    context,
+  });
+  const options = { kill, command, context, guard, onSetupStep, only: tryOptions.only };
+  const setup = await commandProtocol.prepareSearch(flags, options);
   const { protocol, openTestEnvironment, jobsMax = Infinity } = setup;
-  const jobs = Math.min(tryOptions.jobs, jobsMax);
+  const isSerial = guard.needsSerialRuns && flags.jobs === undefined;
+  const jobs = Math.min(tryOptions.jobs, isSerial ? 1 : jobsMax);
   const testEnvironments: TestEnvironment[] = [];
   const open = async (): Promise<TestEnvironment> => {
     const testEnvironment = await openTestEnvironment();
@@ -38,7 +49,7 @@ export async function runTry(
     return testEnvironment;
   };
   const log = (text: string): void => {
-    if (flags.quiet !== true) printErr(context, text);
+    if (!isQuiet) printErr(context, text);
   };
   try {
     const { signal } = context;
@@ -49,7 +60,7 @@ export async function runTry(
       runner: flags.list === undefined ? undefined : templateRunner(flags.list),
       test: flags.test,
     };
-    const findings = await runSearch({
+    const result = await runSearch({
       ...tryOptions,
       suite,
       tempDir,
@@ -60,7 +71,10 @@ export async function runTry(
       signal,
       say: log,
       warn: (text) => printErr(context, text),
-    });
+    }).finally(() => guard.close());
+    // The search ignores an error in a run that ends after its deadline.
+    const problems = [...new Set([guard.error ?? [], result.problems].flat())];
+    const findings = { ...result, problems };
     const verdict = await reportFindings(findings, tryOptions, { command, flags, context });
     if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;

@@ -1,12 +1,28 @@
 // Implements the etcd protocol for `corral run` and `corral try`.
+import type { ForeignServer } from '../../foreign-servers/foreign-servers.js';
 import { readInteger } from '../../options/options.js';
+import { readPorts } from '../../options/ports.js';
 import { UsageError } from '../../render/error.js';
-import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
+import { bootTemporaryCluster, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { failoverMembersMin } from './leader-killer.js';
 import { readOwnCertificate } from './own-certificate.js';
 
+const userEtcd: ForeignServer = {
+  host: '127.0.0.1',
+  port: etcdClientPort,
+  name: 'your own etcd',
+  remedies: [
+    'make every test read the address from ETCD_ENDPOINTS',
+    `stop that server and add --port ${etcdClientPort}, so that Corral's cluster takes its place`,
+  ],
+  needsSerialRuns: true,
+};
+
 export const etcd: CommandProtocol = {
+  listForeignServers: ({ port }) =>
+    Promise.resolve(readPorts(port)?.includes(etcdClientPort) === true ? [] : [userEtcd]),
+
   prepareRun: async (flags, context) =>
     (await import('./run-harness.js')).prepareRun(flags, context),
 

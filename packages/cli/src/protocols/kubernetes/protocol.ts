@@ -2,8 +2,11 @@
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { findControlPlaneBinaries } from './testbed.js';
+import { listUserClusters } from './user-clusters.js';
 
 export const kubernetes: CommandProtocol = {
+  listForeignServers: (_, context) => listUserClusters(context),
+
   async prepareRun(flags, context) {
     const programs = findControlPlaneBinaries(flags, context);
     const { createKubernetesHarness } = await import('./run-harness.js');

@@ -1,0 +1,93 @@
+// Logs every connect() call of a command and its descendants with strace. Without privileges, nothing else reveals
+// who opened a connection that lasts a millisecond. A seccomp filter keeps all other system calls at full speed.
+import { spawnSync } from 'node:child_process';
+import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { findTool, isExecutable } from '@corral/kit';
+import { makeTempDir } from '@corral/kit/temporary';
+import type { Environment } from '../context/no-proxy.js';
+import { normalizeHost } from './sockets.js';
+import type { Address } from './sockets.js';
+
+export type ConnectCall = Address & { readonly pid: number };
+
+/**
+ * `-DDD` detaches strace, so that the command keeps its PID, its parent and its signals. `-yy` prints each
+ * socket's protocol.
+ */
+const straceOptions = [
+  '-DDD',
+  '-f',
+  '--seccomp-bpf',
+  '-qq',
+  '-yy',
+  '-A',
+  '-e',
+  'trace=connect',
+  '-e',
+  'signal=none',
+];
+/** Unlike strace, `nice` also starts a script that lacks a `#!` line. */
+const launcher = ['nice', '-n', '0', '--'];
+/** A snap starts through a setuid program, which fails when it is traced. Test commands often run these tools. */
+const commonTools = ['go', 'node', 'kubectl'];
+/** Skips UDP sockets, which resolvers connect to an address only to learn its route. */
+const connectPattern =
+  /(\d+) +connect\(\d+(?!\d|<UDP)[^{\n]*\{sa_family=AF_INET6?, sin6?_port=htons\((\d+)\)[^"\n]*"([^"\n]+)"/g;
+
+export class ConnectTracer {
+  readonly #prefix: readonly string[];
+  readonly #fd: number;
+  #offset = 0;
+
+  private constructor(strace: string) {
+    // The log has no name, so that nothing is left behind if Corral is killed.
+    const dir = makeTempDir();
+    this.#fd = openSync(join(dir, 'connections'), 'w+', 0o600);
+    rmSync(dir, { recursive: true });
+    const logPath = `/proc/${process.pid}/fd/${this.#fd}`;
+    this.#prefix = [strace, ...straceOptions, '-o', logPath, ...launcher];
+  }
+
+  /** Returns the reason instead if the command cannot be traced. */
+  static open([program = '']: readonly string[], env: Environment): ConnectTracer | string {
+    if (env['CORRAL_STRACE'] === 'off') return 'CORRAL_STRACE is off';
+    const strace = findTool('strace', env, []);
+    if (strace === undefined) return 'strace is not installed';
+    const snap = [program, ...commonTools].find((name) =>
+      findTool(name, env, [])?.startsWith('/snap/'),
+    );
+    if (snap !== undefined) return `${snap} is a snap, which strace cannot run`;
+    const tracer = new ConnectTracer(strace);
+    const { status, stderr } = spawnSync(strace, [...tracer.#prefix.slice(1), 'true'], {
+      env,
+      encoding: 'utf8',
+    });
+    if (status === 0 && stderr === '') return tracer;
+    tracer.close();
+    return `strace does not work here (${status === null ? 'it did not run' : stderr.trim().split('\n')[0]})`;
+  }
+
+  /** A program that cannot start stays unwrapped, so that the caller gets the system's error. */
+  wrap(args: readonly string[], cwd: string, env: Environment): readonly string[] {
+    return isExecutable(args[0] ?? '', cwd, env) ? [...this.#prefix, ...args] : args;
+  }
+
+  /** Returns the calls since the last read. strace logs a call before the kernel executes it. */
+  read(): readonly ConnectCall[] {
+    const buffer = Buffer.alloc(fstatSync(this.#fd).size - this.#offset);
+    const length = readSync(this.#fd, buffer, 0, buffer.length, this.#offset);
+    const text = buffer.toString('latin1', 0, length);
+    // The last line may be incomplete, so it is read again.
+    this.#offset += text.lastIndexOf('\n') + 1;
+    return [...text.matchAll(connectPattern)].map(([, pid, port, host = '']) => ({
+      pid: Number(pid),
+      host: normalizeHost(host),
+      port: Number(port),
+    }));
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+}
