@@ -76,6 +76,37 @@ describe('the runner for test commands that go through npm, yarn or pnpm', () =>
     expect(failure).toMatchObject({ message: 'one,,shop,test,true', file: 'a.js', line: 3 });
   });
 
+  it("obeys the project's and the user's .npmrc", async () => {
+    const project = createProject(
+      {
+        'package.json': JSON.stringify({
+          name: 'shop',
+          scripts: { pretest: 'echo pre >> calls.log', test: 'A=$npm_config_tag mocha src' },
+        }),
+        'src/a.js': spec,
+        'preload.js': 'global.preloaded = true',
+        '.npmrc': 'ignore-scripts=true\nnode-options=--require ./preload.js',
+        'user.npmrc': 'ignore-scripts=false\ntag=mine',
+      },
+      { npm_config_userconfig: 'user.npmrc' },
+    );
+
+    const [test] = await runner.list(['npm', 'test'], project);
+
+    expect((await runAlone(test!, project)).result.failure?.message).toBe('mine,,shop,test,true');
+    expect(readLog(project)).toEqual([]);
+  });
+
+  it('does not list the tests if .npmrc selects workspaces', async () => {
+    const project = createProject({
+      'package.json': JSON.stringify({ workspaces: ['a'], scripts: { test: 'mocha' } }),
+      'a/package.json': '{ "name": "a" }',
+      '.npmrc': 'workspaces=true',
+    });
+
+    await expect(runner.list(['npm', 'test'], project)).rejects.toThrow('in other directories');
+  });
+
   it('uses the locally installed test runner when the command starts with npx', async () => {
     const tests = await runner.list(['npx', 'mocha', 'src', '-g', 'another'], createPackage({}));
 

@@ -8,6 +8,7 @@ import { shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, Runner, Test, RunnerContext } from '../runner.js';
+import { applyNpmConfig, readSetting } from './npm-config.js';
 import { toDisplayPath } from './paths.js';
 import { resolveSteps } from './script-steps.js';
 import type { Step } from './script-steps.js';
@@ -20,7 +21,7 @@ export function createPackageScriptRunner(runners: readonly Runner[]): Runner {
   ): Step[] =>
     resolveSteps(
       command.map(shellQuote),
-      { cwd: location.cwd, env: {}, assignments: [], binDirs: [], scriptStack: [] },
+      { cwd: location.cwd, env: {}, assignments: [], binDirs: [], scriptStack: [], npmDirs: [] },
       (words, cwd) =>
         runners.some((runner) => runner.recognizes(words, { cwd, env: location.env })),
     );
@@ -37,7 +38,7 @@ export function createPackageScriptRunner(runners: readonly Runner[]): Runner {
       }
     },
     async list(command, context) {
-      const steps = resolveCommand(command, context);
+      const steps = await applyNpmConfig(resolveCommand(command, context), context);
       const step = findRunnerStep(steps, context);
       for (const buildStep of steps.slice(0, steps.indexOf(step))) {
         await runBuildStep(buildStep, buildStep.words.join(' '), context);
@@ -95,7 +96,7 @@ async function runBuildStep(
   stdoutFile?: string,
 ): Promise<void> {
   const invocation = {
-    words: ['sh', '-c', script],
+    words: [readSetting(step.env, 'script_shell') ?? 'sh', '-c', script],
     ...(stdoutFile === undefined ? {} : { stdoutFile }),
   };
   const stepInvocation = applyStep({ ...step, preloads: [] }, invocation);

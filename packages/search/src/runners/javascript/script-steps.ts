@@ -17,6 +17,10 @@ export type ShellState = {
   readonly binDirs: readonly string[];
   /** The scripts that are being resolved, each as `directory name`. Used to detect recursion. */
   readonly scriptStack: readonly string[];
+  /** The directory of each call of npm or npx that leads here, outermost first. */
+  readonly npmDirs: readonly string[];
+  /** Within a `pre` or `post` script: the `npmDirs` of the call that runs it. */
+  readonly hookNpmDirs?: readonly string[];
   /** An earlier command that changed the state of the shell in a way that Corral does not track. */
   readonly untrackedCommand?: string;
 };
@@ -71,12 +75,15 @@ function resolveLauncher(
   const call = parseManagerCall(unquotedWords, state.cwd);
   if (call === undefined) return [];
   const args = words.slice(call.argsIndex);
+  const directory = call.kind === 'script' ? call.package.root : state.cwd;
+  const isNpm = /^np[mx]$/.test(basename(unquotedWords[0] ?? ''));
+  const callState = isNpm ? { ...state, npmDirs: [...state.npmDirs, directory] } : state;
   const steps =
     call.kind === 'script'
-      ? resolveScriptCall(call, args, state, isRunner)
+      ? resolveScriptCall(call, args, callState, isRunner)
       : resolveSteps(
           unquotedWords[0] === 'npx' ? args : removeSeparator(args),
-          { ...state, binDirs: [...findBinDirs(state.cwd), ...state.binDirs] },
+          { ...callState, binDirs: [...findBinDirs(state.cwd), ...state.binDirs] },
           isRunner,
         );
   if (call.unknownFlag !== undefined && steps.some((step) => step.isRunner)) {
@@ -132,6 +139,7 @@ function resolveScriptCall(
       env: { ...callerState.env, ...createScriptEnv(call.package, name, callerState.cwd) },
       binDirs: [...findBinDirs(root), ...callerState.binDirs],
       scriptStack: [...callerState.scriptStack, key],
+      ...(name !== call.name && { hookNpmDirs: callerState.npmDirs }),
     };
     const text = name === call.name ? [script, ...args].join(' ') : script;
     return resolveScript(text, `the script "${name}"`, state, isRunner);
