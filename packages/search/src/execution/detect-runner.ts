@@ -2,6 +2,7 @@
 import { cargoRunner } from '../runners/cargo/runner.js';
 import { ginkgoRunner } from '../runners/go-commands/ginkgo.js';
 import { goRunner } from '../runners/go-commands/go-test.js';
+import { gotestsumRunner } from '../runners/go-commands/gotestsum.js';
 import { createPackageScriptRunner } from '../runners/javascript/package-scripts.js';
 import { javascriptRunners } from '../runners/javascript/runners.js';
 import { mavenRunner } from '../runners/maven/runner.js';
@@ -11,6 +12,7 @@ import type { Runner, RunnerContext } from '../runners/runner.js';
 const directRunners = [
   goRunner,
   ginkgoRunner,
+  gotestsumRunner,
   ...pythonRunners,
   ...javascriptRunners,
   cargoRunner,

@@ -41,6 +41,8 @@ describe('the runner for `node --test`', () => {
   it.each([
     ['node --test', true],
     ['/usr/bin/node --import tsx --test a.js', true],
+    ['tsx --tsconfig tsconfig.test.json --test a.ts', true],
+    ['tsx a.ts', false],
     ['node a.test.js', false],
     ['node a.js --test', false],
   ])('decides whether `%s` runs the Node.js test runner (expected: %s)', (line, expected) => {

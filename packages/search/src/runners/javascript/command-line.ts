@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 /** Matches the flags of Node whose value may be the next argument. */
 const valueFlagPattern = new RegExp(
   `^(-r|-C|--(${[
-    'require|import|loader|experimental-loader|conditions|env-file(-if-exists)?|input-type|title',
+    'require|import|loader|experimental-loader|conditions|env-file(-if-exists)?|input-type|title|tsconfig',
     'disable-warning|redirect-warnings|unhandled-rejections|dns-result-order|icu-data-dir',
     'experimental-(config-file|default-type|specifier-resolution|test-isolation)|openssl-config',
     'allow-fs-(read|write)|watch-path|watch-kill-signal|localstorage-file|max-http-header-size',
@@ -21,8 +21,9 @@ export type NodeCommand = {
   readonly operands: readonly string[];
 };
 
+/** Also accepts tsx, which passes its flags on to Node. */
 export function parseNodeCommand([node = '', ...args]: readonly string[]): NodeCommand | undefined {
-  if (!/^node(js|\d+)?$/.test(basename(node))) return undefined;
+  if (!/^(node(js|\d+)?|tsx)$/.test(basename(node))) return undefined;
   const flags: string[][] = [];
   while (args[0]?.startsWith('-') === true) {
     const flag = args.splice(0, valueFlagPattern.test(args[0]) ? 2 : 1);
