@@ -4,6 +4,7 @@ export type { TestRun, OutputLine, StoredKey } from './runs/test-run.js';
 export type { Shard } from './state/shard.js';
 export { outputBytesMax } from './runners/files.js';
 export { templateRunner } from './runners/template.js';
+export { rejectSnapshotUpdate } from './execution/output-guard.js';
 export type { Inspector, Invocation } from './runners/runner.js';
 export type { RunOptions, TestEnvironment, DefaultPort, Hold } from './runs/test-environment.js';
 export { holdFileVariable } from './runners/runner.js';

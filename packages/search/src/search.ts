@@ -8,6 +8,7 @@ import { checkWholeCommand, rejectFailingSuite } from './execution/failing-suite
 import { listTests, wholeCommand } from './execution/list-tests.js';
 import type { TestList } from './execution/list-tests.js';
 import type { SearchOptions, Suite } from './execution/options.js';
+import { guardOutputs } from './execution/output-guard.js';
 import { summarizeSearch } from './execution/results.js';
 import { createWrapper, searchWrapper } from './execution/search-wrapper.js';
 import type { CommandSearch } from './execution/search-wrapper.js';
@@ -55,18 +56,25 @@ async function searchUntil(
   const search = async (suite: Suite | undefined, whole: TestList): Promise<CommandSearch> => {
     const dependencies = { environment, monitor, deadline, scratchDir, whole };
     const list = await listTests({ ...options, suite }, dependencies);
+    // A command that no runner has adapted writes its reports in every run.
+    const guard = <T>(work: () => Promise<T>): Promise<T> => {
+      const typed = [suite ?? options.suite ?? []].flat();
+      const commands = typed.map(({ command, cwd, env }) => ({ words: command, cwd, env }));
+      const calls = suite === undefined ? (wrapper?.calls ?? []) : [];
+      const restore = guardOutputs([...commands, ...calls], scratchDir);
+      return work().finally(restore);
+    };
+    if (list === whole || suite?.runner !== undefined) return guard(() => runPool(list));
     const result = await runPool(list);
-    const canFallBack =
-      list !== whole && suite?.test === undefined && suite?.runner === undefined && !isShard;
-    if (!canFallBack || deadline.hasPassed) return result;
+    if (suite?.test !== undefined || isShard || deadline.hasPassed) return result;
     const needsWhole =
-      (await checkWholeCommand(result.state, options, dependencies)) ??
+      (await checkWholeCommand(result.state, options, { ...dependencies, guard })) ??
       result.state.tests.every(mayNeedOtherTests);
     if (!needsWhole) return result;
     print(
       'no test that sends requests passes in isolation, so each run executes the whole command\n',
     );
-    return runPool(whole);
+    return guard(() => runPool(whole));
   };
   const result = await (wrapper === undefined
     ? search(options.suite, wholeCommand)

@@ -1,6 +1,6 @@
 // Code shared by the etcd and Kubernetes test environments of `corral try`. A test environment owns
 // one cluster and runs the test command against it.
-import { delimiter, resolve } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import type { RunProcesses } from '@corral/kit';
 import type { Invocation, RunOptions, TestEnvironment as SearchEnvironment } from '@corral/search';
@@ -8,6 +8,7 @@ import type { Context } from '../context/context.js';
 import type { Environment } from '../context/no-proxy.js';
 import { withUserPath } from '../context/user-path.js';
 import type { ForeignServerGuard } from '../foreign-servers/guard.js';
+import { withoutOutputs } from './output-variables.js';
 import { runCommandUnderTest } from './run-command.js';
 import type { CommandResult } from './run-command.js';
 import { buildCommandEnv } from './command-env.js';
@@ -48,11 +49,11 @@ export async function runUnderTest(
     readonly onStart: () => Promise<void> | void;
   },
 ): Promise<CommandResult> {
+  const userEnv = { ...withUserPath(context.environment), ...userVariables };
   // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
   // because the search chooses the faults.
   const base = {
-    ...withUserPath(context.environment),
-    ...userVariables,
+    ...withoutOutputs(userEnv, join(setup.cluster.folder, 'discarded')),
     PYTHONUNBUFFERED: '1',
     CORRAL_TRY: '1',
   };

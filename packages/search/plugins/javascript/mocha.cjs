@@ -1,5 +1,5 @@
 // Corral passes this module to mocha's `--require` option. After mocha has loaded all tests, it
-// either lists them or runs the selected one. The user's reporter keeps working.
+// either lists them or runs the selected one. The user's reporter is kept, unless it may write files.
 'use strict';
 const fs = require('fs');
 const path = require('path');
@@ -19,7 +19,7 @@ const { holdCleanup } = require('./hold.cjs');
 /** @typedef {{ type: string, title: string }} Runnable */
 /** @typedef {Runnable & { file?: string, fullTitle(): string, isPending(): boolean }} Test */
 /** @typedef {{ title: string, file?: string, tests: Test[], suites: Suite[] }} Suite */
-/** @typedef {{ options: Record<string, unknown>, files: string[] }} Mocha */
+/** @typedef {{ options: Record<string, unknown>, files: string[], reporter(name: string): void }} Mocha */
 /**
  * @typedef {import('events').EventEmitter & {
  *   suite: Suite,
@@ -39,9 +39,13 @@ const major = parseInt(require(path.join(mochaDir, 'package.json')).version, 10)
 /** @type {Map<Test, { file: string, titles: string[] }>} */
 const nameByTest = new Map();
 const normalizeTitles = createTitleNormalizer();
+const terminalReporter =
+  /^(spec|dot|list|min|nyan|landing|progress|tap|doc|markdown|json-stream)$/i;
 let isAttached = false;
 
 runBefore(MochaClass.prototype, 'run', (/** @type {Mocha} */ mocha) => {
+  const { reporter = 'spec' } = mocha.options;
+  if (typeof reporter !== 'string' || !terminalReporter.test(reporter)) mocha.reporter('spec');
   if (selected) return;
   const modes = ['parallel', 'watch'].filter((mode) => mocha.options[mode]);
   if (major < 6 && process.argv.some((arg) => /^(-w|--watch)$/.test(arg))) modes.push('watch');

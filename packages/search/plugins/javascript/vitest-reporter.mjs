@@ -13,7 +13,6 @@ const { emit, exit, request } = require('./events.cjs');
 const { emitFailure } = require('./failures.cjs');
 
 const { selected } = request;
-const terminalReporterPattern = /^(default|basic|verbose|dot|tree|tap|tap-flat|minimal|agent)$/;
 
 export default class CorralReporter {
   /** @type {Vitest | undefined} */
@@ -24,7 +23,7 @@ export default class CorralReporter {
     this.#vitest = vitest;
     const major = parseInt(vitest.version, 10) || 1;
     const modes = vitest.projects.some(({ config }) => config.browser?.enabled) ? ['browser'] : [];
-    emit({ type: 'runner', major, modes, reporters: findTerminalReporters(vitest) });
+    emit({ type: 'runner', major, modes, reporters: findReporters(vitest) });
     if (modes.length > 0 || major < 2) exit(0);
     for (const project of vitest.projects) configureProject(project, dirname(vitest.distPath));
   }
@@ -43,20 +42,17 @@ export default class CorralReporter {
 }
 
 /**
- * Returns the configured reporters that print to the terminal, or the default reporter if there are
- * none.
+ * Returns the names of the configured reporters.
  *
  * @param {Vitest & { server?: Vitest['vite'] }} vitest `vite` is named `server` before vitest 3.
  */
-function findTerminalReporters(vitest) {
+function findReporters(vitest) {
   /** @type {{ root: string, test?: { reporters?: unknown } }} */
   const config = (vitest.vite ?? vitest.server).config;
-  const names = [config.test?.reporters]
+  return [config.test?.reporters]
     .flat()
     .map((reporter) => [reporter].flat()[0])
-    .filter((name) => typeof name === 'string')
-    .filter((name) => terminalReporterPattern.test(name));
-  return names.length > 0 ? names : ['default'];
+    .filter((name) => typeof name === 'string');
 }
 
 /**

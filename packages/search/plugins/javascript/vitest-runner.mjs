@@ -4,7 +4,7 @@
 import { createRequire } from 'node:module';
 import * as vitest from 'vitest';
 
-/** @import { RunnerTask, RunnerTestCase, RunnerTestFile, RunnerTestSuite, VitestTestRunner } from 'vitest' */
+/** @import { RunnerTask, RunnerTestCase, RunnerTestFile, RunnerTestSuite, SerializedConfig, VitestTestRunner } from 'vitest' */
 /** @import { FailureDetails } from './failures.cjs' */
 
 /** @typedef {{ retry: number, repeats: number }} Attempt */
@@ -46,7 +46,7 @@ export default class CorralRunner extends BaseRunner {
   /** The time of the first failure in the body or in `beforeEach`. @type {number | undefined} */
   #failedAt;
 
-  /** @param {unknown} config */
+  /** @param {SerializedConfig} config */
   constructor(config) {
     super(config);
     // vitest replaces `onCollected` with a wrapper that sends the collected tests to the reporters.
@@ -61,6 +61,7 @@ export default class CorralRunner extends BaseRunner {
       get: () => {
         const next = onCollected;
         return (/** @type {RunnerTestFile[]} */ files) => {
+          protectSnapshots(config.snapshotOptions);
           for (const file of files) {
             if (!visitedFiles.has(file)) this.#target = selectTest(file);
             visitedFiles.add(file);
@@ -188,4 +189,15 @@ function emitErrors(task, details) {
       emitFailure({ message, stack: error.stack }, { ...details, kind: 'timeout' });
     } else emitFailure(error, { ...details, kind: 'error' });
   }
+}
+
+/**
+ * Makes a test compare its snapshots and write none, whatever the flags and the configuration say. The mode `none`
+ * is not used, because it also fails a file that has obsolete snapshots.
+ *
+ * @param {SerializedConfig['snapshotOptions']} options
+ */
+function protectSnapshots(options) {
+  if (options.updateSnapshot === 'all') options.updateSnapshot = 'new';
+  options.snapshotEnvironment.saveSnapshotFile = () => Promise.resolve();
 }

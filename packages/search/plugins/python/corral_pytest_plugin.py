@@ -22,6 +22,13 @@ CWD = os.getcwd()
 OPTIONS_THAT_RUN_NO_TESTS = (
     "collectonly", "setuponly", "setupplan", "showfixtures", "show_fixtures_per_test",
 )
+# The options of pytest and of common plug-ins that write reports or snapshots.
+OUTPUT_OPTIONS = (
+    "xmlpath", "htmlpath", "json_report", "report_log", "resultlog", "allure_report_dir", "ctrf",
+    "cucumber_json_path", "benchmark_json", "benchmark_save", "benchmark_autosave", "cacheclear",
+    "store_durations", "testmon", "update_snapshots", "snapshot_update", "force_regen", "regen_all",
+    "inline_snapshot",
+)
 CACHE_PLUGINS = (
     "lfplugin", "lfplugin-collwrapper", "lfplugin-collskip", "nfplugin", "stepwiseplugin",
 )
@@ -63,17 +70,23 @@ def pytest_cmdline_main(config):
     if option.basetemp:
         # Use a private directory, because pytest empties it at startup and runs may overlap.
         option.basetemp = os.path.join(REQUEST["directory"], "tmp")
+    for name in OUTPUT_OPTIONS:
+        if getattr(option, name, None):
+            setattr(option, name, None)
+    # The option takes precedence over `log_file` in a configuration file.
+    option.log_file = os.devnull
     if SELECTOR is None:
         option.collectonly = True
     yield
 
 
 def pytest_sessionstart(session):
+    config = session.config
+    if getattr(config, "cache", None) is not None:
+        protect_cache(config.cache)
     if SELECTOR is None:
         return
-    config = session.config
-    # Disable the cache plug-ins, so that an injected failure does not change which tests the user's
-    # next `--lf` or `--sw` run selects.
+    # Disable the cache plug-ins, so that `--lf` and `--sw` do not skip the selected test.
     for name in CACHE_PLUGINS:
         if config.pluginmanager.has_plugin(name):
             config.pluginmanager.unregister(name=name)
@@ -165,6 +178,12 @@ def pytest_runtest_makereport(call):
         attempt["status"] = report.outcome
     if call.when == "teardown":
         emit("end", status=attempt["status"])
+
+
+def protect_cache(cache):
+    """Keeps pytest's own entries, which decide what the user's next `--lf` or `--sw` run selects."""
+    store = cache.set
+    cache.set = lambda key, value: None if key.startswith("cache/") else store(key, value)
 
 
 def item_file(item):

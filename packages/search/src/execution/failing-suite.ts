@@ -20,7 +20,14 @@ export async function checkWholeCommand(
     monitor,
     deadline,
     whole,
-  }: { readonly monitor: ConnectionMonitor; readonly deadline: Deadline; readonly whole: TestList },
+    guard,
+  }: {
+    readonly monitor: ConnectionMonitor;
+    readonly deadline: Deadline;
+    readonly whole: TestList;
+    /** Protects the user's reports during a run of the whole command. */
+    readonly guard: <T>(work: () => Promise<T>) => Promise<T>;
+  },
 ): Promise<boolean | undefined> {
   const failure = findConfirmedFailure(state);
   if (failure === undefined || failure.run.isHung) return undefined;
@@ -28,7 +35,9 @@ export async function checkWholeCommand(
     `${describeFailure(failure, state.tests.length)}\nchecking whether the tests pass as a whole\n`,
   );
   const invocation = whole.tests[0]?.start().invocation;
-  const { code } = await monitor.run({ invocation, limitMs: Infinity, signal: deadline.signal });
+  const { code } = await guard(() =>
+    monitor.run({ invocation, limitMs: Infinity, signal: deadline.signal }),
+  );
   return code === 0 && !deadline.hasPassed;
 }
 

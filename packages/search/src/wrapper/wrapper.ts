@@ -29,6 +29,8 @@ export type Steps = {
 export const teardownTimeoutMs = 60_000;
 
 export class Wrapper {
+  /** The test commands that the wrapper has started so far. */
+  readonly calls: ShimCall[] = [];
   readonly #options: WrapperOptions;
   readonly #server: ShimServer;
   readonly #termination = new AbortController();
@@ -39,7 +41,11 @@ export class Wrapper {
 
   constructor(options: WrapperOptions) {
     this.#options = options;
-    this.#server = new ShimServer(options.isTestCommand);
+    this.#server = new ShimServer((call) => {
+      const isTestCommand = options.isTestCommand(call);
+      if (isTestCommand) this.calls.push(call);
+      return isTestCommand;
+    });
   }
 
   /**

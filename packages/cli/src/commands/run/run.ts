@@ -72,6 +72,10 @@ export async function runWithCluster(
   if (repeat === 0) throw new UsageError('--repeat 0: must be at least 1');
   checkBootFlags(flags);
   requireProgram(command, context);
+  if (faults.length > 0) {
+    const { rejectSnapshotUpdate } = await import('@corral/search');
+    rejectSnapshotUpdate({ words: command, cwd: context.folder, env: context.environment });
+  }
   const protocol = await loadProtocol(flags);
   const { ports, createHarness } = await protocol.prepareRun(flags, context);
   const guard = new ForeignServerGuard(await protocol.listForeignServers(flags, context), {

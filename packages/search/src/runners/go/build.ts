@@ -9,6 +9,7 @@ import { TestListingError } from '../runner.js';
 import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import { callsReconcile, readOverlay, writeOverlay } from './direct-calls.js';
+import { overrideOutputFlags, removeOutputFlags } from './output-flags.js';
 import { listTestFiles } from './source.js';
 
 export type TestBinary = {
@@ -48,7 +49,9 @@ export async function buildBinaries(
   if (parts === undefined) throw new TestListingError('the command is not `go test`');
   const binaries = await build(parts, context);
   if (context.isOperatorSuite !== true) return binaries;
-  const callers = binaries.flatMap(({ directory }) => listTestFiles(directory)).filter(callsReconcile);
+  const callers = binaries
+    .flatMap(({ directory }) => listTestFiles(directory))
+    .filter(callsReconcile);
   if (callers.length === 0) return binaries;
   const optionalContext: RunnerContext = {
     ...context,
@@ -78,7 +81,11 @@ async function buildWithOverlay(
   const defaultFile = takeFlag(defaultFlags, 'overlay').value;
   const { value: userFile = defaultFile, rest } = takeFlag(parts.goArgs, 'overlay');
   const cwd = resolve(context.cwd, takeFlag(parts.head, 'C').value ?? '.');
-  const overlay = writeOverlay(testFiles, userFile ? readOverlay(userFile, cwd) : {}, context.scratch);
+  const overlay = writeOverlay(
+    testFiles,
+    userFile ? readOverlay(userFile, cwd) : {},
+    context.scratch,
+  );
   // The first build has already vetted the code, and some versions of vet cannot read an overlay's new files.
   const goArgs = [`-overlay=${overlay}`, '-vet=off', ...takeFlag(rest, 'vet').rest];
   return build({ ...parts, goArgs }, context);
@@ -105,9 +112,10 @@ async function build(parts: CommandParts, context: RunnerContext): Promise<TestB
     words: [
       ...parts.head,
       '-count=1',
+      ...overrideOutputFlags(parts.goArgs, context),
       `-exec=/bin/sh -c '${saveBinaryScript}'`,
       // Remove -json, which would make Go print compile errors as JSON.
-      ...parts.goArgs.filter((arg) => !/^--?json(?:=|$)/.test(arg)),
+      ...removeOutputFlags(parts.goArgs).filter((arg) => !/^--?json(?:=|$)/.test(arg)),
       ...parts.binaryArgs,
     ],
     env: { CORRAL_GO_BINARIES: saved },
@@ -126,9 +134,7 @@ async function build(parts: CommandParts, context: RunnerContext): Promise<TestB
  * Splits a `go test` command, so that flags can be added after `head`. `head` includes any `-C DIRECTORY`, which
  * Go requires to be the first flag.
  */
-function splitCommand(
-  command: readonly string[],
-): CommandParts | undefined {
+function splitCommand(command: readonly string[]): CommandParts | undefined {
   if (!/^go(?:1\.[\w.]+|tip)?$/.test(basename(command[0] ?? ''))) return undefined;
   const skipChdir = (index: number): number =>
     index + (/^--?C$/.test(command[index] ?? '') ? 2 : Number(/^--?C=/.test(command[index] ?? '')));

@@ -20,6 +20,8 @@ const droppedFlags = [
   'mutexprofile',
   'trace',
 ];
+/** By convention, this flag makes tests overwrite their golden files. */
+const goldenFlag = /^--?update(-golden)?(=true)?$/;
 const flagsWithValue = new Set(['run', 'skip', 'cpu', ...otherModes, ...droppedFlags]);
 
 export function parseFlags(args: readonly string[]): Flags {
@@ -30,7 +32,7 @@ export function parseFlags(args: readonly string[]): Flags {
     const [, name = '', value] = /^--?test\.(\w+)(?:=(.*))?$/s.exec(arg) ?? [];
     if (arg === '--') forwarded.push(arg, ...rest.splice(0));
     else if (flagsWithValue.has(name)) values.set(name, value ?? rest.shift() ?? '');
-    else if (name !== 'v') forwarded.push(arg);
+    else if (name !== 'v' && !goldenFlag.test(arg)) forwarded.push(arg);
   }
   const mode = otherModes.find((name) => values.get(name));
   if (mode !== undefined)

@@ -71,6 +71,15 @@ export function removeFlags(
   });
 }
 
+/** Removes a flag that takes all arguments up to the next flag as its values. */
+export function removeListFlag(args: readonly string[], flag: string): readonly string[] {
+  let isInList = false;
+  return args.filter((arg) => {
+    if (arg.startsWith('-')) isInList = arg.split('=')[0] === flag;
+    return !isInList;
+  });
+}
+
 /** Adds flags after the user's, but before any `--`. */
 export function addFlags(args: readonly string[], flags: readonly string[]): readonly string[] {
   return args.toSpliced(args.includes('--') ? args.indexOf('--') : args.length, 0, ...flags);

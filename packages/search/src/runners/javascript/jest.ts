@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readOutput, readProjectFile, rethrowIfTooLarge } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Runner, RunnerContext } from '../runner.js';
-import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
+import { addFlags, parseProgramCommand, removeFlags, removeListFlag } from './command-line.js';
 import { installPlugin } from './install-plugin.js';
 import {
   createListingError,
@@ -23,8 +23,17 @@ const programPattern = /^jest$/;
  * - Watch mode is off, because it never exits.
  * - Coverage is off, because a single test would fail any coverage threshold.
  * - `--forceExit` is on, because the hook that closes a connection may not run when only one test is selected.
+ * - With `--ci`, jest writes no snapshots. Other reporters and results processors would overwrite the user's reports.
  */
-const forcedFlags = ['--watch=false', '--watchAll=false', '--coverage=false', '--forceExit'];
+const forcedFlags = [
+  '--reporters=default',
+  '--testResultsProcessor=',
+  '--watch=false',
+  '--watchAll=false',
+  '--coverage=false',
+  '--forceExit',
+  '--ci',
+];
 /** The flags to remove from the user's command. They conflict with `forcedFlags`, as jest accepts each flag once. */
 const overriddenFlags = [
   '--watch',
@@ -33,7 +42,14 @@ const overriddenFlags = [
   '--coverage',
   '--collectCoverage',
   '--forceExit',
+  '--ci',
+  '--no-ci',
+  '-u',
+  '--updateSnapshot',
+  '--update-snapshot',
+  '--json',
 ];
+const overriddenValueFlags = ['--outputFile', '--output-file', '--testResultsProcessor'];
 
 export const jest: Runner = {
   name: 'jest',
@@ -41,7 +57,12 @@ export const jest: Runner = {
   async list(command, context) {
     const { program = [], args: userArgs = [] } =
       parseProgramCommand(command, programPattern) ?? {};
-    const baseArgs = addFlags(removeFlags(userArgs, overriddenFlags), forcedFlags);
+    const keptArgs = removeFlags(
+      removeListFlag(userArgs, '--reporters'),
+      overriddenFlags,
+      overriddenValueFlags,
+    );
+    const baseArgs = addFlags(keptArgs, forcedFlags);
     const { major, circusPath } = await queryConfig(
       [...program, ...addFlags(baseArgs, ['--showConfig'])],
       context,

@@ -11,6 +11,7 @@ export type Listing = { readonly events: readonly PluginEvent[]; readonly exit: 
 /** How a runner runs a single test. */
 export type RunConfig = {
   buildCommand(test: ListedTest): readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
   readonly pluginOptions?: PluginOptions;
   /**
    * Tells from the events whether the run is over (see `PreparedRun.hasFinished`). It is omitted for a runner that
@@ -73,7 +74,7 @@ export function createTests(
       start() {
         const channel = openChannel(context, { ...config.pluginOptions, selected: test });
         return {
-          invocation: { words: config.buildCommand(test), env: channel.env },
+          invocation: { words: config.buildCommand(test), env: { ...config.env, ...channel.env } },
           ...(hasFinished && { hasFinished: () => hasFinished(channel.events()) }),
           read(exit) {
             const events = channel.events();

@@ -20,9 +20,11 @@ import { toRelativePath } from './paths.js';
  * - `--watch` never exits.
  * - Coverage flags would make a single test fail any coverage threshold.
  * - `--test-rerun-failures` saves state that would make later runs skip tests.
+ * - `--test-update-snapshots` would store the results of a fault.
  */
 const removedFlagPattern =
-  /^--(watch|experimental-test-coverage|test-coverage-|test-rerun-failures)/;
+  /^--(watch|experimental-test-coverage|test-coverage-|test-rerun-failures|test-update-snapshots)/;
+const reporterOption = /(^|\s)--test-reporter(-destination)?[=\s]+("[^"]*"|\S)+/g;
 
 export const nodeTest: Runner = {
   name: 'node --test',
@@ -33,12 +35,25 @@ export const nodeTest: Runner = {
     if (userFlags.some((flag) => /^--(experimental-)?test-isolation=none$/.test(flag.join('=')))) {
       throw new TestListingError('with --test-isolation=none the test files depend on each other');
     }
+    const nodeOptions = context.env['NODE_OPTIONS'] ?? '';
+    // Reporters and their destinations come in pairs, so remove all of them if one writes a file.
+    const writesReport = /--test-reporter-destination[=\s]+(?!std(out|err)(\s|$))/.test(
+      [nodeOptions, ...userFlags.flat()].join(' '),
+    );
+    const keptOptions = writesReport ? nodeOptions.replace(reporterOption, '') : nodeOptions;
+    const env = keptOptions === nodeOptions ? {} : { NODE_OPTIONS: keptOptions };
     const flags = [
       ['--require', installPlugin(context, 'node-test.cjs')],
-      ...userFlags.filter(([flag = '']) => !removedFlagPattern.test(flag)),
+      ...userFlags.filter(
+        ([flag = '']) =>
+          !removedFlagPattern.test(flag) && !(writesReport && flag.startsWith('--test-reporter')),
+      ),
     ];
 
-    const { events, exit } = await runListing([node, ...flags.flat(), ...operands], context);
+    const { events, exit } = await runListing([node, ...flags.flat(), ...operands], {
+      ...context,
+      exec: (invocation) => context.exec({ ...invocation, env: { ...env, ...invocation.env } }),
+    });
     const runner = events.findLast((event) => event.type === 'runner');
     if (runner === undefined && exit.code === 0) {
       throw new TestListingError('node --test found no test files');
@@ -58,6 +73,7 @@ export const nodeTest: Runner = {
         // with `?`. If that matches other files too, the plug-in skips their tests.
         return [node, ...runFlags, runner.major < 21 ? path : path.replace(/[*[\]{}()]/g, '?')];
       },
+      env,
       // Do not delay the test's cleanup if the file has a timeout, because the delay would count against it.
       pluginOptions: { isHoldDisabled: hasFileTimeout },
       amendEvents: hasFileTimeout ? addFileTimeout : undefined,

@@ -14,10 +14,21 @@ import {
 const programPattern = /^vitest$/;
 /**
  * Flags that override the user's flags and configuration. `--run` turns off watch mode. Coverage is off, because a
- * single test would fail any coverage threshold.
+ * single test would fail any coverage threshold. The cache of results is off, because it decides the order of the user's next run.
  */
-const forcedFlags = ['--run', '--coverage.enabled=false'];
-const overriddenFlags = ['--watch', '-w', '--run', '--ui', '--coverage', '--coverage.enabled'];
+const forcedFlags = ['--run', '--coverage.enabled=false', '--no-cache'];
+const overriddenFlags = [
+  '--watch',
+  '-w',
+  '--run',
+  '--ui',
+  '--coverage',
+  '--coverage.enabled',
+  '--cache',
+  '--no-cache',
+];
+/** The reporters that write no files. */
+const terminalReporter = /^(default|basic|verbose|dot|tree|tap|tap-flat|minimal|agent)$/;
 
 export const vitest: Runner = {
   name: 'vitest',
@@ -31,10 +42,10 @@ export const vitest: Runner = {
     installPlugin(context, 'vitest-runner.mjs');
     const reporter = installPlugin(context, 'vitest-reporter.mjs');
     const hasWatchCommand = /^(watch|dev)$/.test(userArgs[0] ?? '');
-    const args = addFlags(removeFlags(userArgs.slice(hasWatchCommand ? 1 : 0), overriddenFlags), [
-      ...forcedFlags,
-      `--reporter=${reporter}`,
+    const keptArgs = removeFlags(userArgs.slice(hasWatchCommand ? 1 : 0), overriddenFlags, [
+      '--reporter',
     ]);
+    const args = addFlags(keptArgs, [...forcedFlags, `--reporter=${reporter}`]);
 
     const listingArgs = addFlags(args, ['--reporter=default']);
     const { events, exit } = await runListing([...program, ...listingArgs], context);
@@ -46,13 +57,16 @@ export const vitest: Runner = {
     const tests = sortByFile(findListedTests(events));
     if (tests.length === 0 && exit.code !== 0) throw createListingError('vitest', exit);
 
-    // Pass the reporters from the user's configuration as flags. The plug-in's `--reporter` flag would otherwise
-    // replace them.
-    const hasReporterFlag = userArgs.some((arg) => /^--reporter(=|$)/.test(arg));
-    const reporters = hasReporterFlag ? [] : (runner?.reporters ?? []);
+    // Pass the user's reporters as flags. The plug-in's `--reporter` flag would otherwise replace those of the
+    // configuration.
+    const flagged = userArgs
+      .flatMap((arg) => arg.split('='))
+      .filter((_, i, words) => words[i - 1] === '--reporter');
+    const chosen = flagged.length > 0 ? flagged : (runner?.reporters ?? []);
+    const reporters = chosen.filter((name) => terminalReporter.test(name));
     const runArgs = addFlags(
       removeFlags(args, [], ['--shard']),
-      reporters.map((name) => `--reporter=${name}`),
+      (reporters.length > 0 ? reporters : ['default']).map((name) => `--reporter=${name}`),
     );
     return createTests(tests, context, { buildCommand: () => [...program, ...runArgs] });
   },

@@ -1,0 +1,24 @@
+// Neutralizes the variables through which tests write coverage data and snapshots into the user's project. The runs
+// of a search have faults, or execute only one test, so their output must not replace the user's.
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Environment } from '../context/no-proxy.js';
+
+const coverageDirVariables = ['GOCOVERDIR', 'NODE_V8_COVERAGE'];
+const snapshotVariables = ['UPDATE_SNAPSHOT', 'UPDATE_SNAPSHOTS', 'UPDATE_SNAPS', 'UPDATE_EXPECT'];
+
+/** Redirects coverage data to `dir`, and discards what earlier runs have written there. */
+export function withoutOutputs(environment: Environment, dir: string): Environment {
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir, { recursive: true });
+  const activeDirVariables = coverageDirVariables.filter((name) => environment[name]);
+  return {
+    ...environment,
+    ...Object.fromEntries(activeDirVariables.map((name) => [name, dir])),
+    ...Object.fromEntries(snapshotVariables.map((name) => [name, undefined])),
+    // coverage.py and LLVM write into the working directory by default.
+    COVERAGE_FILE: join(dir, '.coverage'),
+    LLVM_PROFILE_FILE: join(dir, '%p.profraw'),
+    INSTA_UPDATE: 'no',
+  };
+}

@@ -1,0 +1,31 @@
+// Tests that a command that runs as a whole leaves the user's reports and snapshots alone.
+import { readdirSync, readFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { runInProcess, createTempHome } from '../run-cli.js';
+
+const home = createTempHome(afterAll);
+
+it('restores the report of a whole command, and redirects its coverage data', async () => {
+  const cwd = mkdtempSync(join(home, 'project-'));
+  mkdirSync(join(cwd, 'coverage'));
+  writeFileSync(join(cwd, 'junit.xml'), 'old');
+  const script =
+    'echo new >"$2"; touch "$GOCOVERDIR/data"; curl -sSf -XPUT "$CORRAL_URL/v2/keys/a"';
+  const options = ['--central', '1', '--only', 'PUT /v2/keys/a#1=refused'];
+  const args = ['try', ...options, '--', 'sh', '-c', script, 'sh', '--junitxml', 'junit.xml'];
+
+  const { code } = await runInProcess(args, { home, cwd, environment: { GOCOVERDIR: 'coverage' } });
+
+  expect(code).toBe(9);
+  expect(readFileSync(join(cwd, 'junit.xml'), 'utf8')).toBe('old');
+  expect(readdirSync(join(cwd, 'coverage'))).toEqual([]);
+});
+
+it('refuses to update snapshots under the faults of corral run', async () => {
+  const args = ['run', '--fault', 'kill leader', '--', 'sh', '-c', 'jest -u'];
+
+  const { code, stderr } = await runInProcess(args, { home });
+
+  expect([code, stderr]).toEqual([2, expect.stringContaining('would overwrite your snapshots')]);
+});

@@ -1,0 +1,66 @@
+// Finds the files that a command writes, from its text alone. This serves commands that run as a whole, whose
+// arguments Corral cannot change.
+import { resolve } from 'node:path';
+import { parseManagerCall } from '../runners/javascript/package-managers.js';
+import type { RunnerContext } from '../runners/runner.js';
+
+export type Command = Pick<RunnerContext, 'cwd' | 'env'> & { readonly words: readonly string[] };
+
+type Word = { readonly text: string; readonly cwd: string };
+
+const flagVariables = ['GOFLAGS', 'PYTEST_ADDOPTS', 'NODE_OPTIONS'];
+const reportFlag = new RegExp(
+  `^--?(?:test\\.|ginkgo\\.)?(?:${[
+    '(?:cover|cpu|mem|block|mutex)profile|(?:json|junit|teamcity)-report|junitfile|jsonfile',
+    'junit-?xml|html|report-log|outputFile(?:\\.\\w+)?|test-reporter-destination|logfile',
+  ].join('|')})(?:=(.*))?$`,
+  's',
+);
+const snapshotFlag = /^--(test-update-snapshots|snapshot-update)$/;
+/** These flags only update snapshots if they follow the name of jest or vitest. */
+const shortSnapshotFlag = /^(-u|--update|--update-?[sS]napshot)(=true|=all)?$/;
+
+/** Returns the paths of the reports and profiles that the command's flags name. */
+export function findReportFiles(command: Command): readonly string[] {
+  const words = listWords(command);
+  return words.flatMap(({ text, cwd }, i) => {
+    const match = reportFlag.exec(text);
+    const path = match?.[1] ?? words[i + 1]?.text ?? '';
+    return match === null || /^(-|$)/.test(path) ? [] : resolve(cwd, path);
+  });
+}
+
+/** Returns the flag with which the command would overwrite its snapshots, if it has one. */
+export function findSnapshotFlag(command: Command): string | undefined {
+  let followsRunner = false;
+  for (const { text } of listWords(command)) {
+    if (snapshotFlag.test(text) || (followsRunner && shortSnapshotFlag.test(text))) return text;
+    if (/(^|\/)(jest|vitest)(\.[cm]?js)?$/.test(text)) followsRunner = true;
+    else if (/^[;&|]/.test(text)) followsRunner = false;
+  }
+  return undefined;
+}
+
+function listWords({ words, cwd, env }: Command): readonly Word[] {
+  const fromVariables = flagVariables.flatMap((name) => splitText(env[name] ?? ''));
+  return expand([...fromVariables, ...words], cwd, []);
+}
+
+/** Inserts the words of `sh -c` scripts and of package scripts. `scriptStack` ends a recursion among the latter. */
+function expand(words: readonly string[], cwd: string, scriptStack: readonly string[]): Word[] {
+  return words.flatMap((text, i) => {
+    if (/^-[a-z]*c$/.test(words[i - 1] ?? '')) return expand(splitText(text), cwd, scriptStack);
+    const call = parseManagerCall(words.slice(i), cwd);
+    if (call?.kind !== 'script') return [{ text, cwd }];
+    const { root, scripts } = call.package;
+    const key = `${root} ${call.name}`;
+    if (scriptStack.includes(key)) return [];
+    return expand(splitText(scripts[call.name] ?? ''), root, [...scriptStack, key]);
+  });
+}
+
+/** Splits text roughly as a shell would. It accepts any text, and expands nothing. */
+function splitText(text: string): readonly string[] {
+  const words = text.match(/[;&|]+|(?:'[^']*'|"[^"]*"|[^\s;&|()<>])+/g) ?? [];
+  return words.map((word) => word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+}

@@ -1,0 +1,48 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { guardOutputs, rejectSnapshotUpdate } from '../../src/execution/output-guard.js';
+import { createRunnerContext } from '../runners/runner-context.js';
+
+const scripts = {
+  test: 'npm run unit --',
+  unit: 'jest',
+  loop: 'npm run loop',
+  report: 'jest --outputFile "old report" | tee log',
+};
+const files = { 'package.json': JSON.stringify({ scripts }), 'old report': 'old' };
+
+it.each([
+  [['go', 'test', '-coverprofile', 'old report', '-cpuprofile=new'], {}],
+  [['sh', '-c', `pytest --junitxml='old report';ls`], { GOFLAGS: '-coverprofile=new' }],
+  [['npm', 'run', 'report', '--', '--outputFile=new'], {}],
+])('restores the reports of %j with the variables %j', (words, variables) => {
+  const { cwd, scratch } = createRunnerContext(files);
+  const restore = guardOutputs([{ words, cwd, env: variables }], scratch);
+  for (const name of ['old report', 'new']) writeFileSync(join(cwd, name), 'faulted');
+
+  restore();
+
+  expect(readFileSync(join(cwd, 'old report'), 'utf8')).toBe('old');
+  expect(existsSync(join(cwd, 'new'))).toBe(false);
+});
+
+it.each([
+  [['npm', 'test', '--', '-u'], '-u'],
+  [['sh', '-c', 'cd web && npx vitest --update'], '--update'],
+  [['pytest', '--snapshot-update'], '--snapshot-update'],
+])('rejects %j, which updates snapshots', (words, flag) => {
+  const { cwd } = createRunnerContext(files);
+
+  expect(() => rejectSnapshotUpdate({ words, cwd, env: {} })).toThrow(`with ${flag}, a run`);
+});
+
+it.each([
+  [['sh', '-c', 'jest; sort -u log']],
+  [['python', '-u', 'a.py']],
+  [['npm', 'run', 'loop']],
+])('accepts %j', (words) => {
+  const { cwd } = createRunnerContext(files);
+
+  expect(() => rejectSnapshotUpdate({ words, cwd, env: {} })).not.toThrow();
+});
