@@ -92,6 +92,25 @@ describe('at the end of a run', () => {
   });
 });
 
+it("keeps the daemon of an npm script's setup step until the search ends", async () => {
+  const home = createTempHome(onTestFinished);
+  const scripts = { pretest: `${detach()} >pid`, test: 'node --test a.test.cjs' };
+  writeFileSync(join(home, 'package.json'), JSON.stringify({ scripts }));
+  writeFileSync(
+    join(home, 'a.test.cjs'),
+    `require('node:test')('puts', async () => {
+      require('node:fs').readlinkSync('/proc/' + Number(require('node:fs').readFileSync('pid')) + '/cwd');
+      await fetch(process.env.CORRAL_URL + '/v3/kv/put', { method: 'POST', body: '{"key":"YQ=="}' }).catch(() => {});
+    });`,
+  );
+  const options = ['--central', '1', '--test', 'a.test.cjs > puts', '--only', 'Put a#1=refused'];
+
+  const { stderr } = await runInProcess(['try', ...options, '--', 'npm', 'test'], { home });
+
+  expect(stderr).toContain('passed 3 baseline runs');
+  expect(parsePids(readFileSync(join(home, 'pid'), 'utf8')).map(isAlive)).toEqual([false]);
+});
+
 describe('after SIGKILL', () => {
   async function startCorral(subcommand: string) {
     const home = createTempHome(onTestFinished);
@@ -106,7 +125,10 @@ describe('after SIGKILL', () => {
     });
     onTestFinished(() => void corral.kill('SIGKILL'));
     await expect.poll(() => readFileSync(file, 'utf8'), waitOptions).toMatch(/\n.*\n/);
-    const kill = () => Promise.all([once(corral, 'exit'), corral.kill('SIGKILL')]);
+    const kill = async (): Promise<void> => {
+      corral.kill('SIGKILL');
+      await once(corral, 'exit');
+    };
     const collectGarbage = () => runInProcess(['gc'], { home, environment: { TMPDIR: tempDir } });
     return {
       home,
