@@ -50,6 +50,13 @@ export function formatBootFlags(flags: BootFlags): readonly string[] {
     ...presentNames.map((name) => `--${name} ${flags[name]}`),
     ...(flags.from === undefined ? [] : [`--from ${shellQuote(flags.from)}`]),
     ...(flags.set ?? []).map((value) => `--set ${shellQuote(value)}`),
+    ...formatClientFlags(flags),
+  ];
+}
+
+/** Formats the flags that determine how the tests connect. */
+export function formatClientFlags(flags: BootFlags): readonly string[] {
+  return [
     ...(flags.port ?? []).map((value) => `--port ${value}`),
     ...(flags.env ?? []).map((value) => `--env ${shellQuote(value)}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>

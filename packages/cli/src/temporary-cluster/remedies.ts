@@ -1,7 +1,7 @@
 // Adapts an error's remedies to the `corral run` or `corral try` command line that caused it. The
 // cluster package writes its remedies for `corral up`, and the search does not know the flags.
 import { ClusterError, shellQuote, uncheckedRemedy } from '@corral/kit';
-import { formatBootFlags } from './boot.js';
+import { formatBootFlags, formatClientFlags } from './boot.js';
 import type { BootFlags } from './boot.js';
 
 export type CommandLine = {
@@ -48,9 +48,8 @@ function adaptRemedy(
   const [, variables, upOptions = '', comment] = upPattern.exec(remedy) ?? [];
   // Only `corral up` can keep a cluster that failed to boot, so that its logs can be read.
   if (variables !== undefined && !upOptions.includes('--keep-on-failure')) {
-    const { central, workers, store, failover, runtime, from, set, ...clientFlags } = flags;
     const options = [
-      ...formatBootFlags(clientFlags),
+      ...formatClientFlags(flags),
       ...(flags.list === undefined ? [] : [`--list ${shellQuote(flags.list)}`]),
       ...(flags.fault ?? []).map((fault) => `--fault ${shellQuote(fault)}`),
     ];

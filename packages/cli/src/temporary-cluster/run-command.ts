@@ -17,6 +17,18 @@ import { RecordedOutput } from './recorded-output.js';
 
 export type CommandResult = Pick<TestRun, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
+type CommandOptions = {
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** If set, stdout goes to this file instead of `output`. */
+  readonly stdoutFile?: string | undefined;
+  readonly inspector?: Inspector | undefined;
+  /** If set, processes that have detached from the command stay alive, and the callback must end them later. */
+  readonly keepDetached?: ((processes: RunProcesses) => void) | undefined;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+};
+
 /** The failed tests are named near the end of the output, but an operator may log many lines after that. */
 const outputLinesMax = 2_000;
 /** The exit code to report for a command that timed out but then exited with 0 on SIGTERM. */
@@ -29,17 +41,7 @@ const sizeCheckIntervalMs = 100;
  */
 export async function runCommandUnderTest(
   command: readonly string[],
-  options: {
-    readonly cwd: string;
-    readonly env: Readonly<Record<string, string | undefined>>;
-    /** If set, stdout goes to this file instead of `output`. */
-    readonly stdoutFile?: string | undefined;
-    readonly inspector?: Inspector | undefined;
-    /** If set, processes that have detached from the command stay alive, and the callback must end them later. */
-    readonly keepDetached?: ((processes: RunProcesses) => void) | undefined;
-    readonly timeoutMs: number;
-    readonly signal: AbortSignal;
-  },
+  options: CommandOptions,
 ): Promise<CommandResult> {
   const { cwd, env, stdoutFile, inspector, keepDetached, timeoutMs, signal } = options;
   const recorded = new RecordedOutput(
