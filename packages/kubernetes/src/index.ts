@@ -3,6 +3,7 @@
 // Testing operators
 export { findBinaries } from './control-plane/binaries.js';
 export type { KubernetesBinaries } from './control-plane/binaries.js';
+export { mayDownloadAssets } from './control-plane/project-assets.js';
 export { Testbed } from './testbed.js';
 // The control plane on its own
 export { ControlPlane } from './control-plane/control-plane.js';

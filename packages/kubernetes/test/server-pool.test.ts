@@ -17,7 +17,7 @@ async function acquireThreeTimes(failures: readonly boolean[]): Promise<boolean[
   );
   const options = { folder: 'unused', store: { delete: () => Promise.resolve() } };
   const pool = new ServerPool(options as unknown as ConstructorParameters<typeof ServerPool>[0]);
-  const spec = { key: 'a', flags: [], variables: {} };
+  const spec = { key: 'a', binary: '', flags: [], variables: {} };
   const servers = [];
   for (let i = 0; i < 3; i += 1) {
     servers.push(await pool.acquire(spec, '.', new AbortController().signal));

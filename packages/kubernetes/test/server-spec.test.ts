@@ -26,7 +26,10 @@ function getSpecKey(
     `--client-ca-file=${cwd}/key`,
     ...extraArgs,
   ];
-  return toServerSpec({ secret: '', program: 'kube-apiserver', words: args, cwd, variables })?.key;
+  return toServerSpec(
+    { secret: '', program: 'kube-apiserver', words: args, cwd, variables },
+    'kube-apiserver',
+  )?.key;
 }
 
 it('the spec key ignores ports, directories, key files, and the order and syntax of flags', () => {

@@ -19,12 +19,23 @@ const readyTimeoutMs = 90_000;
 const nodeNames = ['node-1', 'node-2', 'node-3'];
 const logLinesMax = 8;
 
+/**
+ * Without these flags, the server looks for a non-loopback address, which the host may not have. It accepts a loopback
+ * address only if it publishes no endpoints for the `kubernetes` service.
+ */
+export const loopbackAdvertiseFlags = {
+  'advertise-address': '127.0.0.1',
+  'endpoint-reconciler-type': 'none',
+};
+
 export type ControlPlaneOptions = {
   readonly programs: KubernetesBinaries;
   readonly etcdServers: readonly string[];
   /** The directory for certificates and logs. It is created if necessary. */
   readonly folder: string;
   readonly flags?: Flags;
+  /** Default: new secrets in `folder`. */
+  readonly secrets?: Secrets;
   readonly signal?: AbortSignal;
 };
 
@@ -43,7 +54,7 @@ export class ControlPlane implements AsyncDisposable {
   private constructor(options: ControlPlaneOptions, port: number) {
     this.#options = options;
     this.port = port;
-    this.secrets = new Secrets(options.folder);
+    this.secrets = options.secrets ?? new Secrets(options.folder);
     const [token, ca] = [this.secrets.tokenOf('admin'), this.secrets.ca];
     this.api = new KubernetesApi({ url: `https://127.0.0.1:${port}`, token, ca });
   }
@@ -121,9 +132,7 @@ export class ControlPlane implements AsyncDisposable {
       ...this.secrets.servingFlags,
       'etcd-servers': etcdServers.join(),
       'secure-port': String(this.port),
-      // Without this flag, the server looks for a non-loopback address, which the host may not have.
-      'advertise-address': '127.0.0.1',
-      'endpoint-reconciler-type': 'none',
+      ...loopbackAdvertiseFlags,
       'token-auth-file': this.secrets.writeTokens(),
       'authorization-mode': 'RBAC',
       'allow-privileged': 'true',

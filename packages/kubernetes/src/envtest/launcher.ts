@@ -8,10 +8,10 @@ import type { KubernetesFaultProxy } from '@corral/witness/kubernetes';
 import type { ChangeLog } from '../changes/change-log.js';
 import { jsonStorageFlags } from '../changes/stored-objects.js';
 import { formatFlags } from '../control-plane/control-plane.js';
-import type { KubernetesBinaries } from '../control-plane/binaries.js';
 import type { Secrets } from '../control-plane/secrets.js';
 import type { PooledServer } from '../pool/pooled-server.js';
 import type { ServerPool } from '../pool/server-pool.js';
+import { addAdvertiseAddress } from './advertise-address.js';
 import { readFlagFile } from './flag-files.js';
 import { getFlagValue, removeFlags } from './flags.js';
 import type { ShimResponse, ShimRequest } from './messages.js';
@@ -25,7 +25,8 @@ export type ShimFiles = {
 };
 
 export type LauncherOptions = {
-  readonly programs: KubernetesBinaries;
+  /** Returns the path of the real kube-apiserver. Throws if there is none. */
+  readonly findApiServer: (request: ShimRequest) => string;
   readonly files: ShimFiles;
   readonly etcdServers: readonly string[];
   readonly secrets: Secrets;
@@ -74,14 +75,14 @@ export class EnvtestLauncher {
 
   async handleRequest(request: ShimRequest, exited: AbortSignal): Promise<ShimResponse> {
     const { program, words: args } = request;
-    const { files, programs: binaries } = this.#options;
-    const command = program === 'etcd' ? [process.execPath, files.etcd] : [binaries.apiServer];
+    const { files, findApiServer } = this.#options;
+    const command = program === 'etcd' ? [process.execPath, files.etcd] : [findApiServer(request)];
     if (args.some((arg) => /^(-h|--help|--version)(=|$)/.test(arg))) {
       return { words: [...command, ...args] };
     }
     return program === 'etcd'
       ? this.#startEtcd(command, args, exited)
-      : this.#startServer(request, exited);
+      : this.#startServer({ ...request, words: addAdvertiseAddress(args) }, exited);
   }
 
   async #startEtcd(
@@ -119,7 +120,7 @@ export class EnvtestLauncher {
   }
 
   async #startServer(request: ShimRequest, exited: AbortSignal): Promise<ShimResponse> {
-    const { pool, log, etcdServers } = this.#options;
+    const { pool, log, etcdServers, findApiServer } = this.#options;
     const run = this.#run;
     const [url = ''] = getFlagValue(request.words, 'etcd-servers')?.split(',') ?? [];
     const etcd = [...this.#etcds].findLast(({ urls }) => urls.includes(url));
@@ -127,7 +128,8 @@ export class EnvtestLauncher {
       log.invalidate();
     if (etcd === undefined) return this.#startNewServer(request, exited, {});
     etcd.shimExits.push(exited);
-    const spec = run?.reusesServers === true ? toServerSpec(request) : undefined;
+    const spec =
+      run?.reusesServers === true ? toServerSpec(request, findApiServer(request)) : undefined;
     etcd.pooled ??= spec ? pool.acquire(spec, request.cwd, exited) : Promise.resolve(undefined);
     const pooled = await etcd.pooled;
     // The shim exited without getting a server, so let the next API server on this etcd try the
@@ -158,7 +160,7 @@ export class EnvtestLauncher {
     exited: AbortSignal,
     storageFlags: Readonly<Record<string, string>>,
   ): Promise<ShimResponse> {
-    const { secrets, programs: binaries } = this.#options;
+    const { secrets, findApiServer } = this.#options;
     const port = await findFreePort();
     const testProxyCa = readFlagText(request, clientCaFlag);
     await this.#openProxyPort(request, exited, port);
@@ -176,7 +178,11 @@ export class EnvtestLauncher {
     // Corral's flags replace envtest's, except for the `*-headers` flags, whose values accumulate.
     const replaced = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
     return {
-      words: [binaries.apiServer, ...removeFlags(request.words, replaced), ...formatFlags(flags)],
+      words: [
+        findApiServer(request),
+        ...removeFlags(request.words, replaced),
+        ...formatFlags(flags),
+      ],
     };
   }
 

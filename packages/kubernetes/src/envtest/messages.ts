@@ -6,6 +6,8 @@ export type ShimRequest = {
   /** The command-line arguments. */
   readonly words: readonly string[];
   readonly cwd: string;
+  /** The shim's KUBEBUILDER_ASSETS, which a Makefile may have changed. */
+  readonly assets?: string | undefined;
   /** The shim's environment variables that configure Kubernetes. */
   readonly variables: Readonly<Record<string, string | undefined>>;
 };

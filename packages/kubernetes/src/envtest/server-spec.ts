@@ -24,7 +24,10 @@ const inputFileFlagPattern =
   /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
 /** Returns undefined if the request cannot use a pooled server. */
-export function toServerSpec({ words: args, cwd, variables }: ShimRequest): ServerSpec | undefined {
+export function toServerSpec(
+  { words: args, cwd, variables }: ShimRequest,
+  binary: string,
+): ServerSpec | undefined {
   const allFlags = parseFlags(args);
   if (allFlags === undefined || allFlags.some(rulesOutReuse)) return undefined;
   const certDir = resolve(cwd, getFlagValue(args, 'cert-dir') ?? '/var/run/kubernetes');
@@ -49,7 +52,8 @@ export function toServerSpec({ words: args, cwd, variables }: ShimRequest): Serv
       isPerRun(flag) ? [flag.name] : [flag.name, flag.content?.toString('base64') ?? flag.value],
     );
     return {
-      key: JSON.stringify([comparableFlags, Object.entries(variables).sort()]),
+      key: JSON.stringify([binary, comparableFlags, Object.entries(variables).sort()]),
+      binary,
       flags,
       variables,
     };

@@ -40,6 +40,7 @@ const request: ShimRequest = {
   program,
   words: args,
   cwd: process.cwd(),
+  assets: process.env['KUBEBUILDER_ASSETS'],
   variables: Object.fromEntries(variables),
 };
 corral.write(`${JSON.stringify(request)}\n`);

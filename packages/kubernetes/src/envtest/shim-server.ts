@@ -10,12 +10,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { errorMessage, shellQuote } from '@corral/kit';
-import type { KubernetesBinaries } from '../control-plane/binaries.js';
 import type { ShimResponse, ShimRequest } from './messages.js';
 import type { ShimFiles } from './launcher.js';
 
 export type ShimOptions = {
-  readonly programs: KubernetesBinaries;
   readonly files: ShimFiles;
   /** Decides what a shim should do. `signal` aborts when the shim exits. */
   readonly handleRequest: (request: ShimRequest, signal: AbortSignal) => Promise<ShimResponse>;
@@ -56,14 +54,23 @@ export class ShimServer {
     };
   }
 
-  /** envtest reads the `--help` output of both programs before every start. */
-  async cacheHelp(): Promise<void> {
-    const cache = async (file: string): Promise<void> => {
+  /** envtest reads the `--help` output of both programs before every start. `apiServer` is the real binary. */
+  async cacheHelp(apiServer: string): Promise<void> {
+    const { dir } = this.#options;
+    const cache = async (name: string, file: string): Promise<void> => {
       const { stdout, stderr } = await promisify(execFile)(file, ['--help']);
-      writeFileSync(`${file}.help`, stdout + stderr);
+      writeFileSync(join(dir, `${name}.help`), stdout + stderr);
     };
     // Ignore errors: the program will fail again for envtest, which reports it.
-    await Promise.allSettled(shimNames.map((name) => cache(join(this.#options.dir, name))));
+    await Promise.allSettled([
+      cache('kube-apiserver', apiServer),
+      cache('etcd', join(dir, 'etcd')),
+    ]);
+  }
+
+  /** envtest expects kubectl next to the other binaries. */
+  linkKubectl(path: string): void {
+    symlinkSync(path, join(this.#options.dir, 'kubectl'));
   }
 
   stopAll(): void {
@@ -76,7 +83,7 @@ export class ShimServer {
   }
 
   #writeShims(): void {
-    const { dir, files, programs: binaries } = this.#options;
+    const { dir, files } = this.#options;
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     const { port } = this.#server.address() as AddressInfo;
     for (const name of shimNames) {
@@ -89,7 +96,6 @@ export class ShimServer {
       ];
       writeFileSync(join(dir, name), script.join('\n'), { mode: 0o700 });
     }
-    if (binaries.kubectl !== undefined) symlinkSync(binaries.kubectl, join(dir, 'kubectl'));
   }
 
   async #serve(socket: Socket): Promise<void> {

@@ -18,7 +18,6 @@ import { KubernetesApi } from '../control-plane/api.js';
 import { Baseline } from '../control-plane/baseline.js';
 import { formatFlags } from '../control-plane/control-plane.js';
 import { spawnGuarded } from '../control-plane/spawn-guarded.js';
-import type { KubernetesBinaries } from '../control-plane/binaries.js';
 import type { Secrets } from '../control-plane/secrets.js';
 import { AuditLog } from './audit-log.js';
 import { waitForAdmission, waitForCaches } from './caches.js';
@@ -28,6 +27,8 @@ import { findInitialCrdWrites, findInstalledCrds } from './installed-crds.js';
 export type ServerSpec = {
   /** Test runs with the same key can share a server. */
   readonly key: string;
+  /** The path of kube-apiserver. */
+  readonly binary: string;
   /** If a flag names an input file, `content` holds that file's data. */
   readonly flags: readonly {
     readonly name: string;
@@ -38,7 +39,6 @@ export type ServerSpec = {
 };
 
 export type PooledServerOptions = {
-  readonly programs: KubernetesBinaries;
   readonly etcdServers: readonly string[];
   readonly secrets: Secrets;
   readonly store: Etcd3Client;
@@ -144,7 +144,7 @@ export class PooledServer {
   }
 
   #spawn(): void {
-    const { programs: binaries, secrets, etcdServers } = this.#options;
+    const { secrets, etcdServers } = this.#options;
     mkdirSync(this.#dir, { mode: 0o700 });
     const suiteArgs = this.#spec.flags.map(({ name, value, content }, i) => {
       if (content === undefined) return value === undefined ? `--${name}` : `--${name}=${value}`;
@@ -165,7 +165,7 @@ export class PooledServer {
     const log = openSync(join(this.#dir, 'kube-apiserver.log'), 'a');
     const variables = Object.entries(this.#spec.variables).map((variable) => variable.join('='));
     this.#process = spawnGuarded(
-      ['env', ...variables, binaries.apiServer, ...suiteArgs, ...corralArgs],
+      ['env', ...variables, this.#spec.binary, ...suiteArgs, ...corralArgs],
       log,
     );
     closeSync(log);

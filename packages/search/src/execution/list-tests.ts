@@ -88,7 +88,8 @@ async function queryRunner(
     );
     // Do not record a failed build if the step may need a server. Such a step may have failed only because it could
     // not reach one.
-    if (run.code !== 0 && !mayWaitForServer && !isOptional) monitor.recordFailedBuild(getOutputLines(run));
+    if (run.code !== 0 && !mayWaitForServer && !isOptional)
+      monitor.recordFailedBuild(getOutputLines(run));
     return toExit(run);
   };
   const list = (): Promise<readonly Test[]> =>

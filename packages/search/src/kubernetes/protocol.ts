@@ -168,7 +168,10 @@ function createNoOperatorError(
     remedies:
       candidate === undefined
         ? [remedy]
-        : [remedy, `--operator ${shellQuote(candidate)}  # selects an operator that does not use watches`],
+        : [
+            remedy,
+            `--operator ${shellQuote(candidate)}  # selects an operator that does not use watches`,
+          ],
   });
 }
 
@@ -177,6 +180,8 @@ function findUnwatchingOperator(requests: readonly KubernetesRequestRecord[]): s
   const programs = new Set(requests.map(({ caller }) => caller.program).filter(Boolean));
   return [...programs].find((program) => {
     const roles = inferRoles(requests, { usesDirect: false, word: program });
-    return requests.some((request) => isOperatorWork(request, roles) && !isEnvtestResource(request));
+    return requests.some(
+      (request) => isOperatorWork(request, roles) && !isEnvtestResource(request),
+    );
   });
 }

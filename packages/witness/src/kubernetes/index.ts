@@ -11,7 +11,11 @@ export { isTestRequest, inferRoles } from './requests/roles.js';
 export type { Roles } from './requests/roles.js';
 export type { ObjectChange } from './requests/object-change.js';
 export type { KubernetesRequestRecord } from './requests/request-record.js';
-export { isBackgroundResource, isEnvtestResource, isFromDirectCall } from './requests/request-record.js';
+export {
+  isBackgroundResource,
+  isEnvtestResource,
+  isFromDirectCall,
+} from './requests/request-record.js';
 export {
   findFaultEnd,
   isInformerRequest,

@@ -7,6 +7,7 @@ import type { KubernetesBinaries } from '@corral/kubernetes';
 import { requestFaultKinds } from '@corral/witness';
 import { bypassHelp } from '@corral/witness/kubernetes';
 import type { Context } from '../../context/context.js';
+import { reportError } from '../../render/error.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import { startTestbed } from './testbed.js';
 
@@ -22,10 +23,12 @@ const testCacheRemedies = [
 
 export async function createKubernetesHarness(
   cluster: Cluster,
-  programs: KubernetesBinaries,
+  programs: KubernetesBinaries | undefined,
   context: Context,
 ): Promise<RunHarness> {
-  const testbed = await startTestbed(cluster, programs, context);
+  const testbed = await startTestbed(cluster, programs, context, {
+    onMissingBinary: (error) => void reportError(error, context, {}),
+  });
   const requests = createRequestFaultClient(testbed.witness);
   const { pageUrl: dashboardUrl } = cluster;
   const failNextServer = await (

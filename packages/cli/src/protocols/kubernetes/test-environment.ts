@@ -25,7 +25,7 @@ export class KubernetesTestEnvironment implements TestEnvironment {
 
   static async open(
     options: TestEnvironmentOptions,
-    programs: KubernetesBinaries,
+    programs: KubernetesBinaries | undefined,
   ): Promise<KubernetesTestEnvironment> {
     const cluster = await options.boot();
     try {
@@ -44,7 +44,10 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     await this.#testbed.witness.begin({ isNoted: false });
     if (this.#isUsed) await this.#testbed.reset();
     this.#isUsed = true;
-    return this.#testbed.record(runOptions, () => this.#runOnce(runOptions));
+    const assets = runOptions.userVariables?.['KUBEBUILDER_ASSETS'];
+    return this.#testbed.record({ ...runOptions, cwd: runOptions.invocation?.cwd, assets }, () =>
+      this.#runOnce(runOptions),
+    );
   }
 
   async #runOnce(runOptions: RunOptions): Promise<TestRun> {
@@ -56,7 +59,13 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     const [member] = await directMemberUrls(this.#cluster);
     const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,
-      variables: { ...variables, CORRAL_DIRECT_ENDPOINTS: member },
+      variables: {
+        ...variables,
+        CORRAL_DIRECT_ENDPOINTS: member,
+        // A Makefile chooses the Kubernetes version with this variable. envtest still starts the shims.
+        KUBEBUILDER_ASSETS:
+          runOptions.userVariables?.['KUBEBUILDER_ASSETS'] ?? variables['KUBEBUILDER_ASSETS'],
+      },
       onStart: () =>
         faultProxy.begin({
           clients,

@@ -42,11 +42,17 @@ export function findPausedRun(
   runs: readonly TestRun[],
   { afterWrites, quietMs, reconcileCall }: Pause,
 ): TestRun | undefined {
-  return runs.find(({ pause }) => pause?.afterWrites === afterWrites && pause.quietMs >= quietMs && pause.reconcileCall === reconcileCall);
+  return runs.find(
+    ({ pause }) =>
+      pause?.afterWrites === afterWrites &&
+      pause.quietMs >= quietMs &&
+      pause.reconcileCall === reconcileCall,
+  );
 }
 
 export function describeNoRecovery(run: TestRun): string {
-  if (hasOnlyDirectCalls(run)) return 'The operator did not recover when Corral called Reconcile again.';
+  if (hasOnlyDirectCalls(run))
+    return 'The operator did not recover when Corral called Reconcile again.';
   const seconds = Math.floor(measureQuietMs(run) / 1000);
   return `The operator did not recover: no object changed for ${seconds} s.`;
 }

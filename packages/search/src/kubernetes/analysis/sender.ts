@@ -42,7 +42,8 @@ export function identifySender(
   // If the user selected the fault with `--only`, treat the request as the operator's, whoever sent it.
   if (isSelected || request === undefined) return { sender: 'operator' };
   // A panic of the reconciler may quote the error, and reaches the test because the test has called it.
-  if (isFromDirectCall(request) && run.result?.failure?.kind === 'crash') return { sender: 'operator' };
+  if (isFromDirectCall(request) && run.result?.failure?.kind === 'crash')
+    return { sender: 'operator' };
   // The proxy has recorded a sender, but it may be wrong, so check who received the error. For example, a test may
   // call operator code that sends the request from another thread. The proxy records that request as the
   // operator's.

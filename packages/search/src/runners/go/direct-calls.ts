@@ -66,7 +66,10 @@ export function wrapCalls(source: string): string {
   ]);
   return insertions
     .toSorted((a, b) => b.offset - a.offset)
-    .reduce((result, { offset, text }) => result.slice(0, offset) + text + result.slice(offset), source);
+    .reduce(
+      (result, { offset, text }) => result.slice(0, offset) + text + result.slice(offset),
+      source,
+    );
 }
 
 /** Returns the start of the expression that ends at `end`, such as `(&R{c})` or `suite.reconcilers[0]`. */

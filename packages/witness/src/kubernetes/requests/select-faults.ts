@@ -6,7 +6,12 @@ import type { KeyVocabulary } from '../../requests/vocabulary.js';
 import { computeDelayMs } from '../../requests/race-delay.js';
 import { isTestRequest } from './roles.js';
 import type { Roles } from './roles.js';
-import { isBackgroundResource, isEnvtestResource, isFromDirectCall, mayBeTest } from './request-record.js';
+import {
+  isBackgroundResource,
+  isEnvtestResource,
+  isFromDirectCall,
+  mayBeTest,
+} from './request-record.js';
 import type { KubernetesRequestRecord } from './request-record.js';
 import { isInformerRequest } from './timeline.js';
 
@@ -195,11 +200,10 @@ function groupFaults(
   readonly remaining: readonly RequestFault[];
 }[] {
   const targets = requests.filter(
-    (request) => appliesTo(request) && (!isFromDirectCall(request) || directCallKinds.includes(kind)),
+    (request) =>
+      appliesTo(request) && (!isFromDirectCall(request) || directCallKinds.includes(kind)),
   );
-  const classes = groupBy(targets, (request) =>
-    groupsByType ? request.sort : request.class,
-  );
+  const classes = groupBy(targets, (request) => (groupsByType ? request.sort : request.class));
   return classes.map((members) => {
     const faults = members.map(({ name, count }): RequestFault => ({ name, count, kind }));
     if (groupsByType) return { boundaries: faults.slice(-1), remaining: [] };
