@@ -51,6 +51,8 @@ export async function runTry(
   const log = (text: string): void => {
     if (!isQuiet) printErr(context, text);
   };
+  if (jobs < Math.min(tryOptions.jobs, jobsMax))
+    log('running one job at a time, so that only one run can reach your own server (see --jobs)\n');
   try {
     const { signal } = context;
     const suite = {
