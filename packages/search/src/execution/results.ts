@@ -40,6 +40,7 @@ function measureCoverage(result: PoolResult, circumstances: Circumstances): Cove
   );
   return {
     ...circumstances,
+    ...(result.state.settings.only.length > 0 && { hasSelectedFaults: true }),
     tests: tests.length,
     faulted: tests.filter(isFaulted).length,
     idle: untouched.filter((state) => !withRedundant.has(state)).length,

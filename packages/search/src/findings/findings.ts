@@ -46,6 +46,8 @@ export type Coverage = {
   readonly runner: string | undefined;
   /** Whether the counts describe only one shard. */
   readonly isShard: boolean;
+  /** Whether `--only` selected the faults. It cannot be combined with `--shard`. */
+  readonly hasSelectedFaults?: boolean;
   readonly tests: number;
   /** The number of tests that a fault was injected into. */
   readonly faulted: number;

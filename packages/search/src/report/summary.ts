@@ -137,6 +137,7 @@ function describeTime({ untried, similar }: Findings, coverage: Coverage): strin
     return `${estimate}, including the similar requests. --time sets the limit.`;
   }
   const caveat = similar.length > 0 ? ', not counting similar requests' : '';
+  if (coverage.hasSelectedFaults === true) return `${estimate}${caveat}. Raise --time.`;
   return `${estimate}${caveat}. Raise --time, or split the search across machines with --shard.`;
 }
 
