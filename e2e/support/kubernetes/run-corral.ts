@@ -18,9 +18,12 @@ export function createTempDir(): string {
 export async function runCorral(
   dir: string,
   args: readonly string[],
+  /** A command that starts `corral`, such as `unshare`. */
+  prefix: readonly string[] = [],
 ): Promise<{ readonly code: unknown; readonly stdout: string; readonly stderr: string }> {
   const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
-  const child = spawn(join(repoRoot, 'packages/cli/bin/corral'), args, { cwd: dir, env });
+  const [program = '', ...rest] = [...prefix, join(repoRoot, 'packages/cli/bin/corral'), ...args];
+  const child = spawn(program, rest, { cwd: dir, env });
   const [stdout, stderr] = await Promise.all([
     text(child.stdout),
     text(child.stderr),

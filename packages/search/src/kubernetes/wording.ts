@@ -2,11 +2,15 @@
 import type { RequestFaultKind } from '@corral/witness';
 import type { FaultWording, ProtocolWording } from '../runs/protocol-wording.js';
 import type { TestRun } from '../runs/test-run.js';
+import { findFaultedCall } from './analysis/timeline.js';
 
 const requeue =
   'Return the error so that the object is requeued, and make reconciliation idempotent.';
 const resumeUnfinishedWork =
   'Make each reconciliation read the current state and complete any work that an earlier one left unfinished.';
+
+const directCallNote =
+  'The test calls Reconcile directly. Corral calls it again when a manager would, so a regression test must do that too.';
 
 const faultWordings: Readonly<Record<RequestFaultKind<'kubernetes'>, FaultWording>> = {
   'answer-lost': {
@@ -99,7 +103,10 @@ export const kubernetesWording: ProtocolWording = {
     const [, verb = ''] = /^(\w+) (?!\w+ of )/.exec(request?.name ?? '') ?? [];
     return { ...wording, advice: adviceByVerb[verb] ?? wording.advice };
   },
-  explainTrace,
+  explainTrace: (run) => [
+    ...explainTrace(run),
+    ...(findFaultedCall(run) === undefined ? [] : [directCallNote]),
+  ],
   toNamePattern: (name) => name,
   listFaultEvents: () => [],
   // Successful reads are routine, because each reconciliation repeats them.

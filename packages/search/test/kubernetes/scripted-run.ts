@@ -33,6 +33,8 @@ export class ScriptedRun {
    */
   isInspected = true;
   hasOperatorProcess = false;
+  /** While set, requests belong to the test's direct call of `Reconcile` with this number. */
+  reconcileCall: number | undefined;
   /** The timestamp that every line in `output` gets. */
   outputAt = 0;
   now = 0;
@@ -169,6 +171,7 @@ export class ScriptedRun {
       isConditional: false,
       ...(this.isInspected && { sender, phase: this.#phase, isSpared: sender === 'test' }),
       ...(verb !== 'watch' && { endedAt: at }),
+      ...(this.reconcileCall && { reconcileCall: this.reconcileCall }),
       ...overrides,
     };
     if (this.options.spares?.(request) === true) Object.assign(request, { isSpared: true });

@@ -9,7 +9,7 @@ import { findFaultedCall } from '../analysis/timeline.js';
 
 const category = 'to-review';
 
-/** Lets `rule` report a finding only once the extra calls are ruled out as the cause. */
+/** Keeps the diagnosis of `rule` provisional until the extra calls are ruled out as the cause. */
 export function guardAgainstExtraCall(rule: Rule): Rule {
   return {
     name: rule.name,

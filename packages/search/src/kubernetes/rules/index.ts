@@ -39,7 +39,7 @@ const harmRules: readonly Rule[] = [
   changedAfterFailure,
   ineffectivePause,
   failsWithPauseAlone,
-  unchangedState,
+  guardAgainstExtraCall(unchangedState),
   provokedError,
   guardAgainstExtraCall(wrongResult),
   // These rules apply if the first run with the fault passed.

@@ -6,7 +6,7 @@ import type { OutputLine, TestRun } from '../../runs/test-run.js';
 import { describeCrash } from '../analysis/crash.js';
 import { createFailedRunRule } from '../analysis/failed-run.js';
 import { createPassedRunRule, hasPassedAfterFault } from '../analysis/passed-run.js';
-import { findCheckTime, measureQuietMs } from '../analysis/timeline.js';
+import { findCheckTime, findFaultedCall, measureQuietMs } from '../analysis/timeline.js';
 
 const name = 'unexplained';
 const category = 'to-review';
@@ -16,10 +16,13 @@ const transientErrorMs = 500;
 /** Captures the error in a log line from zap, klog, logr or slog. */
 const loggedErrorPattern = /(?:"error"[:=] ?|\berr(?:or)?=)"((?:[^"\\]|\\.)+)"/;
 
-export const unchangedState = createFailedRunRule(name, ({ differences, next }) => {
+export const unchangedState = createFailedRunRule(name, ({ differences, next }, { run }) => {
   if (differences?.length !== 0) return undefined;
-  const message =
-    'The objects ended up in the same state as without the fault, so the test checks something else: an event, a mock or a transient state.';
+  const examples =
+    findFaultedCall(run) === undefined
+      ? 'an event, a mock or a transient state'
+      : 'the result of Reconcile, a mock or the number of calls';
+  const message = `The objects ended up in the same state as without the fault, so the test checks something else: ${examples}.`;
   return { category, message, next };
 });
 
