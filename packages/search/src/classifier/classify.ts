@@ -101,7 +101,7 @@ function countOccurrences(
 }
 
 function checkCause(
-  { category, next }: RuleMatch,
+  { category, next, isProven = false }: RuleMatch,
   run: TestRun,
   counts: RunCounts,
   controls: Tally,
@@ -113,7 +113,7 @@ function checkCause(
   if (next !== undefined) return { verdict: 'unclear', next };
   // The statistics only apply to failed tests. If the test passed, the rule has already requested the repetitions
   // that it needs.
-  if (run.code === 0) return { verdict: 'broken', next };
+  if (run.code === 0 || isProven) return { verdict: 'broken', next };
   const purpose = planConfirmation(counts, controls);
   return {
     verdict: isConfirmed(counts, controls) ? 'broken' : 'unclear',

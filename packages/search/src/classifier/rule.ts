@@ -53,6 +53,8 @@ export type Diagnosis = {
    * not turn the failed run into a finding.
    */
   readonly isSenderInDoubt?: boolean;
+  /** Whether one run proves the bug, so that no repetition has to confirm it. */
+  readonly isProven?: boolean;
   /** The run that the rule needs next. Until then, the diagnosis is provisional. */
   readonly next?: FollowUp | undefined;
 };

@@ -65,6 +65,11 @@ export function findReportedFrame({ frames }: Panic): Frame | undefined {
   return frames.find(isInTestFile) ?? frames.find(isProjectFrame);
 }
 
+/** Returns the frames outside the standard library and the test frameworks, innermost first. */
+export function listProjectFrames({ frames }: Panic): readonly Frame[] {
+  return frames.filter(isProjectFrame);
+}
+
 export const isInTestFile = ({ file }: { readonly file: string }): boolean =>
   file.endsWith('_test.go');
 

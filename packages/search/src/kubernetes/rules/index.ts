@@ -5,7 +5,7 @@ import type { Evidence, Rule } from '../../classifier/rule.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
-import { crashed } from './crashed.js';
+import { crashed, panicked } from './crashed.js';
 import { guardAgainstExtraCall, unrepeatableCall } from './direct-call.js';
 import { duplicateInFailedRun, duplicateInPassedRun } from './duplicate.js';
 import {
@@ -30,6 +30,7 @@ import {
 import { wrongResult } from './wrong-result.js';
 
 const harmRules: readonly Rule[] = [
+  panicked,
   testFailed,
   crashed,
   unrepeatableCall,

@@ -38,6 +38,7 @@ export function createUnknownSenderRule(roles: Roles, harmRules: readonly Rule[]
         category: 'to-review',
         message: unknownSenderMessage,
         isSenderInDoubt: true,
+        isProven: false,
         // The matching rule may request another run. Pass that request on only if it has `isUrgent` set, because
         // such a run often shows that the problem is a false alarm. Other runs only serve to confirm a finding, and
         // this rule never reports one.

@@ -1,0 +1,54 @@
+// Finds the panics that controller-runtime has recovered from. It only logs them and retries, so a test may not notice.
+import { isInTestFile, listProjectFrames, toPanic } from '../../runners/go-panic.js';
+import type { Frame } from '../../runners/go-panic.js';
+import { maskIds } from '../../runs/request-shapes.js';
+import type { OutputLine, TestRun } from '../../runs/test-run.js';
+
+export type RecoveredPanic = {
+  readonly at: number;
+  readonly message: string;
+  /** The line that panicked. Undefined if the log has no stack trace. */
+  readonly frame: Frame | undefined;
+  /** Equal for panics with the same cause. */
+  readonly key: string;
+};
+
+const marker = 'Observed a panic';
+/** Captures the message in the formats of zap, klog and slog, and in that of controller-runtime before 0.19. */
+const messagePattern =
+  /\bpanic"?[:=] ?"((?:[^"\\]|\\.)*)|Observed a panic(?: in reconciler)?: (.*)/;
+const traceLinesMax = 80;
+
+export function listRecoveredPanics({ output }: TestRun): readonly RecoveredPanic[] {
+  return output.flatMap(({ at, text }, i) => {
+    if (!text.includes(marker)) return [];
+    const [, quoted, plain] = messagePattern.exec(text) ?? [];
+    const message = quoted?.replace(/\\(["\\])/g, '$1') ?? plain ?? '';
+    const frames = listProjectFrames(toPanic(message, readTrace(output, i)));
+    if (/Ginkgo|Your Test Panicked/.test(message) || isInMock(frames)) return [];
+    const [frame] = frames;
+    return { at, message, frame, key: frame ? `${frame.file}:${frame.line}` : maskIds(message) };
+  });
+}
+
+/** Whether the operator called test code, which then panicked. A reconciler that is itself in a test file is no mock. */
+function isInMock(frames: readonly Frame[]): boolean {
+  const callerIndex = frames.findIndex(({ name }) =>
+    name.includes('sigs.k8s.io/controller-runtime/pkg/internal/'),
+  );
+  const [innermost, ...callers] = callerIndex === -1 ? frames : frames.slice(0, callerIndex);
+  const isOperatorCode = (frame: Frame): boolean =>
+    !isInTestFile(frame) && !frame.name.includes('sigs.k8s.io/controller-runtime/');
+  return innermost !== undefined && isInTestFile(innermost) && callers.some(isOperatorCode);
+}
+
+/** Returns a logged stack trace in the format of Go's own. Loggers indent it, or escape it as one line. */
+function readTrace(output: readonly OutputLine[], start: number): readonly string[] {
+  const lines = output.slice(start, start + traceLinesMax).map(({ text }) => text);
+  const end = lines.findIndex((line, i) => i > 0 && line.includes(marker));
+  return lines
+    .slice(0, end === -1 ? undefined : end)
+    .flatMap((line) => line.replaceAll('\\t', '\t').split('\\n'))
+    .map((line) => line.trim().replace(/^runtime\.gopanic$/, 'panic'))
+    .map((line) => (/\.go:\d+(?: \+0x[\da-f]+)?$/.test(line) ? `\t${line}` : line));
+}
