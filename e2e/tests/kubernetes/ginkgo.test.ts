@@ -1,5 +1,5 @@
 // Runs `corral try --kubernetes` on a Ginkgo test suite, with real Ginkgo and a real API server.
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findGinkgo } from '@corral/kit/testing';
 import { findFreePort } from '@corral/witness';
@@ -51,7 +51,7 @@ it.runIf(ginkgo !== undefined)(
     expect(report.toReview).toContainEqual(
       expect.objectContaining({
         evidence: 'short-wait',
-        assertion: expect.objectContaining({ file: 'operator_test.go', line: 49 }) as unknown,
+        assertion: expect.objectContaining({ file: 'operator_test.go', line: 61 }) as unknown,
       }),
     );
     const classified = [...report.findings, ...report.toReview];
@@ -62,6 +62,8 @@ it.runIf(ginkgo !== undefined)(
     ];
     expect(injected.filter(({ id }) => /^(create|get|delete) /.test(id))).toEqual([]);
     expect(stderr).toContain(`one job at a time: the tests listen on port ${port}`);
+    const pids = readFileSync(join(dir, 'pids'), 'utf8').split('\n');
+    expect(pids.length - new Set(pids).size).toBeGreaterThan(3);
     expect(code).toBe(9);
   },
   330_000,

@@ -17,6 +17,7 @@ import { ShimServer } from './envtest/shim-server.js';
 import { EnvtestLauncher, envtestPrefix } from './envtest/launcher.js';
 import type { ShimFiles } from './envtest/launcher.js';
 import { ServerPool } from './pool/server-pool.js';
+import { TestRecorder } from './test-recorder.js';
 
 /** Where a test command looks for the Kubernetes binaries. */
 export type BinaryLocation = {
@@ -136,6 +137,11 @@ export class Testbed implements AsyncDisposable {
       hasReusedServer: this.#launcher.hasReusedServer,
       changes: await this.#changeLog.finish(),
     };
+  }
+
+  /** Returns a recorder for the individual tests of the run that `record` is recording. */
+  createTestRecorder(): TestRecorder {
+    return new TestRecorder(this.#store, this.#changeLog, () => this.witness.waitUntilIdle());
   }
 
   /** Restores the initial objects, and stops the servers that tests have left running. Throws `ClusterError`. */

@@ -6,7 +6,13 @@ export { outputBytesMax } from './runners/files.js';
 export { templateRunner } from './runners/template.js';
 export { rejectSnapshotUpdate } from './execution/output-guard.js';
 export type { Inspector, Invocation } from './runners/runner.js';
-export type { RunOptions, TestEnvironment, DefaultPort, Hold } from './runs/test-environment.js';
+export type {
+  RunOptions,
+  RunSplitter,
+  TestEnvironment,
+  DefaultPort,
+  Hold,
+} from './runs/test-environment.js';
 export { holdFileVariable } from './runners/runner.js';
 export type { Outcome } from './classifier/outcome.js';
 export { formatFaultId, parseFaultId } from './runs/fault-id.js';

@@ -3,6 +3,7 @@
 package operator
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"testing"
@@ -36,8 +37,19 @@ func eventuallySend(method, path, body string) {
 	}, "10s").Should(Succeed())
 }
 
+// recordProcess lets the calling test see which runs have shared a process.
+func recordProcess() {
+	file, err := os.OpenFile("pids", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	Expect(err).NotTo(HaveOccurred())
+	defer file.Close()
+	fmt.Fprintln(file, os.Getpid())
+}
+
 var _ = Describe("an order", func() {
 	BeforeEach(func() {
+		recordProcess()
+		// Nothing deletes this object, so the spec can only be repeated if Corral does.
+		eventuallySend("POST", "/api/v1/namespaces", `{"metadata":{"name":"shop"}}`)
 		eventuallySend("POST", configMaps, `{"metadata":{"name":"tea"}}`)
 		DeferCleanup(eventuallySend, "DELETE", configMaps+"/tea", "")
 	})
@@ -48,4 +60,9 @@ var _ = Describe("an order", func() {
 			return order.Data, err
 		}, "1500ms", "250ms").Should(HaveKeyWithValue("state", "done"))
 	})
+})
+
+// Corral runs the last spec in a process of its own, and the others in a shared one.
+var _ = It("serves metrics", func() {
+	Expect(metrics.Addr().String()).To(HaveSuffix(os.Getenv("METRICS_PORT")))
 })

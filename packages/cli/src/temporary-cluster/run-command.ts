@@ -25,12 +25,14 @@ type CommandOptions = {
   readonly inspector?: Inspector | undefined;
   /** If set, processes that have detached from the command stay alive, and the callback must end them later. */
   readonly keepDetached?: ((processes: RunProcesses) => void) | undefined;
+  /** Receives the output, so that the caller can read it while the command runs. */
+  readonly output?: RecordedOutput | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 };
 
 /** The failed tests are named near the end of the output, but an operator may log many lines after that. */
-const outputLinesMax = 2_000;
+export const outputLinesMax = 2_000;
 /** The exit code to report for a command that timed out but then exited with 0 on SIGTERM. */
 const terminatedExitCode = 128 + constants.signals.SIGTERM;
 const sizeCheckIntervalMs = 100;
@@ -44,11 +46,9 @@ export async function runCommandUnderTest(
   options: CommandOptions,
 ): Promise<CommandResult> {
   const { cwd, env, stdoutFile, inspector, keepDetached, timeoutMs, signal } = options;
-  const recorded = new RecordedOutput(
-    undefined,
-    outputLinesMax,
-    (line) => inspector?.keeps(line) ?? true,
-  );
+  const recorded =
+    options.output ??
+    new RecordedOutput(undefined, outputLinesMax, (line) => inspector?.keeps(line) ?? true);
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
   const [file = ''] = command;

@@ -9,6 +9,7 @@ import type { Environment } from '../context/no-proxy.js';
 import { withUserPath } from '../context/user-path.js';
 import type { ForeignServerGuard } from '../foreign-servers/guard.js';
 import { withoutOutputs } from './output-variables.js';
+import type { RecordedOutput } from './recorded-output.js';
 import { runCommandUnderTest } from './run-command.js';
 import type { CommandResult } from './run-command.js';
 import { buildCommandEnv } from './command-env.js';
@@ -45,6 +46,7 @@ export async function runUnderTest(
   }: RunOptions,
   setup: EnvironmentOverrides & {
     readonly cluster: Cluster;
+    readonly output?: RecordedOutput | undefined;
     /** Called right before the command starts. The fault proxy measures its times from this call. */
     readonly onStart: () => Promise<void> | void;
   },
@@ -67,6 +69,7 @@ export async function runUnderTest(
         env,
         stdoutFile: launched.stdoutFile,
         inspector,
+        output: setup.output,
         keepDetached: isSetupStep ? onSetupStep : undefined,
         timeoutMs,
         signal: AbortSignal.any([signal, guardSignal]),

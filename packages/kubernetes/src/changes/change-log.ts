@@ -53,6 +53,16 @@ export class ChangeLog {
     this.#run?.recording.invalidate();
   }
 
+  /** The key prefixes of the API servers being recorded. */
+  get prefixes(): readonly string[] {
+    return this.#run?.recording.prefixes ?? [];
+  }
+
+  /** Like `finish`, but the recording continues. The next call only returns later changes. */
+  async take(): Promise<readonly ObjectChange[] | undefined> {
+    return (await this.#catchUp())?.take();
+  }
+
   /** Stops recording, and returns all changes since `start`. Returns undefined if the recording is incomplete. */
   async finish(): Promise<readonly ObjectChange[] | undefined> {
     const recording = await this.#catchUp();

@@ -30,6 +30,17 @@ export class Recording {
     return this.#changes;
   }
 
+  /** The key prefixes of the API servers being recorded. */
+  get prefixes(): readonly string[] {
+    return [...this.#servers.keys()];
+  }
+
+  /** Returns the changes so far, and forgets them. An incomplete recording stays incomplete. */
+  take(): readonly ObjectChange[] | undefined {
+    this.#byteCount = 0;
+    return this.#changes?.splice(0);
+  }
+
   /**
    * Starts recording the API server with this key prefix. `skipsFirstCrds` ignores the CRDs that
    * envtest installs at startup, because they are created in one run but already exist in the next.

@@ -61,3 +61,18 @@ export function isAutoRegistered({ kind, metadata }: StoredObject): boolean {
     kind === 'APIService' && 'kube-aggregator.kubernetes.io/automanaged' in (metadata.labels ?? {})
   );
 }
+
+/**
+ * Whether a reset must leave an object alone, because the API server itself maintains it. The server creates and
+ * updates some objects after it reports ready, so a snapshot may have missed them. `isNew` means that the object is
+ * not in the snapshot.
+ */
+export function isManagedByServer(key: string, value: string, isNew: boolean): boolean {
+  const object = tryParseObject(value);
+  if (object === undefined) return false;
+  if (isAutoRegistered(object)) return true;
+  const mayBeLateWrite = isNew
+    ? !key.startsWith('ipaddresses/')
+    : /^(flowschemas|servicecidrs)\//.test(key);
+  return mayBeLateWrite && isWrittenByServer(object);
+}

@@ -7,13 +7,7 @@ import { join } from 'node:path';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, systemClock } from '@corral/kit';
 import { findFreePort } from '@corral/witness/kubernetes';
-import {
-  crdKeyPrefix,
-  isAutoRegistered,
-  isWrittenByServer,
-  jsonStorageFlags,
-  tryParseObject,
-} from '../changes/stored-objects.js';
+import { crdKeyPrefix, isManagedByServer, jsonStorageFlags } from '../changes/stored-objects.js';
 import { KubernetesApi } from '../control-plane/api.js';
 import { Baseline } from '../control-plane/baseline.js';
 import { formatFlags } from '../control-plane/control-plane.js';
@@ -191,14 +185,6 @@ export class PooledServer {
 
   #shouldKeep(key: string, value: string, isNew: boolean): boolean {
     if (key.startsWith(crdKeyPrefix)) return this.#keptCrds.has(key.slice(crdKeyPrefix.length));
-    const object = tryParseObject(value);
-    if (object === undefined) return false;
-    if (isAutoRegistered(object)) return true;
-    // Keep the objects that the API server itself creates or updates after it reports ready. The
-    // baseline may have missed them.
-    const mayBeLateWrite = isNew
-      ? !key.startsWith('ipaddresses/')
-      : /^(flowschemas|servicecidrs)\//.test(key);
-    return mayBeLateWrite && isWrittenByServer(object);
+    return isManagedByServer(key, value, isNew);
   }
 }

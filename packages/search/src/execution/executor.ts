@@ -1,7 +1,7 @@
 // Executes one run in a test environment.
 import { systemClock } from '@corral/kit';
 import type { ProtocolName } from '@corral/witness';
-import type { PreparedRun, TestResult } from '../runners/runner.js';
+import type { Exit, PreparedRun, TestResult } from '../runners/runner.js';
 import type { RunResult, TestEnvironment } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -13,12 +13,15 @@ const pollIntervalMs = 100;
 /** A process that a signal has killed gets this exit code plus the signal's number. */
 const signalExitCodeBase = 128;
 
+export type ExecutionContext = { readonly protocol: ProtocolName; readonly signal: AbortSignal };
+
 /** Returns undefined if `signal` was aborted, because a run that was cut short proves nothing. */
 export async function executeRun(
   environment: TestEnvironment,
   spec: RunSpec,
-  { protocol, signal }: { readonly protocol: ProtocolName; readonly signal: AbortSignal },
+  execution: ExecutionContext,
 ): Promise<TestRun | undefined> {
+  const { signal } = execution;
   const { test, fault, pause, hold } = spec;
   const context = spec.planned?.context;
   const prepared = test?.start();
@@ -37,24 +40,34 @@ export async function executeRun(
     signal: AbortSignal.any([signal, lingering.signal]),
   });
   if (signal.aborted) return undefined;
-  if (rawRun.isToRepeat === true) return await executeRun(environment, spec, { protocol, signal });
-  const reported = prepared?.read({ code: rawRun.code, lines: getOutputLines(rawRun) });
+  if (rawRun.isToRepeat === true) return await executeRun(environment, spec, execution);
+  // If Corral had to kill a process that outlived its tests, the runner's result counts instead.
+  const wasLingering = lingering.signal.aborted && rawRun.code > signalExitCodeBase;
+  const run = toTestRun(rawRun, spec, execution, (exit) => prepared?.read(exit));
+  if (!wasLingering) return run;
+  return { ...run, code: normalizeExitCode({ code: 0, isHung: false }, run.result), isHung: false };
+}
+
+/** Completes what the test environment has recorded with the runner's result. */
+export function toTestRun(
+  rawRun: RunResult,
+  { test, pause, hold, planned }: RunSpec,
+  { protocol }: ExecutionContext,
+  readResult: (exit: Exit) => TestResult | undefined,
+): TestRun {
+  const reported = readResult({ code: rawRun.code, lines: getOutputLines(rawRun) });
   // If Corral killed a hung run, the runner may report the signal as a crash. Discard that false failure.
   const wasKilled = rawRun.isHung && reported?.failure?.kind === 'crash';
   const result = wasKilled ? { status: reported.status } : reported;
-  // If Corral had to kill a process that outlived its tests, the runner's result counts instead.
-  const wasLingering = lingering.signal.aborted && rawRun.code > signalExitCodeBase;
-  const exit = wasLingering ? { code: 0, isHung: false } : rawRun;
   return {
     ...rawRun,
-    code: normalizeExitCode(exit, result),
-    isHung: exit.isHung,
+    code: normalizeExitCode(rawRun, result),
     protocol,
     test: test?.id,
     result,
     pause,
     isHeld: hold !== undefined,
-    baseline: context?.baseline,
+    baseline: planned?.context.baseline,
   };
 }
 

@@ -63,12 +63,18 @@ export async function listTests(
   }
 }
 
+/** `--test` and `--only` serve to reproduce a result, so they always run the test in a process of its own. */
+function wantsBatches({ protocol, suite, only }: SearchOptions): boolean {
+  return protocol.hasSlowRuns === true && suite?.test === undefined && only.length === 0;
+}
+
 async function queryRunner(
   runner: Runner,
   { command, cwd, env }: Suite,
-  { protocol, signal, say: print }: SearchOptions,
+  options: SearchOptions,
   { environment, monitor, deadline, scratchDir }: Dependencies,
 ): Promise<readonly Test[]> {
+  const { protocol, signal, say: print } = options;
   const toExit = (run: RunResult) => ({ code: run.code, lines: getOutputLines(run) });
   const progress = { hasCompiled: false, hasFailed: false };
   const exec: RunnerContext['exec'] = async (invocation) => {
@@ -99,6 +105,7 @@ async function queryRunner(
       scratch: mkdtempSync(join(scratchDir, 'tests-')),
       isOperatorSuite: protocol.name === 'kubernetes',
       warn: (message) => print(`${message}\n`),
+      wantsBatches: wantsBatches(options),
       exec,
       compile,
     });

@@ -45,7 +45,9 @@ function measureCoverage(result: PoolResult, circumstances: Circumstances): Cove
     faulted: tests.filter(isFaulted).length,
     idle: untouched.filter((state) => !withRedundant.has(state)).length,
     redundant: untouched.filter((state) => withRedundant.has(state)).length,
-    unrun: tests.filter(({ needsBaseline }) => needsBaseline).map(({ test }) => test?.id),
+    unrun: tests
+      .filter(({ needsBaseline, trials }) => needsBaseline && trials.length === 0)
+      .map(({ test }) => test?.id),
     setAside: tests.flatMap((state) => state.exclusion ?? findRacyRun(state) ?? []),
     tried: sum(tests.map(({ trials }) => trials.length)),
     completeMs: estimateCompleteMs(result, circumstances.spentMs),

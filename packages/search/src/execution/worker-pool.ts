@@ -13,9 +13,9 @@ import type { SearchSettings } from '../state/settings.js';
 import type { TestState } from '../state/test-state.js';
 import type { ConnectionMonitor } from './connection-monitor.js';
 import type { Deadline } from './deadline.js';
-import { executeRun } from './executor.js';
 import type { SearchOptions } from './options.js';
 import { getTestName, ProgressPrinter } from './progress.js';
+import { Worker } from './worker.js';
 
 export type PoolResult = {
   readonly state: SearchState;
@@ -26,7 +26,7 @@ export type PoolResult = {
 
 type Job = {
   readonly spec: RunSpec;
-  readonly environment: TestEnvironment;
+  readonly worker: Worker;
   readonly result: Promise<{ readonly run: TestRun | undefined } | { readonly error: unknown }>;
   wasConcurrent: boolean;
 };
@@ -38,7 +38,8 @@ export class WorkerPool {
   readonly #progress: ProgressPrinter;
   readonly #problems: Error[] = [];
   readonly #jobs = new Set<Job>();
-  readonly #idle: TestEnvironment[];
+  readonly #workers: Worker[] = [];
+  readonly #idle: Worker[];
   #state: SearchState;
   #hasTriedScaling = false;
 
@@ -52,7 +53,7 @@ export class WorkerPool {
     this.#monitor = monitor;
     this.#deadline = deadline;
     this.#progress = new ProgressPrinter(options);
-    this.#idle = [monitor];
+    this.#idle = [this.#createWorker(monitor)];
     this.#state = deriveState(settings, []);
   }
 
@@ -68,6 +69,7 @@ export class WorkerPool {
       } while (await this.#finishJob());
     } finally {
       await Promise.all([...this.#jobs].map(({ result }) => result));
+      await Promise.allSettled(this.#workers.map((worker) => worker.stopBatch()));
     }
     this.#progress.finish(this.#state);
     return { state: this.#state, problems: this.#problems, workerCount: this.#idle.length };
@@ -75,23 +77,23 @@ export class WorkerPool {
 
   /** Starts the next scheduled run. Returns false if no run can start now. */
   #startJob(): boolean {
-    const [environment] = this.#idle;
+    const [worker] = this.#idle;
     const running = [...this.#jobs].map(({ spec }) => spec);
     const isBlocked = this.#deadline.hasPassed || running.some(({ isExclusive }) => isExclusive);
-    if (environment === undefined || isBlocked) return false;
+    if (worker === undefined || isBlocked) return false;
     const failure = findCommonFailure(this.#state.tests);
     const spec =
       failure === undefined
-        ? scheduleRun(this.#state, running, this.#deadline.elapsedMs)
+        ? scheduleRun(this.#state, running, this.#deadline.elapsedMs, worker.runningBatch)
         : failure.nextSample && createBaselineSpec(this.#state, failure.nextSample);
     if (spec === undefined || (spec.isExclusive && running.length > 0)) return false;
     this.#idle.shift();
     for (const job of this.#jobs) job.wasConcurrent = true;
-    const result = this.#execute(environment, spec).then(
+    const result = worker.execute(spec).then(
       (run) => ({ run }),
       (error: unknown) => ({ error }),
     );
-    this.#jobs.add({ spec, environment, result, wasConcurrent: running.length > 0 });
+    this.#jobs.add({ spec, worker, result, wasConcurrent: running.length > 0 });
     return true;
   }
 
@@ -101,10 +103,11 @@ export class WorkerPool {
     const [job, result] = await Promise.race(
       [...this.#jobs].map(async (other) => [other, await other.result] as const),
     );
-    const { spec, environment, wasConcurrent } = job;
+    const { spec, worker, wasConcurrent } = job;
     this.#jobs.delete(job);
     if ('run' in result || this.#deadline.hasPassed) {
-      this.#idle.push(environment);
+      // The same worker gets the next run, because it may have the process of the test's batch.
+      this.#idle.unshift(worker);
       if ('run' in result && result.run) this.#append({ spec, run: result.run, wasConcurrent });
       return true;
     }
@@ -142,14 +145,14 @@ export class WorkerPool {
     if (!hasWork || this.#deadline.hasPassed || !this.#monitor.releaseDefaultPort()) return;
     this.#hasTriedScaling = true;
     const count = Math.min(jobs, candidates.length + waitingCount * jobs);
-    const environments = [...this.#idle];
+    const workers = [...this.#idle];
     const obstacle = await (async () => {
-      while (environments.length < count && !this.#deadline.hasPassed)
-        environments.push(await open());
-      return this.#findParallelObstacle(environments, faultedTest);
+      while (workers.length < count && !this.#deadline.hasPassed)
+        workers.push(this.#createWorker(await open()));
+      return this.#findParallelObstacle(workers, faultedTest);
     })().catch(errorMessage);
     if (this.#deadline.signal.aborted) return;
-    if (obstacle === undefined) this.#idle.push(...environments.slice(1));
+    if (obstacle === undefined) this.#idle.push(...workers.slice(1));
     print(
       obstacle ? `running one job at a time: ${obstacle}\n` : `running ${count} jobs in parallel\n`,
     );
@@ -160,11 +163,11 @@ export class WorkerPool {
    * in all environments at once. A test that uses a fixed port or file then collides with itself.
    */
   async #findParallelObstacle(
-    environments: readonly TestEnvironment[],
+    workers: readonly Worker[],
     state: TestState,
   ): Promise<string | undefined> {
     const spec = createParallelCheckSpec(this.#state, state);
-    const pending = environments.map((environment) => this.#execute(environment, spec));
+    const pending = workers.map((worker) => worker.execute(spec));
     // Wait for all runs before an error is thrown, so that none is left in progress.
     await Promise.allSettled(pending);
     const runs = (await Promise.all(pending)).flatMap((run) => run ?? []);
@@ -177,9 +180,11 @@ export class WorkerPool {
     return isBypassed ? 'only one of the clusters received requests' : undefined;
   }
 
-  #execute(environment: TestEnvironment, spec: RunSpec): Promise<TestRun | undefined> {
-    const { signal } = this.#deadline;
-    return executeRun(environment, spec, { protocol: this.#options.protocol.name, signal });
+  #createWorker(environment: TestEnvironment): Worker {
+    const context = { protocol: this.#options.protocol.name, signal: this.#deadline.signal };
+    const worker = new Worker(environment, context);
+    this.#workers.push(worker);
+    return worker;
   }
 
   #findFaultedTest(): TestState | undefined {

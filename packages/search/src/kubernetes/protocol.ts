@@ -85,6 +85,7 @@ export function kubernetesProtocol({
     // Spend less time than the default on running new tests without a fault. Each test needs more such runs later,
     // to compare its objects.
     baselineTimeFraction: 1 / 3,
+    hasSlowRuns: true,
     adviceOnPort: (port) =>
       port === 8080
         ? 'in controller-runtime, Metrics: metricsserver.Options{BindAddress: "0"} turns that listener off'

@@ -43,6 +43,8 @@ export type RunnerContext = {
   readonly isOperatorSuite?: boolean;
   /** Tells the user about a limit of the search that they may be able to remove. */
   readonly warn?: (message: string) => void;
+  /** Whether the search can use `Test.batch`. */
+  readonly wantsBatches?: boolean;
   /**
    * Runs a process that executes the user's code, for example to list the tests. Its duration
    * counts toward the `--time` limit.
@@ -89,6 +91,8 @@ export type Test = {
    * on its own, Corral runs the parent instead.
    */
   readonly parent?: Test | undefined;
+  /** Set if the test can share a process with other tests. */
+  readonly batch?: TestBatch | undefined;
   /**
    * Prepares a run of only this test. Each run gets its own result file, because runs may overlap.
    */
@@ -110,6 +114,26 @@ export type PreparedRun = {
   /** Set if the running process can report what its test is doing. */
   readonly inspector?: Inspector;
 };
+
+/** Tests that can run in one process, so that the suite's setup runs only once for all of them. */
+export type TestBatch = { start(): Promise<BatchProcess> };
+
+/** Controls a process that runs the tests of a batch on demand, in any order and any number of times. */
+export interface BatchProcess {
+  readonly invocation: Invocation;
+  readonly inspector: Inspector | undefined;
+  /** Resolves once the process has finished its setup or its current test. It never resolves if the process exits. */
+  waitUntilReady(): Promise<void>;
+  startTest(test: Test): void;
+  /** Reads the result of the current test. While the process is still running, `exit.code` is 0. */
+  read(test: Test, exit: Exit): TestResult;
+  /** Returns the output of the current test that the runner has captured instead of printing it. */
+  readLog(): string;
+  /** Tells the process to run the suite's teardown and exit. */
+  finish(): void;
+  /** Releases all resources. Call it after the process has exited. */
+  close(): void;
+}
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
 
@@ -154,6 +178,8 @@ export type TestResult = {
    * these instead of into this test.
    */
   readonly subtests?: readonly Test[];
+  /** When the suite's setup was over and the test started, in milliseconds since the epoch. Only Ginkgo reports it. */
+  readonly startedAt?: number;
   /**
    * The start time of each phase in order, in milliseconds since the epoch. Not every runner
    * reports it.

@@ -57,6 +57,8 @@ export type RunOptions = {
   readonly spares?: TestRequestFilter | undefined;
   readonly pause?: Pause | undefined;
   readonly hold?: Hold | undefined;
+  /** Called before the command starts, if the command runs many tests that must be recorded separately. */
+  readonly onSplit?: ((splitter: RunSplitter) => void) | undefined;
   /** The timeout. A slower run is killed and reported as hung. */
   readonly limitMs?: number;
   /** Kills the command when aborted. The default is the signal that interrupts `corral try` itself. */
@@ -73,6 +75,19 @@ export type Launch = {
   /** Resolves when the process has exited. */
   readonly start: (invocation: Invocation) => Promise<CommandResult>;
 };
+
+/** Splits the run of a batch process into one run for each test. */
+export interface RunSplitter {
+  /**
+   * Restores the server's state after the suite's setup, and starts recording. Returns false if the process is not fit
+   * for another test.
+   */
+  startTest(
+    options: Pick<RunOptions, 'failure' | 'vocabulary' | 'spares' | 'pause'>,
+  ): Promise<boolean>;
+  /** Returns what has been recorded since `startTest`. */
+  finishTest(): Promise<Omit<RunResult, 'failure' | 'code' | 'isHung'>>;
+}
 
 /** Returns whether the test itself sent a request, given the protocol's record of that request. */
 export type TestRequestFilter = (request: object) => boolean;

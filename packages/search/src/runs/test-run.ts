@@ -49,6 +49,12 @@ export type TestRun = {
   readonly isHeld?: boolean;
   /** When a `late-start` fault rejected the first connection, in milliseconds since the run's start. */
   readonly outage?: { readonly from: number };
+  /** Set if the test ran in a process that it shared with other runs. See `TestBatch`. */
+  readonly batch?: {
+    readonly processId: string;
+    /** How long it took to start the process, or 0 if it was already running. `lengthMs` does not include this. */
+    readonly startupMs: number;
+  };
   /** The ID of the test. Undefined if the whole command ran. */
   readonly test?: string | undefined;
   /** The test command, if a wrapper such as `make` started it. */

@@ -3,6 +3,7 @@ import type { FollowUp } from '../classifier/rule.js';
 import type { PlannedFault, RunSpec } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
+import type { IsolatedRun, Trial } from '../state/trials.js';
 
 /**
  * The extra time that a run gets before it times out, because clients back off after a fault. npm's `etcd3` waits
@@ -32,7 +33,9 @@ export function createBaselineSpec(search: SearchState, state: TestState): RunSp
     settings.timeMs * baselineTimeout.fraction,
   );
   const isReuseHopeless =
-    isFirstRun && tests.filter(({ needsNewServer }) => needsNewServer).length >= newServerTestsMin;
+    isFirstRun &&
+    state.isolated === undefined &&
+    tests.filter(({ needsNewServer }) => needsNewServer).length >= newServerTestsMin;
   return {
     ...createCommonFields(search, state),
     purpose: 'baseline',
@@ -60,10 +63,14 @@ export function createFaultSpec(
 export function createFollowUpSpec(
   search: SearchState,
   state: TestState,
-  planned: PlannedFault,
-  followUp: FollowUp,
+  { planned, run }: Trial,
+  followUp: FollowUp | IsolatedRun,
 ): RunSpec {
-  const common = createCommonFields(search, state);
+  const { isolated = state } = state;
+  if (followUp.purpose === 'baseline') return createBaselineSpec(search, isolated);
+  if (followUp.purpose === 'fault')
+    return { ...createFaultSpec(search, isolated, followUp.planned), isExclusive: true };
+  const common = createCommonFields(search, run.batch === undefined ? isolated : state);
   // Runs that confirm a finding run alone. Otherwise, a failure from another job's load or ports could be blamed
   // on the fault.
   const spec = {
@@ -80,10 +87,11 @@ export function createFollowUpSpec(
 
 function createCommonFields(
   { isSerial, settings }: SearchState,
-  { test, needsExclusiveRuns, needsNewServer, durationMs }: TestState,
+  { test, needsExclusiveRuns, needsNewServer, durationMs, isolated }: TestState,
 ): Omit<RunSpec, 'purpose'> {
   return {
     test,
+    isBatched: isolated !== undefined,
     isExclusive: isSerial || needsExclusiveRuns,
     needsNewServer,
     timeoutMs: settings.runTimeoutMs ?? durationMs + recoveryAllowanceMs,

@@ -1,7 +1,7 @@
 // Picks the next run of a search. It is a pure function of the log, the runs in progress and the time.
-import type { Category } from '../classifier/outcome.js';
 import { isAccepted } from '../findings/accepted-entries.js';
 import { haveSameCause } from '../findings/causes.js';
+import type { TestBatch } from '../runners/runner.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
@@ -10,6 +10,8 @@ import type { SearchState } from '../state/search-state.js';
 import { baselinesForStableNames } from '../state/test-history.js';
 import type { TestState } from '../state/test-state.js';
 import type { Trial } from '../state/trials.js';
+import { isTimeToConfirm } from './confirmation-time.js';
+import { measureEntryMs, switchesBatch } from './costs.js';
 import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
 import { minBy, selectFault } from './select-fault.js';
 
@@ -18,33 +20,32 @@ import { minBy, selectFault } from './select-fault.js';
  * that is shorter. It shows which requests the tests share, and which tests are fastest.
  */
 const baselineHeadStart = { ms: 10_000, fraction: 1 / 10 };
-/**
- * Divides the time between confirming findings and starting tests that have not run yet. Confirmation runs have
- * priority until they have used `fraction` of the time limit. They get priority again during the last
- * `finalFraction` of the time limit.
- */
-const confirmationTime = { fraction: 1 / 4, finalFraction: 1 / 6 };
+
+type OpenTrial = Trial & { readonly state: TestState };
 
 /**
  * Returns the run to start next, or undefined if none can start now. If none is running either, the search is
- * complete.
+ * complete. `runningBatch` is the batch whose process the run could use without starting it.
  */
 export function scheduleRun(
   search: SearchState,
   running: readonly RunSpec[],
   elapsedMs: number,
+  runningBatch?: TestBatch,
 ): RunSpec | undefined {
   const { tests, settings, candidates } = search;
   const idleTests = tests.filter(({ test }) => running.every((spec) => spec.test?.id !== test?.id));
-  const followUp = (isWanted: (trial: Trial) => boolean): RunSpec | undefined =>
-    selectFollowUp(search, idleTests, isWanted);
-  const confirmation = (category: Category): RunSpec | undefined =>
-    followUp(({ outcome }) => outcome.classification.rank === category);
+  const openTrials = listOpenTrials(search, idleTests);
+  const followUp = (trial: OpenTrial | undefined): RunSpec | undefined =>
+    trial?.next && createFollowUpSpec(search, trial.state, trial, trial.next);
+  const suspects = openTrials.filter(({ outcome }) => outcome.classification.rank === 'finding');
+  const confirmationIf = (isDue: boolean): RunSpec | undefined =>
+    isDue ? followUp(suspects[0]) : undefined;
   const baseline = (state: TestState | undefined): RunSpec | undefined =>
     state && createBaselineSpec(search, state);
   const fault = (isWanted: (candidate: Candidate) => boolean): RunSpec | undefined => {
     const startable = candidates.filter((other) => isWanted(other) && canStart(other, running));
-    const best = selectFault(tests, startable);
+    const best = selectFault(search, startable, runningBatch);
     return best && createFaultSpec(search, best.state, best.planned);
   };
   const isPrimary = ({ planned, isShared }: Candidate): boolean =>
@@ -58,15 +59,15 @@ export function scheduleRun(
   );
 
   return (
-    followUp(({ next }) => next?.isUrgent === true) ??
+    followUp(openTrials.find(({ next }) => next?.isUrgent === true)) ??
     baseline(startedTest) ??
-    (hasTimeForConfirmations(search, elapsedMs) ? confirmation('finding') : undefined) ??
+    confirmationIf(isTimeToConfirm(search, suspects, elapsedMs)) ??
     (areBaselinesAhead(search) ? fault(isPrimary) : undefined) ??
-    baseline(selectNewTest(tests, idleTests)) ??
-    confirmation('finding') ??
+    baseline(selectNewTest(tests, idleTests, runningBatch)) ??
+    confirmationIf(settings.protocol.hasSlowRuns !== true) ??
     fault(isPrimary) ??
     fault(({ planned }) => planned.priority === 'primary') ??
-    followUp(() => true) ??
+    followUp(suspects[0] ?? openTrials[0]) ??
     // Skip the low-priority faults once there is a new finding, so that the user gets the report sooner.
     (hasNewFinding
       ? undefined
@@ -92,14 +93,13 @@ function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): b
 }
 
 /**
- * Returns the next run that helps to classify a fault that was already tried. It skips a fault that has the same
- * cause as a confirmed finding. It prefers faults that resemble no confirmed finding.
+ * Returns the tried faults that need another run to be classified. It leaves out a fault that has the same cause as
+ * a confirmed finding. Faults that resemble no confirmed finding come first.
  */
-function selectFollowUp(
+function listOpenTrials(
   search: SearchState,
   idleTests: readonly TestState[],
-  isWanted: (trial: Trial) => boolean,
-): RunSpec | undefined {
+): readonly OpenTrial[] {
   const confirmed = listConfirmed(search.tests);
   const isKnown = ({ outcome, next }: Trial): boolean => {
     if (search.settings.only.length > 0) return false;
@@ -113,15 +113,15 @@ function selectFollowUp(
       confirmed.some((other) => other.outcome.classification.cause === cause)
     );
   };
-  const open = idleTests.flatMap((state) =>
-    state.trials
-      .filter((trial) => trial.next !== undefined && isWanted(trial) && !isKnown(trial))
-      .map((trial) => ({ state, ...trial })),
-  );
-  const best = minBy(open, ({ planned }) =>
-    Number(confirmed.some((other) => other.planned.shape === planned.shape)),
-  );
-  return best?.next && createFollowUpSpec(search, best.state, best.planned, best.next);
+  const resemblesFinding = ({ planned }: Trial): number =>
+    Number(confirmed.some((other) => other.planned.shape === planned.shape));
+  return idleTests
+    .flatMap((state) =>
+      state.trials
+        .filter((trial) => trial.next !== undefined && !isKnown(trial))
+        .map((trial) => ({ state, ...trial })),
+    )
+    .sort((a, b) => resemblesFinding(a) - resemblesFinding(b));
 }
 
 function listConfirmed(tests: readonly TestState[]): readonly Trial[] {
@@ -130,17 +130,23 @@ function listConfirmed(tests: readonly TestState[]): readonly Trial[] {
   );
 }
 
-/** Picks a test that has not run yet, from the group with the fewest started tests. This covers all groups early. */
+/**
+ * Picks a test that has not run yet, from the group with the fewest started tests. This covers all groups early.
+ * Tests of the running batch come first.
+ */
 function selectNewTest(
   tests: readonly TestState[],
   idleTests: readonly TestState[],
+  runningBatch: TestBatch | undefined,
 ): TestState | undefined {
   const waiting = new Set(idleTests.filter(({ needsBaseline }) => needsBaseline));
   const visits = countBy(
     tests.filter((state) => !waiting.has(state)),
     ({ test }) => test?.group,
   );
-  return minBy([...waiting], ({ test }) => visits(test?.group));
+  const inBatch =
+    runningBatch && [...waiting].filter((state) => !switchesBatch(state, runningBatch));
+  return minBy(inBatch?.length ? inBatch : [...waiting], ({ test }) => visits(test?.group));
 }
 
 /**
@@ -156,18 +162,9 @@ function areBaselinesAhead(search: SearchState): boolean {
   );
 }
 
-function hasTimeForConfirmations(search: SearchState, elapsedMs: number): boolean {
-  const { timeMs } = search.settings;
-  const spentMs = sumDurations(
-    search,
-    ({ purpose }) => purpose === 'repetition' || purpose === 'control',
-  );
-  return (
-    spentMs < timeMs * confirmationTime.fraction ||
-    elapsedMs > timeMs * (1 - confirmationTime.finalFraction)
-  );
-}
-
 function sumDurations({ log }: SearchState, isCounted: (spec: RunSpec) => boolean): number {
-  return log.reduce((total, { spec, run }) => total + (isCounted(spec) ? run.lengthMs : 0), 0);
+  return log.reduce(
+    (total, entry) => total + (isCounted(entry.spec) ? measureEntryMs(entry) : 0),
+    0,
+  );
 }

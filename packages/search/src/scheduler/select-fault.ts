@@ -1,7 +1,10 @@
 // Picks the fault that is most likely to show new behavior.
+import type { TestBatch } from '../runners/runner.js';
 import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
+import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
+import { estimateStartupMs, switchesBatch } from './costs.js';
 
 /**
  * Weights that lower a fault's priority when similar faults have already been tried. Each weight applies to one
@@ -13,10 +16,19 @@ import type { TestState } from '../state/test-state.js';
  */
 const penalties = { triesOfShape: 1.5, triesInTest: 1, triesOfOperation: 1 };
 
+/** If runs are slow, this weight is added to a fault's tier each time the duration of its run doubles. */
+const durationPenalty = 3;
+
 export function selectFault(
-  tests: readonly TestState[],
+  search: SearchState,
   candidates: readonly Candidate[],
+  runningBatch: TestBatch | undefined,
 ): Candidate | undefined {
+  const { tests, settings } = search;
+  const startupMs = estimateStartupMs(search);
+  const estimateMs = (state: TestState): number =>
+    state.durationMs + (switchesBatch(state, runningBatch) ? startupMs : 0);
+  const durationWeight = settings.protocol.hasSlowRuns === true ? durationPenalty : 0;
   const trials = tests.flatMap((state) => state.trials);
   const triesOfShape = countBy(trials, ({ planned }) => planned.shape);
   const triesOfOperation = countBy(trials, ({ planned }) => planned.errorClass?.byOperation);
@@ -24,6 +36,7 @@ export function selectFault(
     candidates,
     ({ state, planned }) =>
       planned.tier +
+      durationWeight * Math.log2(1 + estimateMs(state) / 1000) +
       penalties.triesOfShape * Math.log2(1 + triesOfShape(planned.shape)) +
       penalties.triesInTest * Math.log2(1 + state.trials.length) +
       penalties.triesOfOperation *
@@ -36,7 +49,7 @@ export function selectFault(
   const equivalents = candidates.filter(
     ({ planned }) => planned.key === best.planned.key && planned.tier === best.planned.tier,
   );
-  return minBy([best, ...equivalents], ({ state }) => state.durationMs);
+  return minBy([best, ...equivalents], ({ state }) => estimateMs(state));
 }
 
 /** Returns the first item with the lowest score. */

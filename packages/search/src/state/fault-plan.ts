@@ -25,6 +25,7 @@ export type FaultPlan = {
   readonly faults: readonly PlannedFault[];
   readonly selection: FaultSelection;
   readonly trace: GeneralizedTrace;
+  readonly context: NamingContext;
 };
 
 /** Plans the faults to try in a test. Returns undefined until the test has passed once without a fault. */
@@ -77,7 +78,7 @@ export function planFaults(
     // that delay, look up the fault with the same ID in `selection.races`.
     const withDelay = (fault: RequestFault): RequestFault =>
       selection.races.find((race) => formatFaultId(race) === formatFaultId(fault)) ?? fault;
-    return { faults: plan(only.map(withDelay), 'primary'), selection, trace };
+    return { faults: plan(only.map(withDelay), 'primary'), selection, trace, context };
   }
   const isFlaky = passed.length < baselines.length;
   const faults = isFlaky
@@ -85,7 +86,7 @@ export function planFaults(
     : [...plan(selection.cases, 'primary'), ...plan(selection.similar, 'similar')];
   const isWanted = ({ fault }: PlannedFault): boolean =>
     requests.length > 0 && (ownsFault?.(test, fault) ?? true);
-  return { faults: faults.filter(isWanted), selection, trace };
+  return { faults: faults.filter(isWanted), selection, trace, context };
 }
 
 /**

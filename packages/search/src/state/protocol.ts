@@ -22,6 +22,12 @@ export interface Protocol {
   readonly silenceMs?: number;
   /** The fraction of the time to spend on running new tests without a fault. Default: 1/2. */
   readonly baselineTimeFraction?: number;
+  /**
+   * Set if runs are slow, and confirming a finding means minutes of waiting. The search then runs tests in batches
+   * where it can, prefers quick tests, and confirms findings after its first pass. The test environment must support
+   * `RunOptions.onSplit`.
+   */
+  readonly hasSlowRuns?: boolean;
   /** Explains how to stop tests from listening on a well-known fixed port. */
   adviceOnPort?(port: number): string | undefined;
   /** Returns a key that groups similar requests across tests. Default: `getRequestShape`. */

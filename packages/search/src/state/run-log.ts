@@ -30,6 +30,8 @@ export type RunSpec = {
   readonly fault?: RequestFault | undefined;
   readonly pause?: Pause | undefined;
   readonly hold?: Hold | undefined;
+  /** Whether the test runs in the process of its batch, instead of in a process of its own. */
+  readonly isBatched?: boolean;
   /** Whether no other run may be in progress. */
   readonly isExclusive: boolean;
   readonly needsNewServer: boolean;
@@ -60,6 +62,8 @@ export type PlannedFault = {
    */
   readonly errorClass: { readonly byShape: string; readonly byOperation: string } | undefined;
   readonly context: NamingContext;
+  /** If this fault repeats one that was suspicious in a batch, the ID of that fault. */
+  readonly originId?: string;
 };
 
 /**

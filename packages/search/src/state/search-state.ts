@@ -3,6 +3,12 @@ import type { Test } from '../runners/runner.js';
 import { selectTest } from '../runs/select-test.js';
 import { collectBacklog } from './backlog.js';
 import type { Backlog } from './backlog.js';
+import {
+  areBatchesUseful,
+  combineStates,
+  isIsolated,
+  isUsableBatchedRun,
+} from './batched-tests.js';
 import { createCache } from './cache.js';
 import type { LogEntry, RunLog } from './run-log.js';
 import type { SearchSettings } from './settings.js';
@@ -35,8 +41,8 @@ export function deriveState(settings: SearchSettings, log: RunLog): SearchState 
     entriesByTest.set(entry.spec.test?.id, entries);
     entries.push(entry);
   }
-  const getHistory = (test: Test | undefined): TestHistory => {
-    const entries = entriesByTest.get(test?.id) ?? [];
+  const getHistory = (test: Test | undefined, selects = isIsolated): TestHistory => {
+    const entries = (entriesByTest.get(test?.id) ?? []).filter(selects);
     const last = entries.at(-1);
     if (last === undefined) return emptyHistory;
     return cachedHistory(last, entries, () => readHistory(entries));
@@ -45,11 +51,20 @@ export function deriveState(settings: SearchSettings, log: RunLog): SearchState 
     expandSubtests({ test, parent: test?.parent }, getHistory, settings.selectedTest),
   );
   const testCount = units.length;
+  // Shards that divide the faults need the same request names on every machine, which takes separate processes.
+  const startsBatches = settings.ownsFault === undefined && areBatchesUseful(log);
   const getState = (test: Test | undefined): TestState => {
-    const history = getHistory(test);
-    const derive = (): TestState => deriveTestState(test, history, testCount, settings);
-    const inputs = history === emptyHistory ? [] : [history, testCount, settings];
-    return cachedTestState(test ?? settings, inputs, derive);
+    const derive = (history: TestHistory): TestState =>
+      cachedTestState(
+        history === emptyHistory ? (test ?? settings) : history,
+        history === emptyHistory ? [] : [testCount, settings],
+        () => deriveTestState(test, history, testCount, settings),
+      );
+    const isolated = derive(getHistory(test));
+    const entries = entriesByTest.get(test?.id) ?? [];
+    const isBatched = entries[0] ? !isIsolated(entries[0]) : startsBatches && !!test?.batch;
+    if (!isBatched) return isolated;
+    return combineStates(derive(getHistory(test, isUsableBatchedRun)), isolated, entries);
   };
   const tests = restoreParents(units, getState);
   const isSerial = log.some(({ run }) => usesFixedAddress(run));

@@ -47,7 +47,7 @@ export function readHistory(entries: RunLog): TestHistory {
     // fault is then planned again under the new name.
     const isExtraBaseline =
       spec.purpose === 'fault' &&
-      baselines.length < baselinesForStableNames &&
+      mayChangeNames(run, baselines) &&
       isFaultFree(run) &&
       hasPassed(run);
     if (spec.purpose === 'baseline' || isExtraBaseline) baselines.push(run);
@@ -63,6 +63,16 @@ export function readHistory(entries: RunLog): TestHistory {
     needsNewServer,
     serverToCheck: onNewServer.length === 0 ? chooseServerToCheck(baselines) : undefined,
   };
+}
+
+/**
+ * Whether another baseline run could show that a part of a name is random. Some parts are chosen once for each
+ * process, so they only vary between runs in different processes.
+ */
+function mayChangeNames({ batch }: TestRun, baselines: readonly TestRun[]): boolean {
+  if (baselines.length < baselinesForStableNames) return true;
+  const processIds = new Set(baselines.map((run) => run.batch?.processId));
+  return processIds.size < baselinesForStableNames && !processIds.has(batch?.processId);
 }
 
 export function hasPassed({ code, result }: TestRun): boolean {

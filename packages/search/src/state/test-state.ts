@@ -44,6 +44,8 @@ export type TestState = TestHistory & {
   readonly testFaults: readonly RequestFault[];
   /** The duration of a run without a fault. */
   readonly durationMs: number;
+  /** Set while the test runs in its batch. It is the state of the runs that confirm suspects in isolation. */
+  readonly isolated?: TestState;
 };
 
 const cachedPlan = createCache<FaultPlan | undefined>();

@@ -2,7 +2,7 @@
 import type { RequestFault } from '@corral/witness';
 import { classify } from '../classifier/classify.js';
 import type { Assessment } from '../classifier/classify.js';
-import type { Rule } from '../classifier/rule.js';
+import type { FollowUp, Rule } from '../classifier/rule.js';
 import type { Tally } from '../classifier/statistics.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { findFaultedRequest, findRetry, wasFaultInjected } from '../runs/test-run.js';
@@ -30,11 +30,19 @@ const comparedBaselinesMax = 8;
 const wastedRunsMax = { urgentOrPaused: 4, other: 12 };
 
 /** The result of trying one fault in one test. */
-export type Trial = Assessment & {
+export type Trial = Pick<Assessment, 'outcome'> & {
+  /** The run that would make the outcome more certain. Undefined if the outcome is final. */
+  readonly next: FollowUp | IsolatedRun | undefined;
   readonly planned: PlannedFault;
   /** The first run with the fault. */
   readonly run: TestRun;
 };
+
+/** A run in a process of its own, to repeat a fault that was suspicious in a batch. */
+export type IsolatedRun = { readonly isUrgent?: false } & (
+  | { readonly purpose: 'baseline' }
+  | { readonly purpose: 'fault'; readonly planned: PlannedFault }
+);
 
 const cachedAssessment = createCache<Assessment>();
 

@@ -24,6 +24,16 @@ export class ScriptedRun {
   readonly options: RunOptions;
   /** The sequence number of this run within the search, starting at 1. */
   readonly number: number;
+  testId = '';
+  /** The sequence number of the run's process, starting at 1. */
+  processNumber = 1;
+  isBatched = false;
+  /** How many runs the process had before this one. */
+  earlierRunCount = 0;
+  /** Whether the process can run another test after this one. */
+  isRecovered = true;
+  /** The end of the suite's setup. */
+  startedAt = 0;
   readonly requests: KubernetesRequestRecord[] = [];
   readonly changes: ObjectChange[] = [];
   readonly output: string[] = [];
@@ -117,6 +127,7 @@ export class ScriptedRun {
     return {
       status: failure ? 'failed' : 'passed',
       ...(failure && { failure }),
+      startedAt: this.startedAt,
       phases: this.#phases,
     };
   }

@@ -1,10 +1,12 @@
 // Runs a complete fault search without a cluster, by simulating each test run with a script.
 import type { SearchOptions } from '../../src/execution/options.js';
 import { runSearch } from '../../src/index.js';
-import type { Findings, Protocol, RunOptions, TestRun } from '../../src/index.js';
+import type { Findings, Protocol, RunOptions } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
-import type { Runner, TestResult } from '../../src/runners/runner.js';
+import type { Runner, Test, TestBatch, TestResult } from '../../src/runners/runner.js';
 import { formatFaultId } from '../../src/runs/fault-id.js';
+import type { RunResult } from '../../src/runs/test-environment.js';
+import { ScriptedBatch } from './scripted-batch.js';
 import { ScriptedRun } from './scripted-run.js';
 import type { Script } from './scripted-run.js';
 
@@ -12,6 +14,8 @@ export type ScriptedSearchOptions = Partial<SearchOptions> & {
   /** The kinds of faults to try. Faults are injected only into write requests. */
   readonly kinds?: readonly string[];
   readonly tests?: readonly string[];
+  /** Whether all tests belong to one batch. */
+  readonly isBatched?: boolean;
 };
 
 export type ScriptedSearchResult = {
@@ -21,31 +25,59 @@ export type ScriptedSearchResult = {
    * was one.
    */
   readonly runs: readonly string[];
+  /** The runs of each process. */
+  readonly processes: readonly (readonly string[])[];
+  /** How many of the processes belonged to a batch. */
+  readonly batchCount: number;
   readonly progress: string;
 };
 
 export async function searchOperator(
   script: Script,
-  { kinds = ['refused'], tests = ['orders'], ...options }: ScriptedSearchOptions = {},
+  { kinds = ['refused'], tests = ['orders'], isBatched, ...options }: ScriptedSearchOptions = {},
 ): Promise<ScriptedSearchResult> {
-  const runs: string[] = [];
+  const processes: string[][] = [];
   const testResults = new Map<string, TestResult>();
+  const batches = new Map<string, ScriptedBatch>();
   let progress = '';
-  const run = (runOptions: RunOptions): Promise<TestRun> => {
-    runs.push(describeRun(runOptions));
-    const scripted = new ScriptedRun(runOptions, runs.length);
-    script(scripted);
-    testResults.set(runOptions.invocation?.words[0] ?? '', scripted.getResult());
+  const runTest = (testId: string, runOptions: RunOptions, isInBatch: boolean): ScriptedRun => {
+    const earlierRunCount = processes.at(-1)!.push(describeRun(runOptions)) - 1;
+    const scripted = new ScriptedRun(runOptions, processes.flat().length);
+    const processNumber = processes.length;
+    script(
+      Object.assign(scripted, { testId, processNumber, isBatched: isInBatch, earlierRunCount }),
+    );
+    return scripted;
+  };
+  const run = (runOptions: RunOptions): Promise<RunResult> => {
+    processes.push([]);
+    const [runId = '', testId = ''] = runOptions.invocation?.words ?? [];
+    const batchProcess = batches.get(runId);
+    if (batchProcess !== undefined) return batchProcess.runProcess(runOptions);
+    const scripted = runTest(testId, runOptions, false);
+    testResults.set(runId, scripted.getResult());
     return Promise.resolve(scripted.toTestRun());
   };
-  const start = () => {
-    const id = crypto.randomUUID();
-    return { invocation: { words: [id] }, read: () => testResults.get(id)! };
+  const batch: TestBatch = {
+    start() {
+      const batchProcess = new ScriptedBatch((id, runOptions) => runTest(id, runOptions, true));
+      batches.set(batchProcess.invocation.words[0]!, batchProcess);
+      return Promise.resolve(batchProcess);
+    },
   };
+  const createTest = (id: string): Test => ({
+    id,
+    group: '',
+    batch: isBatched === true ? batch : undefined,
+    start() {
+      const runId = crypto.randomUUID();
+      return { invocation: { words: [runId, id] }, read: () => testResults.get(runId)! };
+    },
+  });
   const runner: Runner = {
     name: 'scripted',
     recognizes: () => true,
-    list: () => Promise.resolve(tests.map((id) => ({ id, group: '', start }))),
+    list: () => Promise.resolve(tests.map(createTest)),
   };
   const result = await runSearch({
     protocol: createProtocol(kinds),
@@ -61,7 +93,7 @@ export async function searchOperator(
     say: (text) => void (progress += text),
     ...options,
   });
-  return { result, runs, progress };
+  return { result, runs: processes.flat(), processes, batchCount: batches.size, progress };
 }
 
 /**

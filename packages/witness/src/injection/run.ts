@@ -49,11 +49,11 @@ export abstract class Run {
   #error: WitnessError | undefined;
   readonly #isRecording: boolean;
   protected readonly clock: Clock;
-  readonly #startedAt: number;
-  readonly #namer: RequestNamer;
+  #startedAt: number;
+  #namer: RequestNamer;
   readonly #counts = new Map<string, number>();
   readonly #delayer: RequestDelayer;
-  readonly #pendingFaults: PendingFaults;
+  #pendingFaults: PendingFaults;
   readonly #clients: ClientRegistry | undefined;
   readonly #processKiller: ProcessKiller;
   /**
@@ -108,6 +108,34 @@ export abstract class Run {
 
   failNext(name: string, kind: RequestFaultKind, count: number): PendingFault {
     return this.#pendingFaults.add(name, kind, count);
+  }
+
+  /** Cancels the faults whose request has not arrived yet. */
+  cancelFaults(): void {
+    this.#pendingFaults = new PendingFaults();
+  }
+
+  /**
+   * Clears the recorded requests and restarts the clock, while the application keeps running. The entries in `open`
+   * are recorded again, as if their requests had just arrived.
+   */
+  protected startOver(
+    { failure: fault, vocabulary }: Pick<RunOptions, 'failure' | 'vocabulary'>,
+    open: readonly RequestEntry[],
+  ): void {
+    this.#startedAt = this.clock.now();
+    this.#namer = new RequestNamer(vocabulary);
+    this.#pendingFaults = new PendingFaults(fault);
+    this.#counts.clear();
+    this.#requests.length = 0;
+    for (const entry of open) {
+      const name = this.#namer.nameOf(entry.parts);
+      const count = (this.#counts.get(name) ?? 0) + 1;
+      this.#counts.set(name, count);
+      delete entry.failure;
+      delete entry.problem;
+      this.#requests.push(Object.assign(entry, { at: 0, name, count }));
+    }
   }
 
   /** Records a request just before it is forwarded. Returns its entry, and the fault to apply, if any. */

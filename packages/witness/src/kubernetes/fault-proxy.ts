@@ -6,7 +6,7 @@ import { ProxyPort } from './connections/proxy-port.js';
 import type { ProxyPortOptions } from './connections/proxy-port.js';
 import { ReconcileServer } from './connections/reconcile-server.js';
 import { KubernetesRun } from './injection/kubernetes-run.js';
-import type { KubernetesRunOptions } from './injection/kubernetes-run.js';
+import type { KubernetesRunOptions, TestOptions } from './injection/kubernetes-run.js';
 
 /** A proxy port in front of one API server. */
 export type OpenProxyPort = { readonly url: string; close(): void };
@@ -83,6 +83,25 @@ export class KubernetesFaultProxy {
     this.#hasReceivedRequest = false;
     for (const port of this.#ports) port.closeConnections();
     await Promise.all([...this.#ports].flatMap((port) => [port.drain(), port.listen()]));
+  }
+
+  /**
+   * Like `begin`, but for the next test of a process that is already running. Connections stay open, and the open
+   * watches are recorded again.
+   */
+  startTest(options: TestOptions): void {
+    this.#run.startTest(options);
+  }
+
+  /** Cancels the test's fault if it is still pending, and returns a copy of the test's requests. */
+  finishTest(): readonly RecordedRequest[] {
+    this.#run.cancelFaults();
+    return this.seen.map((request) => ({ ...request }));
+  }
+
+  /** Waits until the operator is ready for another test. Returns false if it has not recovered from the fault. */
+  waitUntilIdle(): Promise<boolean> {
+    return this.#run.waitUntilIdle();
   }
 
   /**

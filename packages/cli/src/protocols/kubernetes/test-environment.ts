@@ -4,11 +4,14 @@ import type { Cluster } from '@corral/cluster';
 import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
 import type { TestRun, RunOptions } from '@corral/search';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
+import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
+import { outputLinesMax } from '../../temporary-cluster/run-command.js';
 import { runUnderTest } from '../../temporary-cluster/test-environment.js';
 import type {
   TestEnvironment,
   TestEnvironmentOptions,
 } from '../../temporary-cluster/test-environment.js';
+import { createRunSplitter } from './run-splitter.js';
 import { startTestbed } from './testbed.js';
 
 export class KubernetesTestEnvironment implements TestEnvironment {
@@ -51,14 +54,17 @@ export class KubernetesTestEnvironment implements TestEnvironment {
   }
 
   async #runOnce(runOptions: RunOptions): Promise<TestRun> {
-    const { failure: fault, vocabulary, spares, pause, inspector } = runOptions;
+    const { failure: fault, vocabulary, spares, pause, inspector, onSplit } = runOptions;
     const { witness: faultProxy, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
     // When `CORRAL_DIRECT_ENDPOINTS` differs from `ETCD_ENDPOINTS`, tests know to skip their own
     // fault injection.
     const [member] = await directMemberUrls(this.#cluster);
+    const output = onSplit && new RecordedOutput(undefined, outputLinesMax);
+    if (output !== undefined) onSplit?.(createRunSplitter(this.#testbed, output));
     const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,
+      output,
       variables: {
         ...variables,
         CORRAL_DIRECT_ENDPOINTS: member,

@@ -1,19 +1,12 @@
 // Samples what a running spec is doing. On SIGUSR1, Ginkgo prints a progress report to stdout.
-import { systemClock } from '@corral/kit';
-import type { Clock } from '@corral/kit';
 import type { Activity, Inspector, Phase } from '../runner.js';
 import { onlySpec, toPhase } from './phases.js';
-import { delimiter, findTestGoroutines, parseProgress } from './progress.js';
+import { delimiter, listTestStacks, parseProgress } from './progress.js';
 import type { Progress } from './progress.js';
+import { ReportRequester } from './report-requester.js';
+import type { InspectorDependencies } from './report-requester.js';
 import { formatLocation } from './specs.js';
 import type { Spec } from './specs.js';
-
-/**
- * How long to wait for a progress report, which normally takes a few milliseconds. The timeout is short because
- * the proxy delays a request in the meantime.
- */
-const reportTimeoutMs = 500;
-const missesMax = 3;
 
 const heading = "You've requested a progress report:";
 /**
@@ -23,64 +16,36 @@ const heading = "You've requested a progress report:";
 const reportLine =
   /^(?: {4}|$| {2}(?:Goroutines of Interest$|goroutine \d+ \[|> |(?:Begin|<< End) (?:Additional|Captured) ))|\((?:Spec|Node) Runtime: /;
 
-/** A pending request for a progress report. Several calls of `look` can share one. */
-type Probe = {
-  readonly activity: Promise<Activity | undefined>;
-  /** Resolves `activity`. Returns false if it was already resolved. */
-  settle(activity?: Activity): boolean;
-};
-
-export type InspectorDependencies = { readonly clock: Clock; signal(pid: number): void };
-
-const systemDependencies: InspectorDependencies = {
-  clock: systemClock,
-  signal: (pid) => process.kill(pid, 'SIGUSR1'),
-};
-
 export class ProgressInspector implements Inspector {
   readonly #specs: readonly Spec[];
-  readonly #dependencies: InspectorDependencies;
-  #pid: number | undefined;
+  readonly #requester: ReportRequester;
   #isInSuite = false;
   #hasFailed = false;
   #phase: Phase = 'set-up';
-  #misses = 0;
-  /**
-   * The request for a progress report whose SIGUSR1 has been sent. It stays set until the report arrives, even
-   * after a timeout. Only one signal is outstanding at a time, so that each report can be matched to its request.
-   */
-  #sentProbe: Probe | undefined;
-  #nextProbe: Probe | undefined;
   #report: string[] | undefined;
   #isAfterSpecDelimiter = false;
 
   /** `specs` are the test's specs, in run order. */
-  constructor(specs: readonly Spec[], dependencies = systemDependencies) {
+  constructor(specs: readonly Spec[], dependencies?: InspectorDependencies) {
     this.#specs = specs;
-    this.#dependencies = dependencies;
+    this.#requester = new ReportRequester(dependencies);
   }
 
   attach(pid: number): void {
-    this.#pid = pid;
+    this.#requester.attach(pid);
   }
 
   detach(): void {
-    this.#pid = undefined;
-    this.#cancelProbes();
+    this.#requester.detach();
   }
 
   look(): Promise<Activity | undefined> {
-    if (this.#pid === undefined || !this.#isInSuite || this.#misses >= missesMax) {
-      return Promise.resolve(undefined);
-    }
-    const probe = (this.#nextProbe ??= this.#createProbe());
-    if (this.#sentProbe === undefined) this.#send();
-    return probe.activity;
+    return this.#isInSuite ? this.#requester.request() : Promise.resolve(undefined);
   }
 
   keeps(line: string): boolean {
     if (this.#report !== undefined && this.#consumeReportLine(this.#report, line)) return false;
-    if (this.#sentProbe !== undefined && this.#report === undefined) {
+    if (this.#requester.isWaiting && this.#report === undefined) {
       if (line.endsWith(heading)) this.#report = [];
       if (line.endsWith(heading) || line === delimiter) return false;
     }
@@ -88,7 +53,7 @@ export class ProgressInspector implements Inspector {
     if (/^ {2}\[(?:FAILED|PANICKED|TIMEDOUT|INTERRUPTED)\] /.test(line)) this.#hasFailed = true;
     if (/^Ran \d+ of \d+ Specs? in /.test(line)) {
       this.#isInSuite = false;
-      this.#cancelProbes();
+      this.#requester.cancel();
     }
     return true;
   }
@@ -110,48 +75,9 @@ export class ProgressInspector implements Inspector {
   }
 
   #finish(activity: Activity): void {
-    if (this.#sentProbe?.settle(activity) === true) this.#misses = 0;
-    this.#sentProbe = undefined;
     this.#report = undefined;
     this.#isAfterSpecDelimiter = false;
-    this.#send();
-  }
-
-  #send(): void {
-    if (this.#nextProbe === undefined || this.#pid === undefined) return;
-    this.#sentProbe = this.#nextProbe;
-    this.#nextProbe = undefined;
-    try {
-      this.#dependencies.signal(this.#pid);
-    } catch {
-      this.detach();
-    }
-  }
-
-  #cancelProbes(): void {
-    this.#sentProbe?.settle();
-    this.#nextProbe?.settle();
-    this.#nextProbe = undefined;
-  }
-
-  #createProbe(): Probe {
-    let resolve: ((activity: Activity | undefined) => void) | undefined;
-    const timer = this.#dependencies.clock.setTimer(reportTimeoutMs, () => {
-      this.#misses += 1;
-      if (this.#nextProbe === probe) this.#nextProbe = undefined;
-      probe.settle();
-    });
-    const probe: Probe = {
-      activity: new Promise((resolver) => (resolve = resolver)),
-      settle(activity) {
-        const isOpen = resolve !== undefined;
-        timer.cancel();
-        resolve?.(activity);
-        resolve = undefined;
-        return isOpen;
-      },
-    };
-    return probe;
+    this.#requester.respond(activity);
   }
 
   #toActivity(progress: Progress): Activity {
@@ -166,8 +92,7 @@ export class ProgressInspector implements Inspector {
             };
       this.#phase = toPhase(nodeType, position);
     }
-    const stacks = findTestGoroutines(progress).map(({ frames }) => frames.map(({ name }) => name));
-    return { phase: this.#phase, stacks };
+    return { phase: this.#phase, stacks: listTestStacks(progress) };
   }
 }
 

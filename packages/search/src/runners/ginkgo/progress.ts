@@ -1,6 +1,7 @@
-// Parses a progress report as Ginkgo prints it: the running node, and the stacks of goroutines.
+// Parses a progress report, as Ginkgo prints or posts it: the running node, and the stacks of goroutines.
 import { isInTestFile } from '../go-panic.js';
 import type { Frame } from '../go-panic.js';
+import type { ProgressReport } from './report.js';
 
 export type Goroutine = {
   readonly id: string;
@@ -49,6 +50,16 @@ export function parseProgress(lines: readonly string[]): Progress {
   return progress;
 }
 
+export function toProgress({ CurrentNodeType, Goroutines = [] }: ProgressReport): Progress {
+  const goroutines = Goroutines.map(({ ID, IsSpecGoroutine, Stack }) => {
+    const goroutine: Goroutine = { id: String(ID), isSpec: IsSpecGoroutine, frames: [] };
+    for (const { Function: call, Filename, Line } of Stack ?? [])
+      parseFrame(goroutine, call, `${Filename}:${Line}`);
+    return goroutine;
+  });
+  return { ...(CurrentNodeType && { nodeType: CurrentNodeType }), goroutines };
+}
+
 function parseHeading(progress: Progress, previous: string, text: string): void {
   const title = /^(.*?) ?\(Spec Runtime: /.exec(previous)?.[1];
   const nodeType = /^In \[([\w ()]+)\]/.exec(text)?.[1];
@@ -91,6 +102,11 @@ const backgroundLoop = new RegExp(
  */
 function runsNode({ isSpec, frames }: Goroutine): boolean {
   return isSpec || frames.some(({ name }) => name.includes('internal.(*Suite).runNode.func'));
+}
+
+/** Returns the function names on the stack of each goroutine that runs test code. */
+export function listTestStacks(progress: Progress): string[][] {
+  return findTestGoroutines(progress).map(({ frames }) => frames.map(({ name }) => name));
 }
 
 /** Returns the spec's goroutine, and the goroutines that the test has started to run its own code. */

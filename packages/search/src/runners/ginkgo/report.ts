@@ -10,19 +10,25 @@ export type Location = {
 
 type TimelineLocation = { readonly Time?: string };
 
+type Call = { readonly Function: string; readonly Filename: string; readonly Line: number };
+
+export type ProgressReport = {
+  readonly CurrentNodeType?: string;
+  readonly CurrentStepText?: string;
+  readonly Goroutines?: readonly {
+    readonly ID: number;
+    readonly IsSpecGoroutine: boolean;
+    readonly Stack: readonly Call[] | null;
+  }[];
+};
+
 export type Failure = {
   readonly Message: string;
   readonly Location: Location;
   readonly TimelineLocation?: TimelineLocation;
   readonly ForwardedPanic?: string;
   readonly FailureNodeType?: string;
-  readonly ProgressReport?: {
-    readonly CurrentStepText?: string;
-    readonly Goroutines?: readonly {
-      readonly IsSpecGoroutine: boolean;
-      readonly Stack: readonly { readonly Filename: string; readonly Line: number }[] | null;
-    }[];
-  };
+  readonly ProgressReport?: ProgressReport;
   readonly AdditionalFailure?: { readonly Failure: Failure };
 };
 
@@ -34,7 +40,9 @@ export type SpecReport = {
   readonly LeafNodeLocation: Location;
   readonly LeafNodeText: string;
   readonly State: string;
+  readonly StartTime?: string;
   readonly NumAttempts: number;
+  readonly CapturedGinkgoWriterOutput?: string;
   readonly MaxMustPassRepeatedly?: number;
   readonly Failure?: Failure;
   readonly SpecEvents?: readonly {
@@ -46,7 +54,7 @@ export type SpecReport = {
 
 export type Report = {
   readonly SuiteDescription: string;
-  readonly SpecialSuiteFailureReasons: readonly string[] | null;
+  readonly SpecialSuiteFailureReasons?: readonly string[] | null;
   readonly SuiteConfig: { readonly FocusStrings: readonly string[] | null };
   readonly SpecReports: readonly SpecReport[];
 };

@@ -18,11 +18,13 @@ export type SpecSelection = {
   readonly roots: SourceRoots;
 };
 
+type SuiteOutcome = Pick<Report, 'SpecReports' | 'SpecialSuiteFailureReasons'>;
+
 const hasRun = ({ State }: SpecReport): boolean => State !== 'skipped' && State !== 'pending';
 const hasFailed = (report: SpecReport): boolean => hasRun(report) && report.State !== 'passed';
 
 export function toSuiteResult(
-  report: Report | undefined,
+  report: SuiteOutcome | undefined,
   exit: Exit,
   selection: SpecSelection,
 ): TestResult {
@@ -43,7 +45,12 @@ export function toSuiteResult(
         }
       : onlySpec;
   const isRetried = executed.some((node) => node.NumAttempts > 1 && !node.MaxMustPassRepeatedly);
-  const details = { phases: findPhases(report, findPosition), ...(isRetried ? { isRetried } : {}) };
+  const startedAt = parseTime({ Time: executed[0]?.StartTime ?? '' });
+  const details = {
+    phases: findPhases(report, findPosition),
+    ...(startedAt === undefined ? {} : { startedAt }),
+    ...(isRetried ? { isRetried } : {}),
+  };
 
   const failed = report.SpecReports.find(hasFailed);
   if (failed?.Failure !== undefined) {
@@ -72,7 +79,7 @@ export function toSuiteResult(
 }
 
 function findPhases(
-  report: Report,
+  report: SuiteOutcome,
   findPosition: (node: SpecReport) => Position,
 ): NonNullable<TestResult['phases']> {
   const starts = report.SpecReports.flatMap((node) =>
@@ -90,7 +97,7 @@ function findPhases(
  * Go test or TestMain failed.
  */
 function findFailureOutsideNodes(
-  report: Report,
+  report: SuiteOutcome,
   exit: Exit,
   selection: SpecSelection,
 ): TestFailure {

@@ -15,6 +15,10 @@ export type Spec = {
   readonly state: string;
 };
 
+/** A focus pattern that matches no spec. */
+export const matchNothing = '^$';
+export const focusOnNothing = `-ginkgo.focus=${matchNothing}`;
+
 export const toSpecKey = (path: readonly Node[]): string => JSON.stringify(path);
 export const formatLocation = ({ file, line }: Node): string => `${file}:${line}`;
 

@@ -1,29 +1,22 @@
 // Lists the Ginkgo 2 suite of a test binary. Each spec becomes a test. If the spec is inside Ordered containers,
 // the outermost one becomes the test's parent.
-import { mkdtempSync } from 'node:fs';
-import { join } from 'node:path';
-import type { TestBinary } from '../go/build.js';
-import type { Filter } from '../go/filter.js';
-import type { SourceRoots } from '../go/source.js';
 import { TestListingError } from '../runner.js';
-import type { Exit, Invocation, Test, RunnerContext } from '../runner.js';
+import type { Exit, Test, RunnerContext } from '../runner.js';
 import { formatFailedStep } from '../toolchain.js';
+import { createBatches } from './batches.js';
 import { findEntryCandidates, hasRaceDetector } from './entry.js';
-import { parseSuiteFlags } from './flags.js';
-import type { SuiteFlags } from './flags.js';
 import { ProgressInspector } from './inspector.js';
+import { Launcher } from './launcher.js';
+import type { LauncherOptions } from './launcher.js';
 import { findUnits } from './ordered.js';
 import type { Unit } from './ordered.js';
 import { takeReport } from './report.js';
 import type { Report } from './report.js';
 import { toSuiteResult } from './result.js';
-import { toSelectionFlags, listSpecs, joinTexts } from './specs.js';
+import { focusOnNothing, joinTexts, listSpecs, matchNothing, toSelectionFlags } from './specs.js';
+import type { Spec } from './specs.js';
 
-export type SuiteOptions = {
-  readonly binary: TestBinary;
-  readonly filter: Filter;
-  /** The user's arguments that are passed on when a single Go test is run. */
-  readonly args: readonly string[];
+export type SuiteOptions = LauncherOptions & {
   /** The prefix of every test ID and group. */
   readonly prefix: string;
 };
@@ -37,9 +30,6 @@ export type Suite = {
 /** Thrown if the specs of a suite cannot be listed. The Go test that runs the suite can still be run as a whole. */
 export class SuiteListingError extends TestListingError {}
 
-/** A focus pattern that matches no spec. */
-const matchNothing = '^$';
-
 /** Finds the binary's Ginkgo suite and lists its specs. Returns undefined if no selected Go test runs a suite. */
 export async function findSuite(
   options: SuiteOptions,
@@ -49,7 +39,8 @@ export async function findSuite(
   for (const entry of names.filter((name) => options.filter.selects(name))) {
     const launcher = new Launcher(entry, options, context);
     const { report, exit } = await launcher.dryRun(launcher.flags.focus);
-    if (report !== undefined) return { entry, tests: await listTests(report, launcher, options) };
+    if (report !== undefined)
+      return { entry, tests: await listTests(report, launcher, options, context) };
     const hasStarted = exit.lines.some((line) => /Running Suite: |Ginkgo detected /.test(line));
     if (hasStarted || (isFromSource && exit.code !== 0)) throw toListingError(entry, exit);
   }
@@ -60,17 +51,14 @@ async function listTests(
   report: Report,
   launcher: Launcher,
   options: SuiteOptions,
+  context: RunnerContext,
 ): Promise<Test[]> {
   const { entry, roots } = launcher;
   const all = listSpecs(report);
   // A dry run reports the specs that would run as passed.
   if (!all.some(({ state }) => state === 'passed')) return [];
   const units = await findUnits(all, async (seed) => {
-    const shuffle = [
-      `-ginkgo.seed=${seed}`,
-      '-ginkgo.randomize-all',
-      `-ginkgo.focus=${matchNothing}`,
-    ];
+    const shuffle = [`-ginkgo.seed=${seed}`, '-ginkgo.randomize-all', focusOnNothing];
     const { report: shuffled, exit } = await launcher.dryRun(shuffle);
     if (shuffled?.SuiteConfig.FocusStrings?.join('|') !== matchNothing)
       throw toListingError(entry, exit);
@@ -80,20 +68,23 @@ async function listTests(
   // Do not request progress reports if the race detector is on. They cause a data race inside Ginkgo, which would
   // fail the test.
   const isInspectable = !(await hasRaceDetector(options.binary.path));
+  const select = (specs: readonly Spec[]): string[] =>
+    toSelectionFlags(specs, all, report.SuiteDescription);
   const ids = new Set<string>();
+  const singleSpecs = new Map<string, Spec>();
   const createTest = ({ path, specs: listed }: Unit): Test | undefined => {
     // Number the duplicate IDs before filtering the specs, so that the user's filters do not change any ID.
     const id = claimUniqueId(toSingleLine(joinTexts(path)) || entry, ids);
     const specs = listed.filter(({ state }) => state === 'passed');
-    if (specs.length === 0) return undefined;
+    const [spec] = specs;
+    if (spec === undefined) return undefined;
+    if (listed.length === 1) singleSpecs.set(`${options.prefix}${id}`, spec);
     return {
       id: `${options.prefix}${id}`,
       // Group by the full container path, because many suites have only one top-level container.
       group: `${options.prefix}${toSingleLine(joinTexts(path.slice(0, -1))) || id}`,
       start() {
-        const { invocation, file } = launcher.prepare(
-          toSelectionFlags(specs, all, report.SuiteDescription),
-        );
+        const { invocation, file } = launcher.prepare(select(specs));
         return {
           invocation,
           ...(isInspectable ? { inspector: new ProgressInspector(specs) } : {}),
@@ -102,7 +93,7 @@ async function listTests(
       },
     };
   };
-  return units.sort(compareBySource).flatMap((unit) => {
+  const tests = units.sort(compareBySource).flatMap((unit) => {
     const parent = createTest(unit);
     const parts = splitBySpec(unit);
     if (parts.length === 1) return parent ?? [];
@@ -110,6 +101,11 @@ async function listTests(
     // Ordered only to use BeforeAll, and their specs pass alone.
     return parts.flatMap((part) => createTest(part) ?? []).map((test) => ({ ...test, parent }));
   });
+  if (context.wantsBatches !== true) return tests;
+  // A batch runs the suite's setup without faults. Leave one test out, so that the setup gets its faults there.
+  singleSpecs.delete(tests.at(-1)?.id ?? '');
+  const batches = await createBatches(singleSpecs, { launcher, select, isInspectable }, context);
+  return tests.map((test) => ({ ...test, batch: batches.get(test.id) }));
 }
 
 function splitBySpec({ specs }: Unit): Unit[] {
@@ -118,54 +114,6 @@ function splitBySpec({ specs }: Unit): Unit[] {
     path,
     specs: specs.filter((spec) => spec.key === key),
   }));
-}
-
-/** Starts the Go test that calls RunSpecs, each time with a new report file. */
-class Launcher {
-  readonly entry: string;
-  readonly flags: SuiteFlags;
-  readonly roots: SourceRoots;
-  readonly #options: SuiteOptions;
-  readonly #context: RunnerContext;
-  readonly #reports: string;
-  #runs = 0;
-
-  constructor(entry: string, options: SuiteOptions, context: RunnerContext) {
-    this.entry = entry;
-    this.flags = parseSuiteFlags(options.args);
-    this.roots = { directory: options.binary.directory, cwd: context.cwd };
-    this.#options = options;
-    this.#context = context;
-    this.#reports = mkdtempSync(join(context.scratch, 'ginkgo-'));
-  }
-
-  prepare(flags: readonly string[]): { invocation: Invocation; file: string } {
-    const { binary, filter } = this.#options;
-    this.#runs += 1;
-    const file = join(this.#reports, `${this.#runs}.json`);
-    const words = [
-      binary.path,
-      '-test.v',
-      `-test.run=${filter.patternFor(this.entry)}`,
-      '-ginkgo.v',
-      '-ginkgo.no-color',
-      `-ginkgo.seed=${this.flags.seed}`,
-      // Disable retries, including FlakeAttempts decorators. A retry would hide the failure that a fault has caused.
-      '-ginkgo.flake-attempts=1',
-      `-ginkgo.json-report=${file}`,
-      ...flags,
-      ...this.flags.forwarded,
-    ];
-    // Without this variable, a suite with a focused spec (`FIt`) exits with 197 even if it passes.
-    const env = { ...binary.start.env, GINKGO_EDITOR_INTEGRATION: 'true' };
-    return { invocation: { ...binary.start, words, env }, file };
-  }
-
-  async dryRun(flags: readonly string[]): Promise<{ report: Report | undefined; exit: Exit }> {
-    const { invocation, file } = this.prepare(['-ginkgo.dry-run', ...flags]);
-    const exit = await this.#context.exec(invocation);
-    return { report: takeReport(file), exit };
-  }
 }
 
 function toListingError(entry: string, exit: Exit): TestListingError {

@@ -19,8 +19,9 @@ import { mayBeTest, unknownProgram } from '../requests/request-record.js';
 import type { Caller, RequestInfo, KubernetesRequestRecord } from '../requests/request-record.js';
 import { staleMs } from '../requests/timeline.js';
 import { DirectCalls } from './direct-calls.js';
+import { waitUntilIdle } from './idle-operator.js';
 import { TestPauser } from './test-pauser.js';
-import type { Pause } from './test-pauser.js';
+import type { Pause, RunView } from './test-pauser.js';
 import { SenderDetector } from './sender-detector.js';
 import type { InspectTest, RequestOrigin } from './sender-detector.js';
 
@@ -35,6 +36,9 @@ export type KubernetesRunOptions = RunOptions & {
   readonly look?: InspectTest | undefined;
   readonly pause?: Pause | undefined;
 };
+
+/** The options that can change from one test to the next in the same process. */
+export type TestOptions = Pick<KubernetesRunOptions, 'failure' | 'vocabulary' | 'spares' | 'pause'>;
 
 export type ApiCall = RequestSource & {
   readonly apiRequest: ApiRequest;
@@ -58,9 +62,10 @@ export class KubernetesRun extends Run {
     requests: this.requests as unknown as KubernetesRequestRecord[],
     getCallToSettle: () => this.#pauser.callToSettle,
   });
-  readonly #isExempt: (request: RequestInfo) => boolean;
-  readonly #senderDetector: SenderDetector | undefined;
-  readonly #pauser: TestPauser;
+  readonly #inspectTest: InspectTest | undefined;
+  #spares: KubernetesRunOptions['spares'];
+  #senderDetector: SenderDetector | undefined;
+  #pauser: TestPauser;
   readonly #origins = new WeakMap<ApiCall, RequestOrigin>();
   readonly #letters = new Map<string, string>();
   /** For each resource, a promise that resolves when its watch events may flow again. */
@@ -77,21 +82,31 @@ export class KubernetesRun extends Run {
 
   constructor(clock: Clock, options: KubernetesRunOptions = {}) {
     super(clock, cliToolPattern, options);
-    const {
-      spares,
-      look: inspectTest,
-      pause,
-      failure: fault,
-      isNoted: isRecording = true,
-    } = options;
-    this.#isExempt = (info) => info.sender === 'test' || spares?.(info) === true;
+    const { spares, look: inspectTest, failure: fault, isNoted: isRecording = true } = options;
+    this.#inspectTest = inspectTest;
+    this.#spares = spares;
     this.#senderDetector = inspectTest && new SenderDetector(clock, inspectTest);
-    const view = {
-      requests: this.requests as unknown as KubernetesRequestRecord[],
-      now: () => this.elapsedMs,
-    };
-    this.#pauser = new TestPauser(clock, view, { pause, hasFault: fault !== undefined });
+    this.#pauser = this.#createPauser(options);
     this.#nextPortScanAt = isRecording && fault === undefined ? 0 : Infinity;
+  }
+
+  /** Starts to record the next test of the same process. The operator keeps its connections and its watches. */
+  startTest(options: TestOptions): void {
+    const openWatches = this.requests.filter(
+      (entry) => entry.sort === 'watch' && !('endedAt' in entry),
+    );
+    for (const watch of openWatches) Object.assign(watch, { isCarriedOver: true, phase: 'set-up' });
+    this.startOver(options, openWatches);
+    this.#spares = options.spares;
+    this.#senderDetector = this.#inspectTest && new SenderDetector(this.clock, this.#inspectTest);
+    this.#pauser = this.#createPauser(options);
+    this.#nextPortScanAt = options.failure === undefined ? 0 : Infinity;
+  }
+
+  /** Waits until the operator is ready for another test. Returns false if it has not recovered from the fault. */
+  async waitUntilIdle(): Promise<boolean> {
+    await this.clock.sleep(Math.max(0, this.#restartEndsAt - this.clock.now()));
+    return waitUntilIdle(this.clock, this.#view);
   }
 
   /**
@@ -239,6 +254,19 @@ export class KubernetesRun extends Run {
 
   protected settlesLater(): boolean {
     return false;
+  }
+
+  get #view(): RunView {
+    const requests = this.requests as unknown as KubernetesRequestRecord[];
+    return { requests, now: () => this.elapsedMs };
+  }
+
+  #createPauser({ pause, failure: fault }: TestOptions): TestPauser {
+    return new TestPauser(this.clock, this.#view, { pause, hasFault: fault !== undefined });
+  }
+
+  #isExempt(info: RequestInfo): boolean {
+    return info.sender === 'test' || this.#spares?.(info) === true;
   }
 
   #buildRequestInfo(call: ApiCall, requestClass: string): RequestInfo {

@@ -2,7 +2,12 @@
 import type { Clock } from '@corral/kit';
 import { isBackgroundResource } from '../requests/request-record.js';
 import type { RequestInfo, KubernetesRequestRecord } from '../requests/request-record.js';
-import { findFaultEnd, findTestWrites, findWatchesEnd } from '../requests/timeline.js';
+import {
+  findActivityEnd,
+  findFaultEnd,
+  findTestWrites,
+  findWatchesEnd,
+} from '../requests/timeline.js';
 
 /** A pause before the test's final assertions. */
 export type Pause = {
@@ -27,7 +32,7 @@ export const settledMs = 300;
 const extraWaitMs = { short: 1_500, long: 6_000 };
 const pollMs = 25;
 
-type RunView = {
+export type RunView = {
   readonly requests: readonly KubernetesRequestRecord[];
   /** Milliseconds since the start of the run. */
   now(): number;
@@ -100,12 +105,6 @@ export class TestPauser {
     // If all watches have ended and no fault is still in effect, the operator has been shut down.
     const isStopped = faultEnd < Infinity && findWatchesEnd(requests) < Infinity;
     if (isStopped || requests.every(({ sort }) => sort !== 'watch')) return -Infinity;
-    const getEndTime = ({ sort, at, endedAt = Infinity }: KubernetesRequestRecord): number =>
-      sort === 'watch' || sort === 'event' ? at : endedAt;
-    return requests.reduce(
-      (last, request) =>
-        isBackgroundResource(request) ? last : Math.max(last, getEndTime(request)),
-      faultEnd,
-    );
+    return Math.max(faultEnd, findActivityEnd(requests));
   }
 }

@@ -65,7 +65,9 @@ export function selectFaults(
   const cleanupAt = findCleanupStart(runs.at(-1) ?? [], candidates, ambiguous);
   // Faults during cleanup come last, because few assertions follow them.
   const isCleanup = ({ at }: NumberedRequest): boolean => at >= cleanupAt;
-  const requests = candidates.filter((request) => !isCleanup(request));
+  const requests = candidates.filter(
+    (request) => !isCleanup(request) && request.isCarriedOver !== true,
+  );
   const rules = createFaultRules(candidates, ambiguous.length > 0);
   const classes = rules.flatMap((rule) => groupFaults(rule, requests));
   const cleanupRequests = candidates.filter(

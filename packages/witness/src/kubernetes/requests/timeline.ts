@@ -31,6 +31,16 @@ export function findFaultEnd(requests: readonly KubernetesRequestRecord[]): numb
   return endedAt + (fault === 'stale-cache' ? staleMs : fault === 'throttled' ? retryAfterMs : 0);
 }
 
+/** Returns the time of the last request, response or watch event. Returns Infinity while a response is pending. */
+export function findActivityEnd(requests: readonly KubernetesRequestRecord[]): number {
+  const getEndTime = ({ sort, at, endedAt = Infinity }: KubernetesRequestRecord): number =>
+    sort === 'watch' || sort === 'event' ? at : endedAt;
+  return requests.reduce(
+    (last, request) => (isBackgroundResource(request) ? last : Math.max(last, getEndTime(request))),
+    0,
+  );
+}
+
 /** Returns Infinity if one of the operator's watches is still open, or if there never was one. */
 export function findWatchesEnd(requests: readonly KubernetesRequestRecord[]): number {
   const watches = requests.filter(

@@ -1,0 +1,41 @@
+// Records each test of a batch process as a run of its own.
+import { systemClock } from '@corral/kit';
+import type { Testbed } from '@corral/kubernetes';
+import type { RunSplitter } from '@corral/search';
+import type { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
+
+export function createRunSplitter(testbed: Testbed, output: RecordedOutput): RunSplitter {
+  const { witness: faultProxy } = testbed;
+  const recorder = testbed.createTestRecorder();
+  let start = { wallTime: 0, time: 0 };
+  return {
+    async startTest({ failure: fault, vocabulary, spares, pause }) {
+      if (!(await recorder.start())) return false;
+      start = { wallTime: systemClock.wallTime(), time: systemClock.now() };
+      faultProxy.startTest({
+        spares,
+        pause,
+        ...(fault && { failure: fault }),
+        ...(vocabulary && { vocabulary }),
+      });
+      return true;
+    },
+
+    async finishTest() {
+      const requests = faultProxy.finishTest();
+      const lengthMs = systemClock.now() - start.time;
+      const changes = await recorder.finish();
+      const { usesDirect, fixedPorts } = faultProxy;
+      const lines = output.lines.filter(({ at }) => at >= start.wallTime);
+      return {
+        from: start.wallTime,
+        lengthMs,
+        output: lines,
+        seen: requests,
+        changes,
+        usesDirect,
+        fixedPorts,
+      };
+    },
+  };
+}

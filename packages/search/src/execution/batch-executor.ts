@@ -1,0 +1,135 @@
+// Executes runs in the process of a batch.
+import { randomUUID } from 'node:crypto';
+import { stripVTControlCharacters } from 'node:util';
+import { systemClock } from '@corral/kit';
+import type { BatchProcess, Test, TestBatch } from '../runners/runner.js';
+import type { RunResult, RunSplitter, TestEnvironment } from '../runs/test-environment.js';
+import type { OutputLine, TestRun } from '../runs/test-run.js';
+import type { RunSpec } from '../state/run-log.js';
+import { toTestRun } from './executor.js';
+import type { ExecutionContext } from './executor.js';
+
+/** Ginkgo keeps the reports of all runs in memory, so a process is replaced after this many. */
+const runsMax = 100;
+/** How long the suite's setup may take beyond the timeout of the run, and how long its teardown may take. */
+const timeoutsMs = { setup: 60_000, teardown: 30_000 };
+/** The same limits as for the output of a process. */
+const [logLinesMax, lineLengthMax] = [2_000, 2_000];
+
+type Ending = 'ready' | 'exited' | 'timed-out';
+
+export class BatchExecutor {
+  readonly batch: TestBatch;
+  readonly #process: BatchProcess;
+  readonly #context: ExecutionContext;
+  readonly #processId = randomUUID();
+  readonly #killed = new AbortController();
+  readonly #exit: Promise<RunResult>;
+  #splitter: RunSplitter | undefined;
+  #runCount = 0;
+  #isUsable = true;
+
+  private constructor(
+    environment: TestEnvironment,
+    batch: TestBatch,
+    process: BatchProcess,
+    context: ExecutionContext,
+  ) {
+    this.batch = batch;
+    this.#process = process;
+    this.#context = context;
+    const signal = AbortSignal.any([context.signal, this.#killed.signal]);
+    // Ginkgo cannot react to SIGTERM while it waits for its next test.
+    signal.addEventListener('abort', () => process.finish(), { once: true });
+    const { invocation, inspector } = process;
+    const onSplit = (splitter: RunSplitter): void => void (this.#splitter = splitter);
+    this.#exit = environment.run({ invocation, inspector, onSplit, limitMs: Infinity, signal });
+    // `execute` or `close` reports the error.
+    this.#exit
+      .catch(() => undefined)
+      .finally(() => {
+        this.#isUsable = false;
+        process.close();
+      });
+  }
+
+  static async start(
+    environment: TestEnvironment,
+    batch: TestBatch,
+    context: ExecutionContext,
+  ): Promise<BatchExecutor> {
+    return new BatchExecutor(environment, batch, await batch.start(), context);
+  }
+
+  /** False once a test has failed, because it may have left the process in a state that fails later tests. */
+  get isUsable(): boolean {
+    return this.#isUsable && this.#runCount < runsMax;
+  }
+
+  /** Returns undefined if the run has to be made in a new process, or if the search was stopped. */
+  async execute(spec: RunSpec, test: Test): Promise<TestRun | undefined> {
+    const { fault, pause, planned, timeoutMs } = spec;
+    const startedAt = systemClock.now();
+    const isFirstRun = this.#runCount++ === 0;
+    let ending = await this.#waitUntilReady(timeoutMs + timeoutsMs.setup);
+    const { vocabulary, isTestRequest: spares } = planned?.context ?? {};
+    const options = { failure: fault, vocabulary, spares, pause };
+    const splitter =
+      ending === 'ready' && (await this.#splitter?.startTest(options)) ? this.#splitter : undefined;
+    if (splitter === undefined && !isFirstRun) {
+      this.#isUsable = false;
+      return undefined;
+    }
+    const startupMs = isFirstRun ? systemClock.now() - startedAt : 0;
+    if (splitter !== undefined) {
+      this.#process.startTest(test);
+      ending = await this.#waitUntilReady(timeoutMs);
+    }
+    const recorded = await splitter?.finishTest();
+    const isHung = ending === 'timed-out';
+    const rawRun: RunResult =
+      recorded !== undefined && ending === 'ready'
+        ? { ...recorded, failure: fault, code: 0, isHung }
+        : { ...(await this.#kill()), ...recorded, failure: fault, isHung };
+    if (this.#context.signal.aborted) return undefined;
+    const output = [...rawRun.output, ...this.#readLog(rawRun.from + rawRun.lengthMs)];
+    const run = toTestRun({ ...rawRun, output }, spec, this.#context, (exit) =>
+      this.#process.read(test, exit),
+    );
+    this.#isUsable &&= run.code === 0;
+    return { ...run, batch: { processId: this.#processId, startupMs } };
+  }
+
+  /** Lets the process run the suite's teardown, and waits until it has exited. */
+  async close(): Promise<void> {
+    this.#process.finish();
+    const timer = systemClock.setTimer(timeoutsMs.teardown, () => this.#killed.abort());
+    await this.#exit.finally(() => timer.cancel());
+  }
+
+  /** Kills the process, unless it has exited. Its exit code is never 0, because it has not finished its test. */
+  async #kill(): Promise<RunResult> {
+    this.#killed.abort();
+    const exit = await this.#exit;
+    return { ...exit, code: exit.code || 1 };
+  }
+
+  async #waitUntilReady(timeoutMs: number): Promise<Ending> {
+    let onTimeout = (_ending: Ending): void => undefined;
+    const timer = systemClock.setTimer(timeoutMs, () => onTimeout('timed-out'));
+    return Promise.race([
+      this.#exit.then((): Ending => 'exited'),
+      this.#process.waitUntilReady().then((): Ending => 'ready'),
+      new Promise<Ending>((resolve) => (onTimeout = resolve)),
+    ]).finally(() => timer.cancel());
+  }
+
+  /** The runner does not record when it captured a line, so all lines get the time `at`. */
+  #readLog(at: number): readonly OutputLine[] {
+    const lines = stripVTControlCharacters(this.#process.readLog()).split('\n');
+    return lines
+      .map((line) => ({ at, text: line.slice(0, lineLengthMax).trimEnd() }))
+      .filter(({ text }) => text !== '')
+      .slice(-logLinesMax);
+  }
+}

@@ -1,0 +1,43 @@
+// Divides the time of a search between trying new faults and confirming findings.
+import { groupByCause } from '../findings/causes.js';
+import type { SearchState } from '../state/search-state.js';
+import type { Trial } from '../state/trials.js';
+import { estimateStartupMs, measureEntryMs } from './costs.js';
+
+/**
+ * With quick runs, confirmations have priority until they have used `fraction` of the time limit. They get priority
+ * again during the last `finalFraction` of the time limit.
+ */
+const quickRuns = { fraction: 1 / 4, finalFraction: 1 / 6 };
+/**
+ * With slow runs, confirmations get priority when the remaining time is just enough for them. One takes about `runs`
+ * runs, and `waitMs` of waiting for the application. Together they get at most `fraction` of the time limit.
+ */
+const slowRuns = { runs: 7, waitMs: 45_000, fraction: 1 / 2 };
+
+/** Whether to confirm the `suspects` before anything new is tried. */
+export function isTimeToConfirm(
+  search: SearchState,
+  suspects: readonly Trial[],
+  elapsedMs: number,
+): boolean {
+  const { timeMs, protocol } = search.settings;
+  if (protocol.hasSlowRuns === true) {
+    const neededMs = Math.min(estimateNeededMs(search, suspects), timeMs * slowRuns.fraction);
+    return timeMs - elapsedMs <= neededMs;
+  }
+  const spentMs = search.log
+    .filter(({ spec }) => spec.purpose === 'repetition' || spec.purpose === 'control')
+    .reduce((total, entry) => total + measureEntryMs(entry), 0);
+  return (
+    spentMs < timeMs * quickRuns.fraction || elapsedMs > timeMs * (1 - quickRuns.finalFraction)
+  );
+}
+
+function estimateNeededMs(search: SearchState, suspects: readonly Trial[]): number {
+  const startupMs = estimateStartupMs(search);
+  return groupByCause(suspects.map(({ outcome }) => outcome)).reduce((total, [{ shown: run }]) => {
+    const runMs = run.lengthMs + (run.batch === undefined ? 0 : startupMs);
+    return total + slowRuns.runs * runMs + slowRuns.waitMs;
+  }, 0);
+}

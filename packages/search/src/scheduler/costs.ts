@@ -1,0 +1,22 @@
+// Estimates how long runs take, including the time to start the process of a batch.
+import type { TestBatch } from '../runners/runner.js';
+import type { LogEntry } from '../state/run-log.js';
+import type { SearchState } from '../state/search-state.js';
+import type { TestState } from '../state/test-state.js';
+
+export function measureEntryMs({ run }: LogEntry): number {
+  return run.lengthMs + (run.batch?.startupMs ?? 0);
+}
+
+/** Returns how long the latest batch took to start, or 0 if none has started. */
+export function estimateStartupMs({ log }: SearchState): number {
+  return log.findLast(({ run }) => (run.batch?.startupMs ?? 0) > 0)?.run.batch?.startupMs ?? 0;
+}
+
+/** Whether a run of the test has to start the process of its batch, or to end that of another batch. */
+export function switchesBatch(
+  { test, isolated }: TestState,
+  runningBatch: TestBatch | undefined,
+): boolean {
+  return (isolated === undefined ? undefined : test?.batch) !== runningBatch;
+}

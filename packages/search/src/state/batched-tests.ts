@@ -1,0 +1,128 @@
+// Combines the runs that a test had in its batch with those in a process of its own. A batch is only trusted to
+// show that a fault is harmless. Any other result is a suspect, which must be reproduced in isolation, because earlier
+// runs in the same process may be its real cause.
+import { applyVocabulary } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
+import { isReportable } from '../classifier/classify.js';
+import { formatFaultId } from '../runs/fault-id.js';
+import { inferVocabulary } from '../runs/request-shapes.js';
+import type { LogEntry, NamingContext, PlannedFault, RunLog } from './run-log.js';
+import { failedWithoutFault } from './test-history.js';
+import type { TestState } from './test-state.js';
+import type { IsolatedRun, Trial } from './trials.js';
+
+/** No further test starts in a batch once this many runs in batches, and this fraction of them, have been useless. */
+const uselessRunsMax = { count: 3, fraction: 1 / 4 };
+/** A run in isolation may be useless too, for example because it only shows that a name is random. */
+const isolatedAttemptsMax = 4;
+
+export const isIsolated = ({ spec }: LogEntry): boolean => spec.isBatched !== true;
+
+export const isUsableBatchedRun = (entry: LogEntry): boolean =>
+  !isIsolated(entry) && !failedWithoutFault(entry.run) && entry.run.result?.status !== 'not-run';
+
+export function areBatchesUseful(log: RunLog): boolean {
+  const batched = log.filter((entry) => !isIsolated(entry));
+  const uselessCount = batched.filter((entry) => !isUsableBatchedRun(entry)).length;
+  return uselessCount < Math.max(uselessRunsMax.count, batched.length * uselessRunsMax.fraction);
+}
+
+/**
+ * Returns the state of a test that started in a batch. The test leaves its batch for good if it fails there for
+ * another reason than the fault.
+ */
+export function combineStates(batched: TestState, isolated: TestState, entries: RunLog): TestState {
+  const findRepeat = (trial: Trial): Trial | undefined =>
+    isolated.trials.find(({ planned }) => planned.originId === formatFaultId(trial.planned.fault));
+  const hasLeft =
+    entries.some((entry) => !isIsolated(entry) && !isUsableBatchedRun(entry)) ||
+    batched.trials.some((trial) => trial.run.code !== 0 && hasSurvived(findRepeat(trial))) ||
+    isolated.exclusion !== undefined;
+  const trials = [
+    ...batched.trials.map((trial) => {
+      const repeat = findRepeat(trial);
+      if (repeat !== undefined) return chooseResult(trial, repeat);
+      if (!isReportable(trial.outcome.classification.rank))
+        return hasLeft ? { ...trial, next: undefined } : trial;
+      // A passing test leaves its process running, so its follow-up runs are much quicker in the batch.
+      const staysInBatch = trial.run.code === 0 && trial.next !== undefined && !hasLeft;
+      const next = staysInBatch ? trial.next : planIsolatedRun(trial.planned, isolated, entries);
+      return { ...markUnconfirmed(trial), next };
+    }),
+    ...isolated.trials.filter(({ planned }) => planned.originId === undefined),
+  ];
+  if (!hasLeft) return { ...batched, trials, isolated };
+  // Leave out the suspects as well, which get their runs as follow-ups.
+  const triedIds = new Set(batched.trials.map(({ planned }) => formatFaultId(planned.fault)));
+  const pending = isolated.pending.filter(({ fault }) => !triedIds.has(formatFaultId(fault)));
+  return { ...isolated, trials, pending };
+}
+
+function hasSurvived(trial: Trial | undefined): boolean {
+  return trial?.outcome.classification.rank === 'survived';
+}
+
+function markUnconfirmed(trial: Trial): Trial {
+  return { ...trial, outcome: { ...trial.outcome, verdict: 'unclear' } };
+}
+
+/** Chooses between a suspect from a batch and its repetition in isolation. */
+function chooseResult(suspect: Trial, repeat: Trial): Trial {
+  const { failure: fault, classification, differences = [] } = repeat.outcome;
+  if (classification.rank === 'missed') return { ...markUnconfirmed(suspect), next: undefined };
+  // If the batch has already confirmed a difference in the objects, it is enough to see it once in isolation.
+  const isReproduced =
+    suspect.outcome.verdict === 'broken' &&
+    repeat.run.code === 0 &&
+    differences.some((difference) =>
+      suspect.outcome.differences?.some(
+        ({ key, isMinor }) => key === difference.key && isMinor === difference.isMinor,
+      ),
+    );
+  if (!isReproduced) return repeat;
+  return { ...repeat, outcome: { ...suspect.outcome, failure: fault }, next: undefined };
+}
+
+function planIsolatedRun(
+  planned: PlannedFault,
+  { needsBaseline, exclusion, plan, trials }: TestState,
+  entries: RunLog,
+): IsolatedRun | undefined {
+  if (needsBaseline) return { purpose: 'baseline' };
+  const originId = formatFaultId(planned.fault);
+  const attempts = entries.filter(({ spec }) => spec.planned?.originId === originId);
+  if (exclusion !== undefined || plan === undefined || attempts.length >= isolatedAttemptsMax)
+    return undefined;
+  const { name, count } = findSameRequest(planned, plan.context) ?? planned.fault;
+  const fault = { ...planned.fault, name, count };
+  if (trials.some((trial) => formatFaultId(trial.planned.fault) === formatFaultId(fault)))
+    return undefined;
+  return { purpose: 'fault', planned: { ...planned, fault, context: plan.context, originId } };
+}
+
+/**
+ * Finds the request that a fault from a batch targets, in a baseline run that had its own process. Its name differs
+ * if a part of it is chosen once for each process, and its count differs if the suite's setup sends it too.
+ */
+function findSameRequest(
+  { fault, context }: PlannedFault,
+  isolated: NamingContext,
+): RecordedRequest | undefined {
+  const [from, to] = [listTargets(context), listTargets(isolated)];
+  const findIndex = (
+    requests: readonly RecordedRequest[],
+    target: Pick<RecordedRequest, 'name' | 'count'> | undefined,
+  ): number =>
+    requests.findIndex(({ name, count }) => name === target?.name && count === target.count);
+  const vocabulary = inferVocabulary([{ seen: from }, { seen: to }]);
+  const target = applyVocabulary(vocabulary, from)[findIndex(from, fault)];
+  return to[findIndex(applyVocabulary(vocabulary, to), target)];
+}
+
+/** Returns the application's requests after the suite's setup, with the names and counts that faults use. */
+function listTargets({ baseline, vocabulary, isTestRequest }: NamingContext): RecordedRequest[] {
+  const { seen: requests, result, from: runStartedAt, batch } = baseline;
+  const setupMs = batch === undefined ? (result?.startedAt ?? runStartedAt) - runStartedAt : 0;
+  const targets = requests.filter((request) => !request.isSpared && !isTestRequest?.(request));
+  return applyVocabulary(vocabulary, targets).filter(({ at }) => at > setupMs);
+}

@@ -1,0 +1,159 @@
+// Tests whole searches in which the tests share a process.
+import { expect, it } from 'vitest';
+import { formatFaultId } from '../../src/runs/fault-id.js';
+import type { Script, ScriptedRun } from './scripted-run.js';
+import { listRules, searchOperator } from './scripted-search.js';
+
+const options = { isBatched: true, tests: ['tea', 'coffee', 'milk'] };
+
+/** Runs a test whose operator updates an order once. `onError` handles an error, and by default retries. */
+function runOrderTest(run: ScriptedRun, onError?: () => void, name = run.testId): void {
+  const update = (): boolean => run.write('operator', 'update', `Order ${name}`, { state: 'done' });
+  run.watch();
+  run.write('test', 'create', `Order ${name}`);
+  if (!update()) (onError ?? update)();
+  run.read();
+  run.cleanUp(`Order ${name}`);
+}
+
+it('runs the baselines and the harmless faults of all tests in one process', async () => {
+  const { result, processes } = await searchOperator(runOrderTest, options);
+
+  expect(result.survived.map(({ failure }) => formatFaultId(failure)).sort()).toEqual([
+    'update order coffee#1=refused',
+    'update order milk#1=refused',
+    'update order tea#1=refused',
+  ]);
+  expect(processes).toHaveLength(1);
+});
+
+it('starts a new process after a failure, and confirms the finding in isolation after the first pass', async () => {
+  const script: Script = (run) =>
+    runOrderTest(run, run.testId === 'tea' ? () => run.fail('not done') : undefined);
+
+  const { result, processes } = await searchOperator(script, options);
+
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(result.findings[0]?.outcome).toMatchObject({ tries: 3, failed: 3 });
+  expect(result.findings[0]?.outcome.shown.batch).toBeUndefined();
+  const [first = [], second = [], ...isolated] = processes;
+  expect(first.at(-1)).toBe('update order tea#1=refused');
+  expect(second).toContain('update order milk#1=refused');
+  expect(isolated.map(({ length }) => length)).toEqual(isolated.map(() => 1));
+});
+
+it('does not report a failure that only occurs after other runs in the same process', async () => {
+  const script: Script = (run) => {
+    runOrderTest(run);
+    if (run.testId === 'tea' && run.options.failure && run.earlierRunCount > 0)
+      run.fail('polluted');
+  };
+
+  const { result } = await searchOperator(script, {
+    ...options,
+    kinds: ['refused', 'answer-lost'],
+  });
+
+  expect(listRules(result)).toEqual({ findings: [], toReview: [] });
+  const survivedByTea = result.survived.filter(({ shown }) => shown.test === 'tea');
+  expect(survivedByTea.map(({ shown }) => shown.batch)).toEqual([undefined, undefined]);
+});
+
+it('runs a test in processes of its own if it cannot be repeated in one', async () => {
+  const script: Script = (run) => {
+    runOrderTest(run);
+    if (run.testId === 'tea' && run.earlierRunCount > 0) run.fail('already exists');
+  };
+
+  const { result } = await searchOperator(script, options);
+
+  expect(result.coverage?.setAside).toEqual([]);
+  expect(
+    Object.fromEntries(result.survived.map(({ shown }) => [shown.test, shown.batch !== undefined])),
+  ).toEqual({ tea: false, coffee: true, milk: true });
+});
+
+it('starts no more batches once several tests have failed in them', async () => {
+  const script: Script = (run) => {
+    runOrderTest(run);
+    if (run.isBatched) run.fail('needs its own process');
+  };
+  const tests = ['tea', 'coffee', 'milk', 'juice', 'water'];
+
+  const { result, batchCount } = await searchOperator(script, { isBatched: true, tests });
+
+  expect(result.survived).toHaveLength(tests.length);
+  expect(batchCount).toBe(3);
+});
+
+it('starts a new process if the operator has not recovered from the previous fault', async () => {
+  const script: Script = (run) => {
+    runOrderTest(run);
+    run.isRecovered = run.options.failure === undefined;
+  };
+
+  const { result, processes } = await searchOperator(script, options);
+
+  expect(result.survived).toHaveLength(3);
+  const faultCounts = processes.map((runs) => runs.filter((run) => run !== 'baseline').length);
+  expect(new Set(faultCounts)).toEqual(new Set([1]));
+});
+
+it('confirms a difference in the objects in the batch, and reproduces it once in isolation', async () => {
+  const script: Script = (run) => {
+    const recordError = (): boolean =>
+      run.write('operator', 'update', 'Order tea', { state: 'done', error: 'refused' });
+    runOrderTest(run, run.testId === 'tea' ? recordError : undefined);
+  };
+
+  const { result, processes } = await searchOperator(script, options);
+
+  expect(listRules(result)).toEqual({ findings: ['changed-state'], toReview: [] });
+  expect(
+    processes
+      .slice(1)
+      .flat()
+      .filter((run) => run !== 'baseline'),
+  ).toEqual(['update order tea#1=refused']);
+});
+
+it('does not report a difference in the objects that only occurs in the batch', async () => {
+  const script: Script = (run) => {
+    const recordError = (): boolean =>
+      run.write('operator', 'update', 'Order tea', { state: 'done', error: 'refused' });
+    runOrderTest(run, run.testId === 'tea' && run.isBatched ? recordError : undefined);
+  };
+
+  const { result } = await searchOperator(script, options);
+
+  expect(listRules(result)).toEqual({ findings: [], toReview: [] });
+  expect(result.survived).toHaveLength(3);
+});
+
+it('reproduces a fault whose request has another name and count in a process of its own', async () => {
+  const script: Script = (run) => {
+    const name = `tea-${'x'.repeat(run.processNumber)}`;
+    if (!run.isBatched) {
+      run.write('operator', 'update', `Order ${name}`, { state: 'new' });
+      run.startedAt = run.now += 5;
+    }
+    runOrderTest(run, () => run.fail('not done'), name);
+  };
+
+  const { result } = await searchOperator(script, { isBatched: true, tests: ['tea'] });
+
+  expect(result.findings.map(({ outcome }) => formatFaultId(outcome.failure))).toEqual([
+    'update order tea-*#2=refused',
+  ]);
+});
+
+it('learns that a name is chosen once for each process', async () => {
+  const script: Script = (run) => {
+    runOrderTest(run, undefined, `tea-${'x'.repeat(run.processNumber)}`);
+    run.isRecovered = run.earlierRunCount < 2;
+  };
+
+  const { result } = await searchOperator(script, { isBatched: true, tests: ['tea'] });
+
+  expect(result.survived.map(({ failure }) => failure.name)).toEqual(['update order tea-*']);
+});
