@@ -72,8 +72,11 @@ export class ConnectionMonitor implements TestEnvironment {
     return result;
   }
 
-  /** Like `run`, but for a command that may not need a server, such as one that lists the tests. */
-  async observe(options: RunOptions): Promise<RunResult> {
+  /**
+   * Like `run`, but for a command that may not need a server, such as one that lists the tests. A build may be
+   * silent for minutes, so it causes no advice.
+   */
+  async observe(options: RunOptions, { isBuild = false } = {}): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
     const { protocol, silenceMs = protocol.silenceMs ?? defaultSilenceMs } = this.#options;
     let checkedAt = systemClock.now();
@@ -85,12 +88,12 @@ export class ConnectionMonitor implements TestEnvironment {
       if (this.#isConnected || this.#silentMs < silenceMs) return;
       // Ignore an error here. `run` awaits the same promise and reports it.
       this.listenOnDefaultPort().catch(() => undefined);
-      if (this.#silentMs >= 2 * silenceMs) this.printAdvice();
+      if (this.#silentMs >= 2 * silenceMs && !isBuild) this.printAdvice();
     });
     const result = await this.#environment.run(options).finally(() => timer.cancel());
     if (result.code === 0) this.#buildErrors = undefined;
     if (result.seen.length > 0 || this.#hasRequests()) this.#isConnected = true;
-    this.#silentMs += systemClock.now() - checkedAt;
+    this.#silentMs = isBuild ? 0 : this.#silentMs + systemClock.now() - checkedAt;
     return result;
   }
 

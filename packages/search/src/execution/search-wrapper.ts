@@ -1,6 +1,6 @@
 // Searches a command that no runner recognizes, such as `make test`. Each test command that it starts is searched
 // as if the user had typed it. If it starts none, or if its other steps use the store, it counts as one test.
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { RunResult } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
@@ -27,6 +27,10 @@ type Dependencies = {
 
 /** With one of these flags, a runner runs no tests, and the wrapper may need its output. */
 const queryFlag = /^(-h|--(help|version|collect-only|co|listTests|showConfig|clearCache))$/;
+const buildTool = /^(g?make|just|task|go-task)$/;
+/** After this time, a build tool's steps count against `--time` again, so that a hanging test ends. */
+const buildTimeMaxMs = 15 * 60_000;
+const pollIntervalMs = 100;
 const outputLinesMax = 10;
 const interruptedExitCode = 130;
 
@@ -71,6 +75,8 @@ async function searchCalls(
   const results: CommandSearch[] = [];
   const problems: Error[] = [];
   let selectionError: ClusterError | undefined;
+  if (buildTool.test(basename(name)))
+    print(`running ${name} up to its tests (does not count against --time)\n`);
   let steps = await advance(options, dependencies, 0);
   let callCount = 0;
   while (steps.call !== undefined && !usesStore(steps.run)) {
@@ -119,21 +125,31 @@ async function searchCalls(
 /**
  * Lets the wrapper run until its next test command. It is terminated if that takes until `graceMs` after the
  * deadline. The time counts against `--time` only if no test command follows, because the steps may then be the test.
+ * A build tool's first steps are presumed to compile, until a request reaches the cluster.
  */
 async function advance(
-  { signal }: SearchOptions,
+  { suite, signal }: SearchOptions,
   { wrapper, monitor, deadline }: Dependencies,
   graceMs: number,
 ): Promise<Steps> {
+  const isBuild = buildTool.test(basename(suite?.command[0] ?? ''));
   const startedAt = systemClock.now();
+  let refundedAt = startedAt;
+  const refund = (): void => {
+    const now = systemClock.now();
+    if (!deadline.hasPassed) deadline.refund(now - refundedAt);
+    refundedAt = now;
+  };
   let overdueAt: number | undefined;
-  const timer = systemClock.every(100, () => {
+  const timer = systemClock.every(pollIntervalMs, () => {
+    if (isBuild && !monitor.isConnected && systemClock.now() - startedAt < buildTimeMaxMs) refund();
     if (deadline.hasPassed) overdueAt ??= systemClock.now() + graceMs;
     if (signal.aborted || systemClock.now() >= (overdueAt ?? Infinity)) wrapper.terminate();
   });
-  const steps = await wrapper.advance((run) => monitor.observe(run)).finally(() => timer.cancel());
-  if (steps.call !== undefined && !deadline.hasPassed)
-    deadline.refund(systemClock.now() - startedAt);
+  const steps = await wrapper
+    .advance((run) => monitor.observe(run, { isBuild }))
+    .finally(() => timer.cancel());
+  if (steps.call !== undefined) refund();
   return steps;
 }
 
