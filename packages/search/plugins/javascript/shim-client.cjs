@@ -4,9 +4,9 @@
 
 const { readFileSync } = require('fs');
 const { connect } = require('net');
-const { join } = require('path');
+const path = require('path');
 
-const { port, secret } = JSON.parse(readFileSync(join(__dirname, 'server.json'), 'utf8'));
+const { port, secret } = JSON.parse(readFileSync(path.join(__dirname, 'server.json'), 'utf8'));
 // The shim passes Node's own variables as arguments, so that they do not affect this process.
 const [nodeOptions, coverageDir, ...words] = process.argv.slice(2);
 const env = {

@@ -71,7 +71,7 @@ export class ShimServer {
       if (secret !== this.#secret) throw new Error('the request is not from a shim');
       if (!this.#isTestCommand(call)) return void socket.end(passThrough);
       const release = (code: number): void => void socket.end(String(code));
-      if (this.#finalCode !== undefined) return release(this.#finalCode);
+      if (this.#finalCode !== undefined) return void socket.end(String(this.#finalCode));
       this.#queue.push({ call, isWaiting: () => socket.writable, release });
       this.#events.emit('call');
     } catch {

@@ -25,7 +25,8 @@ export function toGoCommand(
   while (args[0]?.startsWith('-') === true) {
     const [name = '', attached] = (args.shift() ?? '').split(/=(.*)/s);
     if (name === '--') break;
-    const takesValue = !switchPattern.test(name) && !/^-f./.test(name) && !args[0]?.startsWith('-');
+    const takesValue =
+      !switchPattern.test(name) && !/^-f./.test(name) && !args.at(0)?.startsWith('-');
     flags.push([name, attached ?? (takesValue ? args.shift() : undefined)]);
   }
   if (flags.some(([name, value]) => name === '--raw-command' && value !== 'false')) return args;
