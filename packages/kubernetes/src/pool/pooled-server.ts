@@ -1,7 +1,7 @@
 // A reusable API server that runs with a test suite's flags. Corral owns it, and resets it before
 // and after each use.
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
@@ -72,6 +72,8 @@ export class PooledServer {
     this.prefix = `/kept-${index}/`;
     this.#dir = join(options.folder, `kept-${index}`);
     this.#audit = new AuditLog(this.#dir);
+    // A reset waits for the removal of all CRDs at once, and each wait listens to this signal.
+    setMaxListeners(0, this.#stopped.signal);
   }
 
   async boot(): Promise<void> {

@@ -35,6 +35,10 @@ export class ProgressPrinter {
       const note = `running one job at a time: the tests listen on port ${port}`;
       this.#printOnce(advice === undefined ? note : `${note}; ${advice}`, 'port');
     }
+    if (latest?.run.result?.subtests?.length && search.tests.length > search.settings.tests.length)
+      this.#printOnce(
+        'some tests have subtests, which run individually and add to the number of tests',
+      );
     const state = search.tests.find(({ test }) => test?.id === latest?.spec.test?.id);
     if (state === undefined || state.needsBaseline) return;
     this.#printNotes(search, state);

@@ -99,3 +99,11 @@ it('marks a fault that corral-try.json accepts as accepted, and not as a finding
   expect(progress).toContain('- Txn lock#1=answer-lost, own-write, accepted');
   expect(progress).not.toContain('✗');
 });
+
+it('explains why the number of tests grows when a test has subtests', async () => {
+  const tests = { a: surviving('Put a'), 'a/x': surviving('Put x'), 'a/y': surviving('Put y') };
+
+  const { progress } = await searchSuite(tests);
+
+  expect(progress).toMatch(/1 test found.*\nsome tests have subtests/);
+});

@@ -120,6 +120,8 @@ export class ProxyPort {
 
   #onConnection(socket: TLSSocket): void {
     socket.on('error', () => socket.destroy());
+    // Each fault adds a listener, and one connection can last for all the tests of a process.
+    socket.setMaxListeners(0);
     const connection: Connection = {
       url: this.url,
       ports: { client: socket.remotePort ?? 0, proxy: socket.localPort ?? 0 },
