@@ -69,7 +69,7 @@ export class WorkerPool {
       } while (await this.#finishJob());
     } finally {
       await Promise.all([...this.#jobs].map(({ result }) => result));
-      await Promise.allSettled(this.#workers.map((worker) => worker.stopBatch()));
+      await stopBatches(this.#workers);
     }
     this.#progress.finish(this.#state);
     return { state: this.#state, problems: this.#problems, workerCount: this.#idle.length };
@@ -89,11 +89,18 @@ export class WorkerPool {
     if (spec === undefined || (spec.isExclusive && running.length > 0)) return false;
     this.#idle.shift();
     for (const job of this.#jobs) job.wasConcurrent = true;
-    const result = worker.execute(spec).then(
+    // The idle process of a batch still runs its operator, and holds its ports.
+    const occupied = this.#idle.filter(({ hasProcess }) => hasProcess);
+    const start =
+      spec.isExclusive && occupied.length > 0
+        ? stopBatches(occupied).then(() => worker.execute(spec))
+        : worker.execute(spec);
+    const result = start.then(
       (run) => ({ run }),
       (error: unknown) => ({ error }),
     );
-    this.#jobs.add({ spec, worker, result, wasConcurrent: running.length > 0 });
+    const wasConcurrent = !spec.isExclusive && running.length + occupied.length > 0;
+    this.#jobs.add({ spec, worker, result, wasConcurrent });
     return true;
   }
 
@@ -153,6 +160,7 @@ export class WorkerPool {
     })().catch(errorMessage);
     if (this.#deadline.signal.aborted) return;
     if (obstacle === undefined) this.#idle.push(...workers.slice(1));
+    else await stopBatches(workers);
     print(
       obstacle ? `running one job at a time: ${obstacle}\n` : `running ${count} jobs in parallel\n`,
     );
@@ -167,6 +175,8 @@ export class WorkerPool {
     state: TestState,
   ): Promise<string | undefined> {
     const spec = createParallelCheckSpec(this.#state, state);
+    // Use new processes, because a test may also fail when it is repeated in the same one.
+    await stopBatches(workers);
     const pending = workers.map((worker) => worker.execute(spec));
     // Wait for all runs before an error is thrown, so that none is left in progress.
     await Promise.allSettled(pending);
@@ -190,4 +200,9 @@ export class WorkerPool {
   #findFaultedTest(): TestState | undefined {
     return this.#state.tests.find(({ trials }) => trials.length > 0);
   }
+}
+
+/** An error in a suite's teardown is ignored, because its tests already have their results. */
+async function stopBatches(workers: readonly Worker[]): Promise<void> {
+  await Promise.allSettled(workers.map((worker) => worker.stopBatch()));
 }

@@ -17,6 +17,10 @@ export class Worker {
     this.#context = context;
   }
 
+  get hasProcess(): boolean {
+    return this.#executor !== undefined;
+  }
+
   /** The batch whose process is waiting for its next test. */
   get runningBatch(): TestBatch | undefined {
     return this.#executor?.isUsable === true ? this.#executor.batch : undefined;

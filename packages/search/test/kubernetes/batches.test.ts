@@ -157,3 +157,21 @@ it('learns that a name is chosen once for each process', async () => {
 
   expect(result.survived.map(({ failure }) => failure.name)).toEqual(['update order tea-*']);
 });
+
+it('ends the processes of all other jobs before it confirms a finding', async () => {
+  const otherProcessCounts = { batched: new Set<number>(), isolated: new Set<number>() };
+  const script: Script = (run) => {
+    if (run.options.failure !== undefined)
+      otherProcessCounts[run.isBatched ? 'batched' : 'isolated'].add(run.otherProcessCount);
+    runOrderTest(run, run.testId === 'coffee' ? () => run.fail('not done') : undefined);
+  };
+
+  await searchOperator(script, {
+    ...options,
+    tests: [...options.tests, 'juice', 'water'],
+    jobs: 3,
+  });
+
+  expect(otherProcessCounts.batched).toContain(2);
+  expect(otherProcessCounts.isolated).toEqual(new Set([0]));
+});

@@ -8,6 +8,7 @@ type RunTest = (testId: string, options: RunOptions) => ScriptedRun;
 export class ScriptedBatch implements BatchProcess {
   readonly invocation: Invocation = { words: [crypto.randomUUID()] };
   readonly inspector = undefined;
+  isAlive = true;
   readonly #runTest: RunTest;
   #options: RunOptions = {};
   #run: ScriptedRun | undefined;
@@ -48,6 +49,7 @@ export class ScriptedBatch implements BatchProcess {
   }
 
   finish(): void {
+    this.isAlive = false;
     this.#exit();
   }
 

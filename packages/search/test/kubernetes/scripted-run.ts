@@ -32,6 +32,8 @@ export class ScriptedRun {
   earlierRunCount = 0;
   /** Whether the process can run another test after this one. */
   isRecovered = true;
+  /** How many processes of batches were alive during the run, not counting its own. */
+  otherProcessCount = 0;
   /** The end of the suite's setup. */
   startedAt = 0;
   readonly requests: KubernetesRequestRecord[] = [];

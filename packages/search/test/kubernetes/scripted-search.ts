@@ -44,6 +44,8 @@ export async function searchOperator(
     const earlierRunCount = processes.at(-1)!.push(describeRun(runOptions)) - 1;
     const scripted = new ScriptedRun(runOptions, processes.flat().length);
     const processNumber = processes.length;
+    const aliveCount = [...batches.values()].filter(({ isAlive }) => isAlive).length;
+    scripted.otherProcessCount = aliveCount - Number(isInBatch);
     script(
       Object.assign(scripted, { testId, processNumber, isBatched: isInBatch, earlierRunCount }),
     );
