@@ -29,7 +29,9 @@ export function findCommonFailure(tests: readonly TestState[]): CommonFailure | 
   const excludedCount = failed.filter(({ exclusion }) => exclusion !== undefined).length;
   if (run === undefined || excludedCount < excludedTestsMin || !haveSameReason(runs))
     return undefined;
-  const nextSample = selectSample(tests).find(({ baselines }) => baselines.length === 0);
+  // A skipped test says nothing about the others, so another one takes its place in the sample.
+  const runnable = tests.filter(({ exclusion }) => exclusion?.reason !== 'skipped');
+  const nextSample = selectSample(runnable).find(({ baselines }) => baselines.length === 0);
   return { run, failedCount: failed.length, nextSample };
 }
 

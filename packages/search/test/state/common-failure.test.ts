@@ -48,3 +48,15 @@ it('continues if the tests fail for different reasons', async () => {
 
   expect(faultedRuns).toEqual(['suite.test50: Put a#1=answer-lost']);
 });
+
+it('does not count skipped tests as part of the sample', async () => {
+  const skipped: SimulatedTest = () => ({ requests: '', result: { status: 'skipped' } });
+  const tests = createSuite((i) => {
+    if (i === 50) return surviving('Put a');
+    return i < 2 ? failing('no schema') : skipped;
+  });
+
+  const { faultedRuns } = await searchSuite(tests);
+
+  expect(faultedRuns).toEqual(['suite.test50: Put a#1=answer-lost']);
+});
