@@ -183,3 +183,23 @@ it('stops if the waiting test command is killed', async () => {
 
   expect([code, stderr]).toEqual([1, expect.stringContaining('was killed while it waited')]);
 });
+
+it('does not tell a wrapper that its tests have passed if they fail without a fault', async () => {
+  const { search, readLog } = createProject(
+    'node --test a.test.mjs && echo released >>log; echo teardown >>log',
+    'assert.fail();',
+  );
+
+  const { code, stderr } = await search([]);
+
+  expect(code, stderr).toBe(1);
+  expect(readLog()).toEqual(['teardown']);
+}, 300_000);
+
+it('ends a wrapper that repeats its tests until they fail, once the time is up', async () => {
+  const { search } = createProject('while node --test a.test.mjs; do :; done');
+
+  const { stderr } = await search(['--time', '3s']);
+
+  expect(stderr).toContain('--time');
+}, 120_000);

@@ -45,6 +45,10 @@ export class ConnectionMonitor implements TestEnvironment {
     return `${this.#options.protocol.run}${portOption}`;
   }
 
+  get hasDefaultPort(): boolean {
+    return this.#hasDefaultPort;
+  }
+
   get hasPrintedAdvice(): boolean {
     return this.#hasPrintedAdvice;
   }

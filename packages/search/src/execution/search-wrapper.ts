@@ -2,7 +2,7 @@
 // as if the user had typed it. If it starts none, or if its other steps use the store, it counts as one test.
 import { basename, join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
-import type { RunResult } from '../runs/test-environment.js';
+import type { RunOptions, RunResult } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
 import type { ShimCall } from '../wrapper/shim-server.js';
 import { formatCall, teardownTimeoutMs, Wrapper } from '../wrapper/wrapper.js';
@@ -77,27 +77,32 @@ async function searchCalls(
   let selectionError: ClusterError | undefined;
   if (buildTool.test(basename(name)))
     print(`running ${name} up to its tests (does not count against --time)\n`);
-  let steps = await advance(options, dependencies, 0);
+  let steps = await advance(options, dependencies, { graceMs: 0, code: 0 });
   let callCount = 0;
   while (steps.call !== undefined && !usesStore(steps.run)) {
     const { call } = steps;
     callCount += 1;
-    if (deadline.hasPassed) problems.push(createUnsearchedError(`"${formatCall(call)}"`));
-    else {
-      print(`${name} runs: ${formatCall(call)}\n`);
-      try {
-        results.push(
-          await search({ ...call, command: call.words, test: suite?.test }, asOneTest(call)),
-        );
-      } catch (error) {
-        // Another test command may have the selected test.
-        const isMissing = error instanceof ClusterError && error.code === 'E_USAGE';
-        if (!isMissing || suite?.test === undefined) throw error;
-        selectionError ??= error;
-      }
+    if (deadline.hasPassed) {
+      problems.push(createUnsearchedError(`"${formatCall(call)}"`));
+      break;
+    }
+    print(`${name} runs: ${formatCall(call)}\n`);
+    let code = 0;
+    try {
+      const result = await search(
+        { ...call, command: call.words, test: suite?.test },
+        asOneTest(call),
+      );
+      results.push(result);
+      if (!result.state.log.some(({ run }) => run.code === 0)) code = 1;
+    } catch (error) {
+      // Another test command may have the selected test.
+      const isMissing = error instanceof ClusterError && error.code === 'E_USAGE';
+      if (!isMissing || suite?.test === undefined) throw error;
+      selectionError ??= error;
     }
     if (signal.aborted || results.some((result) => result.problems.length > 0)) break;
-    steps = await advance(options, dependencies, teardownTimeoutMs);
+    steps = await advance(options, dependencies, { graceMs: teardownTimeoutMs, code });
   }
   const needsWholeCommand = callCount === 0 || usesStore(steps.run);
   if (results.length === 0 && suite?.test !== undefined && !deadline.hasPassed) {
@@ -109,7 +114,7 @@ async function searchCalls(
     );
   }
   if (results.length === 0 || (needsWholeCommand && suite?.test === undefined)) {
-    await wrapper.close(signal.aborted ? interruptedExitCode : 0);
+    await wrapper.close(signal.aborted ? interruptedExitCode : Number(deadline.hasPassed));
     const reason = explainWholeCommand(name, steps, callCount);
     if (!deadline.hasPassed) print(`each run executes the whole command (see --list): ${reason}\n`);
     else if (results.length > 0) problems.push(createUnsearchedError(`the rest of ${name}`));
@@ -130,7 +135,7 @@ async function searchCalls(
 async function advance(
   { suite, signal }: SearchOptions,
   { wrapper, monitor, deadline }: Dependencies,
-  graceMs: number,
+  { graceMs, code }: { readonly graceMs: number; readonly code: number },
 ): Promise<Steps> {
   const isBuild = buildTool.test(basename(suite?.command[0] ?? ''));
   const startedAt = systemClock.now();
@@ -146,9 +151,12 @@ async function advance(
     if (deadline.hasPassed) overdueAt ??= systemClock.now() + graceMs;
     if (signal.aborted || systemClock.now() >= (overdueAt ?? Infinity)) wrapper.terminate();
   });
-  const steps = await wrapper
-    .advance((run) => monitor.observe(run, { isBuild }))
-    .finally(() => timer.cancel());
+  const execute = async (options: RunOptions): Promise<RunResult> => {
+    const run = await monitor.observe(options, { isBuild });
+    // The steps may have failed only because the default port was opened too late for them.
+    return { ...run, isToRepeat: monitor.hasDefaultPort && run.code !== 0 };
+  };
+  const steps = await wrapper.advance(execute, code).finally(() => timer.cancel());
   if (steps.call !== undefined) refund();
   return steps;
 }

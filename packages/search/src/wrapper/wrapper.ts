@@ -49,10 +49,13 @@ export class Wrapper {
   }
 
   /**
-   * Starts the wrapper, or lets it continue as if the waiting test command had passed. Its steps form one run in a
+   * Starts the wrapper, or lets it continue as if the waiting test command had exited with `code`. Its steps form one run in a
    * test environment, so that their requests are served and recorded.
    */
-  async advance(execute: (options: RunOptions) => Promise<RunResult>): Promise<Steps> {
+  async advance(
+    execute: (options: RunOptions) => Promise<RunResult>,
+    code: number,
+  ): Promise<Steps> {
     const previous = this.#current?.shim;
     this.#current = undefined;
     const next: { shim?: WaitingShim } = {};
@@ -63,7 +66,7 @@ export class Wrapper {
         const exit = launch.start({ ...launch.invocation, prepend: { PATH } });
         this.#process = { env: launch.env, exit };
       }
-      previous?.release(0);
+      previous?.release(code);
       const event = await Promise.race([this.#server.next(), this.#process.exit]);
       if (!('call' in event)) return event;
       next.shim = event;
@@ -72,7 +75,7 @@ export class Wrapper {
     const run = await execute({ intercept, limitMs: Infinity, signal: this.#termination.signal });
     const { shim } = next;
     if (shim === undefined) {
-      if (previous === undefined) this.#completeRun = run;
+      if (previous === undefined && run.isToRepeat !== true) this.#completeRun = run;
       return { run, call: undefined };
     }
     const { env } = this.#options;
