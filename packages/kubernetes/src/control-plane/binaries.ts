@@ -34,12 +34,14 @@ export function findBinaries(
   environment: Environment,
   { hasControllers, cwd }: BinarySearch,
 ): KubernetesBinaries {
-  const projectDirs = cwd === undefined ? [] : listProjectAssets(cwd);
+  // bin/k8s has no controllers, and they must not be newer than the API server.
+  const usesProject = cwd !== undefined && !hasControllers;
+  const projectDirs = usesProject ? listProjectAssets(cwd) : [];
   const findRequired = (name: string): string => {
     const path = findBinary(name, environment, projectDirs);
     if (path !== undefined) return path;
     const assets = environment['KUBEBUILDER_ASSETS'] ?? '';
-    const message = `${name} was not found in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`}${cwd === undefined ? '' : ', in bin/k8s'} or on PATH`;
+    const message = `${name} was not found in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`}${usesProject ? ', in bin/k8s' : ''} or on PATH`;
     // setup-envtest does not provide the controllers.
     const remedies = hasControllers
       ? ([condaRemedy] as const)
