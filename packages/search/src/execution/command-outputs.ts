@@ -16,6 +16,8 @@ const reportFlag = new RegExp(
   ].join('|')})(?:=(.*))?$`,
   's',
 );
+/** Other programs use these flags for their input, which a restore must not revert. */
+const ambiguousFlag = /^--?(?:html|logfile)(?:=|$)/;
 const snapshotFlag = /^--(test-update-snapshots|snapshot-update)$/;
 /** These flags only update snapshots if they follow the name of jest or vitest. */
 const shortSnapshotFlag = /^(-u|--update|--update-?[sS]napshot)(=true|=all)?$/;
@@ -23,7 +25,9 @@ const shortSnapshotFlag = /^(-u|--update|--update-?[sS]napshot)(=true|=all)?$/;
 /** Returns the paths of the reports and profiles that the command's flags name. */
 export function findReportFiles(command: Command): readonly string[] {
   const words = listWords(command);
+  const hasRunner = words.some(({ text }) => /(^|\/)(pytest|cargo)$/.test(text));
   return words.flatMap(({ text, cwd }, i) => {
+    if (!hasRunner && ambiguousFlag.test(text)) return [];
     const match = reportFlag.exec(text);
     const path = match?.[1] ?? words[i + 1]?.text ?? '';
     return match === null || /^(-|$)/.test(path) ? [] : resolve(cwd, path);
