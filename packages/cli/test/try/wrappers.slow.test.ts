@@ -197,9 +197,11 @@ it('does not tell a wrapper that its tests have passed if they fail without a fa
 }, 300_000);
 
 it('ends a wrapper that repeats its tests until they fail, once the time is up', async () => {
-  const { search } = createProject('while node --test a.test.mjs; do :; done');
+  const { search, readLog } = createProject(
+    'while node --test a.test.mjs; do :; done; echo ended >>log',
+  );
 
-  const { stderr } = await search(['--time', '3s']);
+  const { stderr } = await search(['--time', '20s']);
 
-  expect(stderr).toContain('--time');
-}, 120_000);
+  expect(readLog().at(-1), stderr).toBe('ended');
+}, 300_000);
