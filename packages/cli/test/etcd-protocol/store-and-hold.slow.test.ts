@@ -27,8 +27,9 @@ let environment: TestEnvironment;
 
 beforeAll(async () => {
   environment = await openTestEnvironment(home, { central: '3', port: [String(port)] });
-  return () => environment.close();
 });
+// A cleanup that `beforeAll` returns would run after the removal of `home`.
+afterAll(() => environment.close());
 
 describe('the store after a run', () => {
   it('is empty if the test wrote nothing', async () => {

@@ -14,8 +14,9 @@ let testEnvironment: TestEnvironment;
 
 beforeAll(async () => {
   testEnvironment = await openTestEnvironment(home, { central: '1', port: [String(port)] });
-  return () => testEnvironment.close();
 });
+// A cleanup that `beforeAll` returns would run after the removal of `home`.
+afterAll(() => testEnvironment.close());
 
 it('runs the given command line and environment instead of the default command', async () => {
   const [cwd, stdoutFile] = [join(home, 'below'), join(home, 'stdout')];
