@@ -1,5 +1,6 @@
 // Parses a `ginkgo` command line: which suites it runs, how it builds them, and what it passes to them.
 import { basename } from 'node:path';
+import { findToolArgs } from '../go/tool-args.js';
 import { TestListingError } from '../runner.js';
 
 export type Command = {
@@ -55,23 +56,12 @@ const flags = new Map([
 ]);
 
 export function isGinkgoRun(command: readonly string[]): boolean {
-  const args = findGinkgoArgs(command);
+  const args = findToolArgs(command, 'ginkgo', packagePath);
   return args !== undefined && !otherCommands.test(args[0] ?? '');
 }
 
-function findGinkgoArgs([program = '', ...rest]: readonly string[]): readonly string[] | undefined {
-  // Accept a version suffix, because Makefiles often install Ginkgo under a name such as bin/ginkgo-v2.28.1.
-  if (/^ginkgo(?:-v?\d[\d.]*)?$/.test(basename(program))) return rest;
-  const [verb] = rest;
-  if (basename(program) !== 'go' || (verb !== 'run' && verb !== 'tool')) return undefined;
-  const index = rest.findIndex((arg, i) => i > 0 && !arg.startsWith('-'));
-  const name = rest[index] ?? '';
-  const isGinkgo = packagePath.test(name) || (verb === 'tool' && name === 'ginkgo');
-  return isGinkgo ? rest.slice(index + 1) : undefined;
-}
-
 export function parseCommand(command: readonly string[]): Command {
-  const args = findGinkgoArgs(command) ?? [];
+  const args = findToolArgs(command, 'ginkgo', packagePath) ?? [];
   const end = args.includes('--') ? args.indexOf('--') : args.length;
   const rest = args.slice(args[0] === 'run' ? 1 : 0, end);
   const parsedFlags: { scope: Scope; name: string; value: string }[] = [];

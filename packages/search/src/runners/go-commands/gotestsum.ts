@@ -1,10 +1,11 @@
 // The runner for `gotestsum`, which only formats the output of `go test`. This runner runs that `go test` itself, so
 // that none of gotestsum's reports is written.
-import { basename } from 'node:path';
 import { isGoTest } from '../go/build.js';
+import { findToolArgs } from '../go/tool-args.js';
 import type { Runner, RunnerContext } from '../runner.js';
 import { goRunner } from './go-test.js';
 
+const packagePath = /^gotest\.tools\/gotestsum(@.+)?$/;
 const switchPattern =
   /^--(debug|no-color|raw-command|watch.*|ignore-non-json-output-lines|format-hi.*|junitfile-hide-.*|rerun-fails(-(run-root|only-root|abort)-.*)?)$/;
 
@@ -19,7 +20,7 @@ export function toGoCommand(
   command: readonly string[],
   env: RunnerContext['env'],
 ): readonly string[] {
-  const args = findArgs(command);
+  const args = findToolArgs(command, 'gotestsum', packagePath);
   if (args === undefined || /^(tool|help|-h|--help|--version)$/.test(args[0] ?? '')) return [];
   const flags: (readonly [name: string, value: string | undefined])[] = [];
   while (args[0]?.startsWith('-') === true) {
@@ -37,12 +38,4 @@ export function toGoCommand(
   const packages = listed.length > 0 || fallback === undefined ? listed : [fallback];
   const end = args.findIndex((arg) => /^--?args$/.test(arg));
   return ['go', 'test', ...args.toSpliced(end === -1 ? args.length : end, 0, ...packages)];
-}
-
-function findArgs([program = '', ...rest]: readonly string[]): string[] | undefined {
-  if (/^gotestsum(-v?\d[\d.]*)?$/.test(basename(program))) return rest;
-  if (basename(program) !== 'go' || !/^(run|tool)$/.test(rest[0] ?? '')) return undefined;
-  const index = rest.findIndex((arg, i) => i > 0 && !arg.startsWith('-'));
-  const isGotestsum = /^(gotest\.tools\/)?gotestsum(@.+)?$/.test(rest[index] ?? '');
-  return isGotestsum ? rest.slice(index + 1) : undefined;
 }
