@@ -28,6 +28,21 @@ it.each([
 });
 
 it.each([
+  [['pytest', '--html', 'old report'], 'old'],
+  [['cargo', 'test', '--', '--logfile=old report'], 'old'],
+  [['./render', '--html', 'old report'], 'edited'],
+  [['./analyze', '--logfile=old report'], 'edited'],
+])('restores the file of %j only if a runner writes it', (words, expected) => {
+  const { cwd, scratch } = createRunnerContext(files);
+  const restore = guardOutputs([{ words, cwd, env: {} }], scratch);
+  writeFileSync(join(cwd, 'old report'), 'edited');
+
+  restore();
+
+  expect(readFileSync(join(cwd, 'old report'), 'utf8')).toBe(expected);
+});
+
+it.each([
   [['npm', 'test', '--', '-u'], '-u'],
   [['sh', '-c', 'cd web && npx vitest --update'], '--update'],
   [['pytest', '--snapshot-update'], '--snapshot-update'],
