@@ -88,15 +88,12 @@ export class Wrapper {
    * Returns a view of the environment. While a test command waits, that command with its directory and variables
    * takes the place of the user's command.
    */
-  adapt(environment: TestEnvironment): TestEnvironment {
-    const run = (options: RunOptions): Promise<RunResult> => this.#run(environment, options);
-    return new Proxy(environment, {
-      get(target, key) {
-        const member: unknown = Reflect.get(target, key);
-        if (key === 'run') return run;
-        return typeof member === 'function' ? (member.bind(target) as unknown) : member;
-      },
-    });
+  adapt(environment: TestEnvironment): Required<TestEnvironment> {
+    return {
+      run: (options) => this.#run(environment, options),
+      requestsSoFar: () => environment.requestsSoFar?.() ?? 0,
+      usualPort: environment.usualPort,
+    };
   }
 
   terminate(): void {
