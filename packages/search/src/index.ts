@@ -7,6 +7,7 @@ export { templateRunner } from './runners/template.js';
 export { rejectSnapshotUpdate } from './execution/output-guard.js';
 export type { Inspector, Invocation } from './runners/runner.js';
 export type {
+  CommandResult,
   RunOptions,
   RunSplitter,
   TestEnvironment,

@@ -1,16 +1,20 @@
 // Neutralizes the variables through which tests write coverage data and snapshots into the user's project. The runs
 // of a search have faults, or execute only one test, so their output must not replace the user's.
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Environment } from '../context/no-proxy.js';
 
 const coverageDirVariables = ['GOCOVERDIR', 'NODE_V8_COVERAGE'];
 const snapshotVariables = ['UPDATE_SNAPSHOT', 'UPDATE_SNAPSHOTS', 'UPDATE_SNAPS', 'UPDATE_EXPECT'];
 
-/** Redirects coverage data to `dir`, and discards what earlier runs have written there. */
+/** Discards what earlier runs have written to `dir`, which is usually nothing. Creates it if it is missing. */
+export function emptyDirectory(dir: string): void {
+  if (!existsSync(dir)) mkdirSync(dir, { recursive: true });
+  for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true });
+}
+
+/** Redirects coverage data to `dir`. */
 export function withoutOutputs(environment: Environment, dir: string): Environment {
-  rmSync(dir, { recursive: true, force: true });
-  mkdirSync(dir, { recursive: true });
   const activeDirVariables = coverageDirVariables.filter((name) => environment[name]);
   return {
     ...environment,

@@ -12,10 +12,8 @@ import {
 import type { Timer } from '@corral/kit';
 import { outputBytesMax } from '@corral/search';
 import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
-import type { TestRun, Inspector } from '@corral/search';
+import type { CommandResult, Inspector } from '@corral/search';
 import { RecordedOutput } from './recorded-output.js';
-
-export type CommandResult = Pick<TestRun, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
 type CommandOptions = {
   readonly cwd: string;

@@ -3,15 +3,19 @@
 import { delimiter, join, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import type { RunProcesses } from '@corral/kit';
-import type { Invocation, RunOptions, TestEnvironment as SearchEnvironment } from '@corral/search';
+import type {
+  CommandResult,
+  Invocation,
+  RunOptions,
+  TestEnvironment as SearchEnvironment,
+} from '@corral/search';
 import type { Context } from '../context/context.js';
 import type { Environment } from '../context/no-proxy.js';
 import { withUserPath } from '../context/user-path.js';
 import type { ForeignServerGuard } from '../foreign-servers/guard.js';
-import { withoutOutputs } from './output-variables.js';
+import { emptyDirectory, withoutOutputs } from './output-variables.js';
 import type { RecordedOutput } from './recorded-output.js';
 import { runCommandUnderTest } from './run-command.js';
-import type { CommandResult } from './run-command.js';
 import { buildCommandEnv } from './command-env.js';
 import type { EnvironmentOverrides } from './command-env.js';
 
@@ -52,10 +56,12 @@ export async function runUnderTest(
   },
 ): Promise<CommandResult> {
   const userEnv = { ...withUserPath(context.environment), ...userVariables };
+  const discardedDir = join(setup.cluster.folder, 'discarded');
+  emptyDirectory(discardedDir);
   // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
   // because the search chooses the faults.
   const base = {
-    ...withoutOutputs(userEnv, join(setup.cluster.folder, 'discarded')),
+    ...withoutOutputs(userEnv, discardedDir),
     PYTHONUNBUFFERED: '1',
     CORRAL_TRY: '1',
   };
