@@ -12,6 +12,7 @@ export { ClusterError, exitCodes, hasErrorCode } from './errors/cluster-error.js
 export type { ClusterErrorCode } from './errors/cluster-error.js';
 export { uncheckedRemedy, joinRemedies } from './errors/remedies.js';
 export type { CommandTemplate, Hint, NameFlag, Remedy } from './errors/remedies.js';
+export { tryOrUndefined } from './errors/try-or-undefined.js';
 // text
 export { TextEncodingError, decodeText } from './text/decode-text.js';
 export {
@@ -60,6 +61,7 @@ export {
   readLimited,
   readLimitedSync,
 } from './files/read-limited.js';
+export { listDirOrEmpty } from './files/list-dir.js';
 export { replaceFile } from './files/replace-file.js';
 // the host machine, its programs and the current process
 export {
@@ -72,13 +74,23 @@ export {
   etcdShimDirectory,
   waitForExitCode,
   findTool,
-  isAlive,
-  hasProcFs,
   isExecutable,
   systemBinDirs,
 } from './machine/programs.js';
-export { identifyProcess, isRunning } from './processes/process-table.js';
-export type { ProcessIdentity } from './processes/process-table.js';
+export {
+  describeProcess,
+  identifyProcess,
+  isAlive,
+  isRunning,
+  readProcessArgs,
+} from './processes/process-table.js';
+export type { ProcessIdentity, ProcessSummary } from './processes/process-table.js';
+export { hasProcFs, listPids, readProcFile, readProcStat } from './processes/procfs.js';
+export type { ProcStat } from './processes/procfs.js';
+export { isWildcardHost, normalizeHost } from './sockets/addresses.js';
+export type { SocketAddress } from './sockets/addresses.js';
+export { listSocketIds, listTcpSockets } from './sockets/socket-table.js';
+export type { TcpSocket, TcpSocketFilter } from './sockets/socket-table.js';
 export { RunProcesses, terminationGraceMs } from './processes/run-processes.js';
 export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
@@ -247,11 +259,13 @@ export {
 export {
   /** @deprecated Use `waitForExitCode`. */
   waitForExitCode as exitCodeOf,
-  /** @deprecated Use `hasProcFs`. */
-  hasProcFs as showsProcesses,
   /** @deprecated Use `systemBinDirs`. */
   systemBinDirs as systemFolders,
 } from './machine/programs.js';
+export {
+  /** @deprecated Use `hasProcFs`. */
+  hasProcFs as showsProcesses,
+} from './processes/procfs.js';
 export {
   /** @deprecated Use `readRawEnv`. */
   readRawEnv as ownVariables,

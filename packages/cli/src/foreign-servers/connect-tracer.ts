@@ -3,13 +3,12 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { findTool, isExecutable } from '@corral/kit';
+import { findTool, isExecutable, normalizeHost } from '@corral/kit';
+import type { SocketAddress } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import type { Environment } from '../context/no-proxy.js';
-import { normalizeHost } from './sockets.js';
-import type { Address } from './sockets.js';
 
-export type ConnectCall = Address & { readonly pid: number };
+export type ConnectCall = SocketAddress & { readonly pid: number };
 
 /**
  * `-DDD` detaches strace, so that the command keeps its PID, its parent and its signals. `-yy` prints each

@@ -1,9 +1,9 @@
 // Finds new connections to foreign servers in the kernel's socket table. An open connection shows who holds it. A
 // closed one stays in the table for a minute without its holder, unless it was reset.
 import { systemClock } from '@corral/kit';
+import type { SocketAddress, TcpSocket } from '@corral/kit';
 import type { ForeignServer, ForeignServers } from './foreign-servers.js';
-import { formatAddress, isLocal, listSockets, mapOwnSockets } from './sockets.js';
-import type { Address, TcpSocket } from './sockets.js';
+import { formatAddress, isLocal, mapOwnSockets } from './sockets.js';
 
 export type Connection = {
   readonly server: ForeignServer;
@@ -26,34 +26,32 @@ export class ConnectionScanner {
   /** Returns the connections that are new since the last scan, except for those that other programs hold. */
   scan(): readonly Connection[] {
     if (this.#servers.list().length === 0) return [];
-    const sockets = listSockets(this.#servers.ports);
+    const sockets = this.#servers.listSockets();
     const added = this.#selectNew(sockets);
     this.#servers.forgetClosed(sockets);
     if (added.length === 0) return [];
     const ownSockets = mapOwnSockets();
     // A socket belongs to another program only if it was open during the whole lookup.
-    const openInodes = new Set(
-      listSockets(this.#servers.ports).flatMap(({ inode }) => inode ?? []),
-    );
-    return added.flatMap(({ server, inode }) => {
-      const pid = ownSockets.get(inode);
-      return pid === undefined && openInodes.has(inode ?? '') ? [] : { server, pid };
+    const openIds = new Set(this.#servers.listSockets().flatMap(({ id }) => id ?? []));
+    return added.flatMap(({ server, id }) => {
+      const pid = ownSockets.get(id);
+      return pid === undefined && openIds.has(id ?? '') ? [] : { server, pid };
     });
   }
 
   #selectNew(
     sockets: readonly TcpSocket[],
-  ): readonly { readonly server: ForeignServer; readonly inode: string | undefined }[] {
+  ): readonly { readonly server: ForeignServer; readonly id: string | undefined }[] {
     const now = systemClock.now();
-    const connections = new Map<string, { server: ForeignServer; inode: string | undefined }>();
-    const add = (client: Address, target: Address, inode: string | undefined): void => {
+    const connections = new Map<string, { server: ForeignServer; id: string | undefined }>();
+    const add = (client: SocketAddress, target: SocketAddress, id: string | undefined): void => {
       const server = this.#servers.find(target);
       if (server === undefined || !isLocal(client.host)) return;
       const key = `${formatAddress(client)} ${formatAddress(target)}`;
-      connections.set(key, { server, inode: inode ?? connections.get(key)?.inode });
+      connections.set(key, { server, id: id ?? connections.get(key)?.id });
     };
-    for (const { local, remote, inode } of sockets.filter(({ isListening }) => !isListening)) {
-      add(local, remote, inode);
+    for (const { local, remote, id } of sockets.filter(({ isListening }) => !isListening)) {
+      add(local, remote, id);
       // If a local server closes the connection first, only its end stays in the table.
       add(remote, local, undefined);
     }

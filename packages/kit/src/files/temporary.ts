@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { isAlive } from '../machine/programs.js';
+import { isAlive } from '../processes/process-table.js';
 
 const namePattern = /^corral-work\.(\d+)\./;
 

@@ -1,16 +1,8 @@
-// Finds programs on this machine, waits for them to exit, and checks whether a process is running.
+// Finds programs on this machine, and waits for them to exit.
 import type { ChildProcess } from 'node:child_process';
-import {
-  accessSync,
-  closeSync,
-  constants,
-  existsSync,
-  openSync,
-  readFileSync,
-  readSync,
-} from 'node:fs';
+import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs';
 import { delimiter, join, resolve as resolvePath } from 'node:path';
-import { errorMessage, systemErrorCode } from '../errors/errors.js';
+import { errorMessage } from '../errors/errors.js';
 
 /** The directories of system programs. The sbin directories are often missing from PATH. */
 export const systemBinDirs = [
@@ -87,24 +79,4 @@ export function waitForExitCode(child: ChildProcess, name: string): Promise<numb
     });
     child.once('exit', (code) => resolve(code ?? 1));
   });
-}
-
-/**
- * Whether a process is running. A zombie (a killed process that nobody has reaped) counts as dead,
- * because it holds no resources.
- */
-export function isAlive(pid: number): boolean {
-  try {
-    if (!hasProcFs()) return process.kill(pid, 0);
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3) !== 'Z';
-  } catch (error) {
-    // EPERM means that the process exists but belongs to another user.
-    return systemErrorCode(error) === 'EPERM';
-  }
-}
-
-/** Whether /proc is available, as on Linux. Without it, Corral can run nodes only as containers. */
-export function hasProcFs(): boolean {
-  return existsSync('/proc/self');
 }

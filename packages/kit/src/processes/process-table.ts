@@ -1,6 +1,9 @@
-// Reads the process table from Linux's /proc (see proc(5)). Without /proc, the table is empty.
-import { readFileSync, readdirSync } from 'node:fs';
-import { hasProcFs, isAlive } from '../machine/programs.js';
+// Identifies, describes and lists this machine's processes. Without Linux's /proc, the table is empty, and only a
+// process's existence is known.
+import { systemErrorCode } from '../errors/errors.js';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
+import { hasProcFs, listPids, readProcFile, readProcStat } from './procfs.js';
+import type { ProcStat } from './procfs.js';
 
 /** Identifies a process even after its PID has been reused. */
 export type ProcessIdentity = {
@@ -9,55 +12,85 @@ export type ProcessIdentity = {
   readonly startTime: number;
 };
 
-export type ProcessEntry = ProcessIdentity & {
+export type ProcessSummary = {
+  /** The program's name, which may be truncated. */
+  readonly name: string;
   readonly parentPid: number;
+  /** The PID of the session's leader. */
   readonly sessionId: number;
-  readonly args: readonly string[];
-  /** The initial environment, as `NAME=value`. Empty if the process belongs to another user. */
-  readonly environment: readonly string[];
-  /** The soft value of RLIMIT_LOCKS. */
-  readonly fileLockLimit: string | undefined;
 };
+
+export type ProcessEntry = ProcessIdentity &
+  ProcessSummary & {
+    readonly args: readonly string[];
+    /** The initial environment, as `NAME=value`. Empty if the process belongs to another user. */
+    readonly environment: readonly string[];
+    /** The soft value of RLIMIT_LOCKS. */
+    readonly fileLockLimit: string | undefined;
+  };
 
 /** Bounds the work on a machine that starts processes all the time. */
 const listingsMax = 4;
 
 export function identifyProcess(pid: number): ProcessIdentity {
-  return { pid, startTime: readStat(pid)?.startTime ?? 0 };
+  return { pid, startTime: tryOrUndefined(() => readRunningStat(pid))?.startTime ?? 0 };
 }
 
+/**
+ * Whether a process is running. A zombie (a killed process that nobody has reaped) counts as dead,
+ * because it holds no resources.
+ */
+export function isAlive(pid: number): boolean {
+  return checkLiveness(pid, () => (readProcStat(pid)?.state ?? 'Z') !== 'Z');
+}
+
+/** Unlike `isAlive`, this is false once the PID belongs to another process. */
 export function isRunning({ pid, startTime }: ProcessIdentity): boolean {
-  return hasProcFs() ? readStat(pid)?.startTime === startTime : isAlive(pid);
+  return checkLiveness(pid, () => readRunningStat(pid)?.startTime === startTime);
 }
 
-/** Returns false if the process has exited or belongs to another user. */
-export function signalProcess(target: ProcessIdentity, signal: NodeJS.Signals): boolean {
+/** Returns false if the process has exited, belongs to another user, or cannot be identified. */
+export function signalProcess(
+  { pid, startTime }: ProcessIdentity,
+  signal: NodeJS.Signals,
+): boolean {
   try {
-    return isRunning(target) && process.kill(target.pid, signal);
+    const isSame = !hasProcFs() || readRunningStat(pid)?.startTime === startTime;
+    return isSame && process.kill(pid, signal);
   } catch {
     return false;
   }
 }
 
+/** Also describes a zombie. Returns undefined if the process is gone, or the system does not reveal it. */
+export function describeProcess(pid: number): ProcessSummary | undefined {
+  return tryOrUndefined(() => readProcStat(pid));
+}
+
+/** Returns the command line, or undefined if the process is gone. */
+export function readProcessArgs(pid: number): readonly string[] | undefined {
+  const text = readProcFile(pid, 'cmdline');
+  return text === '' ? [] : text?.replace(/\0$/, '').split('\0');
+}
+
 /** Lists the running processes that are not older than `startTime`. */
 export function listProcessesSince(startTime: number): readonly ProcessEntry[] {
   const entries: ProcessEntry[] = [];
-  const visited = new Set<string>();
+  const visited = new Set<number>();
   // A daemon may fork and exit between the listing and the reads. Its child is in the next listing.
   for (let listing = 0; listing < listingsMax && hasProcFs(); listing++) {
-    const names = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && !visited.has(name));
-    if (names.length === 0) break;
-    for (const name of names) {
-      visited.add(name);
-      const pid = Number(name);
-      const stat = readStat(pid);
+    const pids = listPids().filter((pid) => !visited.has(pid));
+    if (pids.length === 0) break;
+    for (const pid of pids) {
+      visited.add(pid);
+      const stat = tryOrUndefined(() => readRunningStat(pid));
       if (stat === undefined || stat.startTime < startTime) continue;
       entries.push({
         pid,
         ...stat,
-        args: readProcFile(pid, 'cmdline').replace(/\0+$/, '').split('\0'),
-        environment: readProcFile(pid, 'environ').split('\0'),
-        fileLockLimit: /^Max file locks +(\d+)/m.exec(readProcFile(pid, 'limits'))?.[1],
+        args: readProcessArgs(pid) ?? [],
+        environment: readProcFile(pid, 'environ')?.split('\0') ?? [],
+        fileLockLimit: /^Max file locks +(\d+)/m.exec(readProcFile(pid, 'limits') ?? '')?.[1],
       });
     }
   }
@@ -65,26 +98,22 @@ export function listProcessesSince(startTime: number): readonly ProcessEntry[] {
 }
 
 /** Returns undefined if the process has exited. */
-function readStat(
-  pid: number,
-): Pick<ProcessEntry, 'parentPid' | 'sessionId' | 'startTime'> | undefined {
-  const stat = readProcFile(pid, 'stat');
-  // The fields follow the command name, which is in parentheses and may contain any character.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+function readRunningStat(pid: number): ProcStat | undefined {
+  const stat = readProcStat(pid);
   // A zombie keeps its ports and files open until its last thread has exited.
-  const hasExited = stat === '' || (fields[0] === 'Z' && Number(fields[17]) <= 1);
-  if (hasExited) return undefined;
-  return {
-    parentPid: Number(fields[1]),
-    sessionId: Number(fields[3]),
-    startTime: Number(fields[19]),
-  };
+  return stat?.state === 'Z' && stat.threadCount <= 1 ? undefined : stat;
 }
 
-function readProcFile(pid: number, name: string): string {
+/**
+ * If `check` cannot read /proc, as when this process has run out of file descriptors, the process counts as running.
+ * Without /proc, signal 0 tells whether the PID exists.
+ */
+function checkLiveness(pid: number, check: () => boolean): boolean {
+  if (hasProcFs()) return tryOrUndefined(check) ?? true;
   try {
-    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
-  } catch {
-    return '';
+    return process.kill(pid, 0);
+  } catch (error) {
+    // EPERM means that the process exists but belongs to another user.
+    return systemErrorCode(error) === 'EPERM';
   }
 }

@@ -6,10 +6,11 @@
 // An ID starts with the identity of its owner, the process that started the run. So another process
 // can end the runs of a killed owner without any record of them.
 import { spawnSync } from 'node:child_process';
-import { findTool, hasProcFs, isExecutable } from '../machine/programs.js';
+import { findTool, isExecutable } from '../machine/programs.js';
 import { systemClock } from '../seams/clock.js';
 import { identifyProcess, isRunning, listProcessesSince, signalProcess } from './process-table.js';
 import type { ProcessEntry, ProcessIdentity } from './process-table.js';
+import { hasProcFs } from './procfs.js';
 import { isSharedDaemon } from './shared-daemons.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -31,6 +31,6 @@ const daemonPatterns = [
 export function isSharedDaemon([program = '', ...args]: readonly string[]): boolean {
   // A process that has set its title has the whole text in its first argument.
   const name = /^[^/]* /.test(program) ? program : basename(program);
-  const commandLine = [name, ...args].join(' ');
+  const commandLine = [name, ...args].join(' ').trimEnd();
   return daemonPatterns.some((pattern) => pattern.test(commandLine));
 }

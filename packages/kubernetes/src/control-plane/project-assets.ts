@@ -1,7 +1,7 @@
 // Finds the binaries that a kubebuilder project downloads for envtest, such as bin/k8s/1.34.0-linux-amd64.
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readLimitedSync } from '@corral/kit';
+import { readLimitedSync, listDirOrEmpty } from '@corral/kit';
 
 const taskFiles = ['Makefile', 'justfile', 'Taskfile.yml', 'Taskfile.yaml'];
 const taskFileBytesMax = 1024 * 1024;
@@ -17,7 +17,7 @@ export function listProjectAssets(cwd: string): readonly string[] {
   };
   return listProjectDirs(cwd).flatMap((project) => {
     const dir = join(project, 'bin/k8s');
-    return tryList(dir)
+    return listDirOrEmpty(dir)
       .filter(fitsHost)
       .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))
       .map((name) => join(dir, name));
@@ -46,12 +46,4 @@ function listProjectDirs(cwd: string): readonly string[] {
   const findRoot = (marker: string): number =>
     ancestors.findIndex((dir) => existsSync(join(dir, marker)));
   return ancestors.slice(0, 1 + Math.max(0, findRoot('.git'), findRoot('go.mod')));
-}
-
-function tryList(dir: string): readonly string[] {
-  try {
-    return readdirSync(dir);
-  } catch {
-    return [];
-  }
 }

@@ -6,7 +6,7 @@
 // processes cannot both succeed.
 import { constants, copyFileSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemErrorCode } from '@corral/kit';
+import { systemErrorCode, readProcStat, tryOrUndefined } from '@corral/kit';
 import { inUseError, isLinkUnsupported, isOutOfSpace } from './errors.js';
 import type { DiskError } from './errors.js';
 
@@ -112,13 +112,8 @@ function isAlive(holder: LockHolder): boolean {
  * or is a zombie.
  */
 function readStartTime(pid: number): string | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return fields[0] === 'Z' ? undefined : fields[19];
-  } catch {
-    return undefined;
-  }
+  const stat = tryOrUndefined(() => readProcStat(pid));
+  return stat === undefined || stat.state === 'Z' ? undefined : String(stat.startTime);
 }
 
 function readBootId(): string {

@@ -2,7 +2,7 @@
 // instead.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { systemErrorCode } from '@corral/kit';
+import { systemErrorCode, listDirOrEmpty } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { parseSnapshotName } from '../disk/snapshot-file.js';
@@ -172,14 +172,6 @@ function hasFilesAfter(from: MemberDirs, index: number): boolean {
     listDirOrEmpty(wal).some((name) => (parseSegmentName(name)?.firstIndex ?? 0) > index + 1) ||
     listDirOrEmpty(snap).some((name) => (parseSnapshotName(name)?.index ?? 0) > index)
   );
-}
-
-function listDirOrEmpty(dir: string): readonly string[] {
-  try {
-    return readdirSync(dir);
-  } catch {
-    return [];
-  }
 }
 
 /** Returns the mtime of the newest WAL file, or undefined if there is no log. */

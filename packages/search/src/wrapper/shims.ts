@@ -1,8 +1,8 @@
 // Writes the shims that a wrapper finds on PATH in place of the test runners. A shim asks Corral about a call that
 // may run tests. It passes any other call to the real program, without starting another process.
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { findTool, shellQuote } from '@corral/kit';
+import { findTool, shellQuote, listDirOrEmpty } from '@corral/kit';
 import { readPlugin } from '../runners/plugins.js';
 import type { RunnerContext } from '../runners/runner.js';
 
@@ -27,20 +27,12 @@ export function writeShims(dir: string, { env, port, secret }: ShimOptions): str
   writeFileSync(client, readPlugin('javascript/shim-client.cjs'));
   writeFileSync(join(dir, 'server.json'), JSON.stringify({ port, secret }), { mode: 0o600 });
   // Only installed programs get a shim, because wrappers choose their runner with `command -v`.
-  for (const name of new Set((env['PATH'] ?? '').split(delimiter).flatMap(listDirectory))) {
+  for (const name of new Set((env['PATH'] ?? '').split(delimiter).flatMap(listDirOrEmpty))) {
     const [, args] = programs.find(([pattern]) => pattern.test(name)) ?? [];
     if (args === undefined || findTool(name, env, []) === undefined) continue;
     writeFileSync(join(binDir, name), renderShim(name, args, binDir, client), { mode: 0o700 });
   }
   return binDir;
-}
-
-function listDirectory(dir: string): readonly string[] {
-  try {
-    return readdirSync(dir);
-  } catch {
-    return [];
-  }
 }
 
 /**

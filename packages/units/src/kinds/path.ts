@@ -1,7 +1,8 @@
 // Path units. Parses their options and polls their paths, as seen from inside the node.
 // (systemd.path(5))
-import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { lstatSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { listDirOrEmpty } from '@corral/kit';
 import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
@@ -118,7 +119,7 @@ class PathEventSource implements PolledEventSource {
       case 'exists-glob':
         return globMatchesInRoot(this.#root, path);
       case 'not-empty':
-        return listDir(resolveWithHostFallback(path, this.#root)).length > 0;
+        return listDirOrEmpty(resolveWithHostFallback(path, this.#root)).length > 0;
       case 'modified':
       case 'changed':
         return this.#hasChanged(watched);
@@ -147,7 +148,7 @@ class PathEventSource implements PolledEventSource {
     if (isLevelTriggered(watched)) return '';
     try {
       const hostPath = resolveWithHostFallback(watched.path, this.#root);
-      return [hostPath, ...listDir(hostPath).map((name) => join(hostPath, name))]
+      return [hostPath, ...listDirOrEmpty(hostPath).map((name) => join(hostPath, name))]
         .map(fileFingerprint)
         .join('\n');
     } catch {
@@ -158,14 +159,6 @@ class PathEventSource implements PolledEventSource {
 
 function isLevelTriggered({ event }: WatchedPath): boolean {
   return event !== 'changed' && event !== 'modified';
-}
-
-function listDir(dir: string): readonly string[] {
-  try {
-    return statSync(dir).isDirectory() ? readdirSync(dir) : [];
-  } catch {
-    return [];
-  }
 }
 
 function fileFingerprint(hostPath: string): string {

@@ -1,6 +1,8 @@
 // Reads the host's process table from /proc. This finds a unit's processes even after they have
 // left its process group, and gives their IDs inside the unit's PID namespace. (proc(5))
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
+import { listPids, readProcFile, readProcStat, tryOrUndefined } from '@corral/kit';
+import type { ProcStat } from '@corral/kit';
 
 /** The two IDs of a running program: `pid` on the host, and `inside` in the program's PID namespace. */
 export type NamespacedPid = { readonly pid: number; readonly inside: number };
@@ -49,23 +51,20 @@ function readEnvironment(pid: number): readonly string[] {
  * it has exited, is a kernel thread, or was started without one.
  */
 function hasNoEnvironment(pid: number): boolean {
-  const fields = readStatFields(pid);
-  const [state = 'X'] = fields;
-  const [flags, codeStart, start, end] = [fields[6], fields[23], fields[47], fields[48]].map(
-    Number,
-  );
-  const isKernelThread = ((flags ?? 0) & 0x0020_0000) !== 0;
+  const stat = readLiveStat(pid);
+  if (stat === undefined) return true;
+  const { flags, codeStart, environmentStart: start, environmentEnd: end } = stat;
+  const isKernelThread = (flags & 0x0020_0000) !== 0;
   // The environment is also empty in the middle of an exec. The kernel only sets `codeStart` after
   // that phase, so a nonzero value rules it out.
   const isEmpty = start === end && end !== 0 && codeStart !== 0;
-  return state === 'Z' || state === 'X' || isKernelThread || isEmpty;
+  return isKernelThread || isEmpty;
 }
 
 /** Returns a process's parent ID and group ID, or undefined if it has exited. */
 export function readParentAndGroup(pid: number): Pick<ProcessInfo, 'parent' | 'group'> | undefined {
-  const [state, parent, group] = readStatFields(pid);
-  if (state === undefined || state === 'Z' || state === 'X') return undefined;
-  return { parent: Number(parent), group: Number(group) };
+  const stat = readLiveStat(pid);
+  return stat && { parent: stat.parentPid, group: stat.groupId };
 }
 
 function readProcess(pid: number): ProcessInfo | undefined {
@@ -96,30 +95,11 @@ export function findInSameNamespace(
 }
 
 function readPidNamespace(pid: number): string | undefined {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/pid`);
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => readlinkSync(`/proc/${pid}/ns/pid`));
 }
 
-export function listPids(): readonly number[] {
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number);
-}
-
-/** Returns the fields of /proc/PID/stat from the third one (the state) onward. */
-function readStatFields(pid: number): readonly string[] {
-  const stat = readProcFile(pid, 'stat');
-  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
-}
-
-function readProcFile(pid: number, file: string): string | undefined {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
-  } catch {
-    // The process has exited, or belongs to another user.
-    return undefined;
-  }
+/** Returns undefined if the process has exited, even if it is still a zombie. */
+function readLiveStat(pid: number): ProcStat | undefined {
+  const stat = tryOrUndefined(() => readProcStat(pid));
+  return stat?.state === 'Z' || stat?.state === 'X' ? undefined : stat;
 }

@@ -3,12 +3,12 @@
 import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, listPids } from '@corral/kit';
 import type { Account } from './accounts.js';
 import { ExecError } from './exec-error.js';
 import { openNotifySocket } from './notify-socket.js';
 import type { NotifySocket } from './notify-socket.js';
-import { listPids, findInvocationProcesses, readParentAndGroup } from './process-table.js';
+import { findInvocationProcesses, readParentAndGroup } from './process-table.js';
 import type { ProcessInfo, NamespacedPid } from './process-table.js';
 
 export type ProcessRequest = {

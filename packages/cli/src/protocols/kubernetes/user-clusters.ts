@@ -2,11 +2,16 @@
 // ~/.kube/config directly still finds those servers.
 import { lookup } from 'node:dns/promises';
 import { delimiter, join, resolve } from 'node:path';
-import { decodeText, readLimitedSync, systemClock, unbracketHost } from '@corral/kit';
+import {
+  decodeText,
+  readLimitedSync,
+  systemClock,
+  unbracketHost,
+  normalizeHost,
+} from '@corral/kit';
 import { parse } from 'yaml';
 import type { Context } from '../../context/context.js';
 import type { ForeignServer } from '../../foreign-servers/foreign-servers.js';
-import { normalizeHost } from '../../foreign-servers/sockets.js';
 
 type Kubeconfig = {
   readonly clusters?: readonly {

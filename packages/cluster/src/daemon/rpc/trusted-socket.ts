@@ -1,7 +1,8 @@
 // Verifies a daemon's identity through /proc, by finding the process that listens on the control
 // socket. This is the fallback for daemons that are too old or too busy to authenticate themselves.
 import { readFileSync, statSync } from 'node:fs';
-import { findSocketOwner, tryOrUndefined } from '../../nodes/host/socket-owner.js';
+import { readProcessArgs, tryOrUndefined } from '@corral/kit';
+import { findSocketOwner } from '../../nodes/host/socket-owner.js';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 
 /**
@@ -14,8 +15,7 @@ export function findTrustedDaemonSocket(state: ClusterState): string | undefined
   if (inode === undefined) return undefined;
   const { pid } = findSocketOwner(new Set([inode])) ?? {};
   if (pid === undefined) return undefined;
-  const command =
-    tryOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [];
+  const command = readProcessArgs(pid) ?? [];
   const user = tryOrUndefined(() => statSync(`/proc/${pid}`).uid);
   const isTrustedUser = user === 0 || user === tryOrUndefined(() => statSync(state.dir).uid);
   return isTrustedUser && command[2] === state.dir ? inode : undefined;

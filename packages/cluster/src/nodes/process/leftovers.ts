@@ -1,8 +1,7 @@
 // Finds and kills leftover processes. Processes left by a killed daemon are recognized by a marker
 // variable in their environment. Processes left by a killed test run are recognized by their
 // TMPDIR.
-import { readFileSync, readdirSync } from 'node:fs';
-import { isAlive, hasProcFs } from '@corral/kit';
+import { isAlive, hasProcFs, listPids, readProcFile } from '@corral/kit';
 import { nodeMarkerVariable } from './environment/node-environment.js';
 
 export type Leftover = {
@@ -15,23 +14,22 @@ export type Leftover = {
 export function findLeftovers(dir: string): readonly Leftover[] {
   const leftovers: Leftover[] = [];
   if (!hasProcFs()) return leftovers;
-  for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
-    const marker = readMarker(name);
+  for (const pid of listPids()) {
+    if (pid === process.pid) continue;
+    const marker = readMarker(pid);
     if (marker === undefined) continue;
     const [clusterDir = '', node = ''] = marker.split('#');
     const isInDir = clusterDir === dir || clusterDir.startsWith(`${dir}/`);
-    if (isInDir && isAlive(Number(name))) leftovers.push({ pid: Number(name), clusterDir, node });
+    if (isInDir && isAlive(pid)) leftovers.push({ pid, clusterDir, node });
   }
   return leftovers;
 }
 
 export function findProcessesByTmpDir(dir: string): readonly { readonly pid: number }[] {
   if (!hasProcFs()) return [];
-  return readdirSync('/proc').flatMap((name) => {
-    const pid = Number(name);
-    if (!/^\d+$/.test(name) || pid === process.pid) return [];
-    return readEnvironment(name).includes(`TMPDIR=${dir}`) && isAlive(pid) ? [{ pid }] : [];
+  return listPids().flatMap((pid) => {
+    if (pid === process.pid) return [];
+    return readEnvironment(pid).includes(`TMPDIR=${dir}`) && isAlive(pid) ? [{ pid }] : [];
   });
 }
 
@@ -45,7 +43,7 @@ export function killLeftovers(leftovers: readonly { readonly pid: number }[]): v
   }
 }
 
-function readMarker(pid: string): string | undefined {
+function readMarker(pid: number): string | undefined {
   const marker = readEnvironment(pid).find((variable) =>
     variable.startsWith(`${nodeMarkerVariable}=`),
   );
@@ -53,10 +51,6 @@ function readMarker(pid: string): string | undefined {
 }
 
 /** Returns an empty list if the process has exited or belongs to another user. */
-function readEnvironment(pid: string): readonly string[] {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
-  } catch {
-    return [];
-  }
+function readEnvironment(pid: number): readonly string[] {
+  return readProcFile(pid, 'environ', 'latin1')?.split('\0') ?? [];
 }

@@ -1,6 +1,7 @@
 // Reads the Go source that a failure refers to. It works on lines, and assumes gofmt's layout.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
 import { readProjectFile } from '../files.js';
 import { toSourceLocation } from '../toolchain.js';
 import type { SourceLocation } from '../toolchain.js';
@@ -43,7 +44,7 @@ export function readSourceLine(
   roots: SourceRoots,
 ): SourceLine | undefined {
   const path = resolveFile(file, roots);
-  const source = path === undefined ? undefined : tryRead(path);
+  const source = path === undefined ? undefined : readSource(path);
   if (source === undefined) return undefined;
   const sourceLine = toSourceLine(source, line - 1);
   return line >= 1 && line <= sourceLine.text.length ? sourceLine : undefined;
@@ -54,7 +55,7 @@ export function findTestFunction(name: string, { directory }: SourceRoots): Sour
   if (!/^[\p{L}\p{N}_]+$/u.test(name) || !existsSync(directory)) return undefined;
   const declaration = new RegExp(String.raw`^func (?:\([^)]*\) )?${name}[([]`, 'm');
   for (const path of listTestFiles(directory)) {
-    const source = tryRead(path) ?? '';
+    const source = readSource(path) ?? '';
     const offset = source.search(declaration);
     if (offset !== -1) return toSourceLine(source, source.slice(0, offset).split('\n').length - 1);
   }
@@ -125,13 +126,9 @@ function listImportableFiles(directory: string): readonly string[] {
   }
 }
 
-function tryRead(path: string): string | undefined {
-  try {
-    return readProjectFile(path).toString();
-  } catch {
-    // Ignore an unreadable file. The source only adds detail to a result, so this must not end the search.
-    return undefined;
-  }
+/** Ignores an unreadable file. The source only adds detail to a result, so this must not end the search. */
+function readSource(path: string): string | undefined {
+  return tryOrUndefined(() => readProjectFile(path).toString());
 }
 
 function toSourceLine(source: string, index: number): SourceLine {

@@ -1,4 +1,5 @@
 // Observes a v3 API call made through the JSON gateway.
+import { tryOrUndefined } from '@corral/kit';
 import { readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
 import {
   rpcsByGatewayPath,
@@ -16,7 +17,6 @@ import type { MemberUrlRewriter } from './member-url-rewriter.js';
 import { returnsMemberList } from './member-url-rewriter.js';
 import { LineSplitter } from './exchange.js';
 import type { Exchange, RequestHead } from './exchange.js';
-import { tryRead } from '../../host/try-read.js';
 
 type AnyMessageType = MessageType<object>;
 type ErrorBody = { readonly code?: number; readonly message?: string; readonly error?: string };
@@ -56,7 +56,7 @@ export class GatewayExchange implements Exchange {
   onRequest(body: Buffer, isLast: boolean): FaultAction | undefined {
     let action: FaultAction | undefined;
     this.#requestBytes += body.length;
-    const messages = [...(tryRead(() => this.#requests.read(body)) ?? [])];
+    const messages = [...(tryOrUndefined(() => this.#requests.read(body)) ?? [])];
     // An empty body means a message whose fields all have their default values.
     const isEmpty = isLast && this.#requestBytes === 0;
     if (isEmpty) messages.push(readJson(this.#requestType, ''));
@@ -76,10 +76,10 @@ export class GatewayExchange implements Exchange {
       return undefined;
     }
     if (status === 200) {
-      const message = tryRead(() => readJson(this.#responseType, text));
+      const message = tryOrUndefined(() => readJson(this.#responseType, text));
       return message && this.#call.onResponse(message);
     }
-    const { code = 2, message, error } = tryRead(() => JSON.parse(text) as ErrorBody) ?? {};
+    const { code = 2, message, error } = tryOrUndefined(() => JSON.parse(text) as ErrorBody) ?? {};
     this.#call.onEnd(code, message ?? error ?? (text.trim() || `status ${status}`));
     return undefined;
   }
@@ -92,7 +92,7 @@ export class GatewayExchange implements Exchange {
   #readStreamResults(body: Buffer, isLast: boolean): FaultAction | undefined {
     let action: FaultAction | undefined;
     for (const line of this.#lines.read(body, isLast)) {
-      const parsed = tryRead(() => readJsonResult(this.#responseType, line));
+      const parsed = tryOrUndefined(() => readJsonResult(this.#responseType, line));
       if (parsed === undefined) continue;
       if ('result' in parsed) action = this.#call.onResponse(parsed.result) ?? action;
       else this.#call.onEnd(parsed.failure.code, parsed.failure.message);

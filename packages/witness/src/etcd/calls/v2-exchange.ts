@@ -1,4 +1,5 @@
 // Observes a v2 keys API request and, if it is a watch, its events.
+import { tryOrUndefined } from '@corral/kit';
 import { singleKeyRange } from '../../requests/key-ranges.js';
 import type { KeyRange } from '../../requests/key-ranges.js';
 import { summarizeError } from '../requests/v3-responses.js';
@@ -13,7 +14,6 @@ import type { RequestType } from '../../requests/types.js';
 import { BoundedBody } from './bounded-body.js';
 import { LineSplitter } from './exchange.js';
 import type { Exchange, RequestHead } from './exchange.js';
-import { tryRead } from '../../host/try-read.js';
 
 type V2Node = {
   readonly key?: string;
@@ -189,9 +189,9 @@ function summarizeResponse(
 }
 
 function decodePath(path: string): string {
-  return Buffer.from(tryRead(() => decodeURIComponent(path)) ?? path).toString('latin1');
+  return Buffer.from(tryOrUndefined(() => decodeURIComponent(path)) ?? path).toString('latin1');
 }
 
 function parseResponse(line: string): V2Response {
-  return tryRead(() => JSON.parse(line) as V2Response) ?? { errorCode: 0, message: line };
+  return tryOrUndefined(() => JSON.parse(line) as V2Response) ?? { errorCode: 0, message: line };
 }

@@ -1,10 +1,10 @@
 // The proxy's state for one gRPC call: what it has forwarded so far, and what it must drop.
+import { tryOrUndefined } from '@corral/kit';
 import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import { MessageSplitter } from '@corral/grpc/messages';
 import { BoundedStream } from '../calls/bounded-body.js';
 import type { CallObserver } from '../calls/call-observer.js';
-import { tryRead } from '../../host/try-read.js';
 import { tryGunzip } from '../calls/gunzip.js';
 import type { FaultAction } from '../../injection/run.js';
 
@@ -67,7 +67,7 @@ function inspectMessages(
 ): FaultAction | undefined {
   let action: FaultAction | undefined;
   for (const bytes of messages) {
-    const message = tryRead(() => type.decode(bytes));
+    const message = tryOrUndefined(() => type.decode(bytes));
     if (message !== undefined) action = onMessage(message) ?? action;
   }
   return action;

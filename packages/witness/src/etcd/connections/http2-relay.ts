@@ -18,9 +18,8 @@ import {
   stripPadding,
   writeStreamId,
 } from '@corral/grpc/http2';
-import { TooLargeError } from '@corral/kit';
+import { TooLargeError, tryOrUndefined } from '@corral/kit';
 import { createCallObserver } from '../calls/call-observer.js';
-import { tryRead } from '../../host/try-read.js';
 import { injectedMark } from '../../requests/types.js';
 import type { FaultAction } from '../../injection/run.js';
 import type { EtcdRun } from '../injection/etcd-run.js';
@@ -285,7 +284,7 @@ export class Http2Relay {
     if (block.endsStream) {
       const code = Number(findHeader(block, 'grpc-status') ?? 2);
       const message = findHeader(block, 'grpc-message') ?? '';
-      stream.onEnd(code, tryRead(() => decodeURIComponent(message)) ?? message);
+      stream.onEnd(code, tryOrUndefined(() => decodeURIComponent(message)) ?? message);
     }
     if (stream.dropsResponse) {
       if (block.endsStream) this.#failStream(stream, serverStopped);

@@ -7,8 +7,8 @@ import { createServer as createHttp2 } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import { createServer } from 'node:tls';
 import type { Server, TLSSocket } from 'node:tls';
+import { tryOrUndefined } from '@corral/kit';
 import type { Certificate, Clock, Timer } from '@corral/kit';
-import { tryRead } from '../../host/try-read.js';
 import type { Connection } from '../../injection/client-registry.js';
 import { outageMs } from '../../injection/run.js';
 import type { KubernetesRun } from '../injection/kubernetes-run.js';
@@ -210,7 +210,7 @@ function getCredentials({ headers }: ForwardedRequest): string | undefined {
 /** The name is used only to tell callers apart, so the token is not verified here. The API server does that. */
 function getUserName(forwarded: ForwardedRequest): string | undefined {
   const [, claims = ''] = getCredentials(forwarded)?.split('.') ?? [];
-  const account = tryRead(
+  const account = tryOrUndefined(
     () => (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { sub?: string }).sub,
   );
   return getFirstHeader(forwarded.headers, 'impersonate-user') ?? forwarded.user?.name ?? account;

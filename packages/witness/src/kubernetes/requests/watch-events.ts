@@ -1,5 +1,5 @@
 // Splits a JSON or protobuf watch response into events, and reads which object each event refers to.
-import { tryRead } from '../../host/try-read.js';
+import { tryOrUndefined } from '@corral/kit';
 
 export type WatchEvent = {
   /** The event's bytes exactly as received. */
@@ -75,7 +75,7 @@ export async function* readWatchEvents(
     ) {
       const bytes = rest.subarray(0, length);
       rest = rest.subarray(length);
-      yield { bytes, ...(tryRead(() => read(bytes)) ?? { type: '' }) };
+      yield { bytes, ...(tryOrUndefined(() => read(bytes)) ?? { type: '' }) };
     }
   }
   if (rest.length > 0) yield { bytes: rest, type: '' };
@@ -84,7 +84,7 @@ export async function* readWatchEvents(
 /** A WebSocket message holds one complete event, without a length prefix. */
 export function parseMessageEvent(bytes: Buffer, isBinary: boolean): WatchEvent {
   const read = isBinary ? readProtobuf : jsonEncoding.read;
-  return { bytes, ...(tryRead(() => read(bytes)) ?? { type: '' }) };
+  return { bytes, ...(tryOrUndefined(() => read(bytes)) ?? { type: '' }) };
 }
 
 /** `numbers` is the path of field numbers that leads to a nested protobuf field. */

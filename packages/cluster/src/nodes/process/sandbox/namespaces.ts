@@ -3,9 +3,15 @@
 // kills everything in it when the process exits.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync, readdirSync, writeFileSync, existsSync } from 'node:fs';
+import { readFileSync, writeFileSync, existsSync } from 'node:fs';
 import { delimiter } from 'node:path';
-import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
+import {
+  ClusterError,
+  errorMessage,
+  systemErrorCode,
+  describeProcess,
+  listPids,
+} from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { planToSpec, formatUpCommand } from '../../../model/planner/up-command.js';
@@ -165,16 +171,7 @@ export function findFirstChild(pid: number): number | undefined {
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error;
   }
-  const childPid = readdirSync('/proc').find((name) => {
-    if (!/^\d+$/.test(name)) return false;
-    try {
-      const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
-      return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1] === String(pid);
-    } catch {
-      return false;
-    }
-  });
-  return childPid === undefined ? undefined : Number(childPid);
+  return listPids().find((child) => describeProcess(child)?.parentPid === pid);
 }
 
 function trySignal(pid: number, name: NodeJS.Signals): void {
