@@ -7,7 +7,6 @@ import {
   ClusterError,
   errorMessage,
   isAlive,
-  identifyProcess,
   isRunning,
   jsonLogger,
   randomPrng,
@@ -279,10 +278,8 @@ function exitDaemon(orderly: boolean): void {
 
 /** Removes a temporary cluster once its owner has been killed, and ends the commands that the owner ran. */
 function watchOwner(identity: ProcessIdentity): void {
-  const self = identifyProcess(process.pid);
   const timer = systemClock.every(500, () => {
-    // If the daemon has run out of file descriptors, every process seems to have exited, even the daemon itself.
-    if (isRunning(identity) || !isRunning(self)) return;
+    if (isRunning(identity)) return;
     timer.cancel();
     void RunProcesses.ownedBy(identity)
       .stop()
