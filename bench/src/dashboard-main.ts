@@ -70,7 +70,7 @@ async function measureRealCluster(cluster: Cluster, browser: Browser): Promise<v
   );
 }
 
-/** Measures the longest main-thread task. There is no user input, but new metrics arrive every second. */
+/** Measures the main thread's CPU time and longest task. There is no user input, but new metrics arrive every second. */
 async function measureLargeCluster(browser: Browser): Promise<void> {
   const server = spawn(process.execPath, [fakeServer, '0', 'large'], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -80,7 +80,16 @@ async function measureLargeCluster(browser: Browser): Promise<void> {
     const page = await browser.newPage({ viewport: { width: 1280, height: 860 } });
     await page.goto(url.toString().trim());
     await page.getByRole('status').filter({ hasText: 'Healthy' }).waitFor();
+    await page.getByRole('button', { name: 'All', exact: true }).click();
     await systemClock.sleep(settleMs);
+    const devtools = await page.context().newCDPSession(page);
+    // Measure CPU time, which other processes on the machine do not inflate.
+    await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
+    const readPageCpuMs = async (): Promise<number> => {
+      const { metrics } = await devtools.send('Performance.getMetrics');
+      return (metrics.find(({ name }) => name === 'TaskDuration')?.value ?? NaN) * 1_000;
+    };
+    const cpuMsBefore = await readPageCpuMs();
     const longestTaskMs = await page.evaluate(
       async (ms) => {
         let longestMs = 0;
@@ -92,9 +101,12 @@ async function measureLargeCluster(browser: Browser): Promise<void> {
       },
       Number(values.seconds) * 1_000,
     );
+    const cpuMsPerUpdate = ((await readPageCpuMs()) - cpuMsBefore) / Number(values.seconds);
     const summary =
       longestTaskMs === 0 ? 'no task above 50 ms' : `a task of ${longestTaskMs.toFixed(0)} ms`;
-    print(`60 nodes and 10,000 events, idle: ${summary}`);
+    print(
+      `60 nodes and 10,000 events, idle: ${cpuMsPerUpdate.toFixed(0)} ms of CPU time per update, ${summary}`,
+    );
   } finally {
     server.kill();
   }
