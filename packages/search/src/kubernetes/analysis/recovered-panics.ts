@@ -18,8 +18,16 @@ const marker = 'Observed a panic';
 const messagePattern =
   /\bpanic"?[:=] ?"((?:[^"\\]|\\.)*)|Observed a panic(?: in reconciler)?: (.*)/;
 const traceLinesMax = 80;
+/** Each classification looks at all baseline runs again. Copies of a run share their output. */
+const panicsByOutput = new WeakMap<readonly OutputLine[], readonly RecoveredPanic[]>();
 
 export function listRecoveredPanics({ output }: TestRun): readonly RecoveredPanic[] {
+  const panics = panicsByOutput.get(output) ?? parsePanics(output);
+  panicsByOutput.set(output, panics);
+  return panics;
+}
+
+function parsePanics(output: readonly OutputLine[]): readonly RecoveredPanic[] {
   return output.flatMap(({ at, text }, i) => {
     if (!text.includes(marker)) return [];
     const [, quoted, plain] = messagePattern.exec(text) ?? [];

@@ -39,10 +39,11 @@ export type RunView = {
 };
 
 export class TestPauser {
+  /** The direct call of `Reconcile` that the pause repeats. */
+  readonly callToSettle: number | undefined;
   readonly #clock: Clock;
   readonly #run: RunView;
   readonly #hasFault: boolean;
-  readonly #callToSettle: number | undefined;
   #pause: Pause | undefined;
   #activePause: Promise<void> | undefined;
   #isCleaningUp = false;
@@ -56,12 +57,8 @@ export class TestPauser {
     this.#clock = clock;
     this.#run = run;
     this.#pause = pause;
-    this.#callToSettle = pause?.reconcileCall;
+    this.callToSettle = pause?.reconcileCall;
     this.#hasFault = hasFault;
-  }
-
-  get callToSettle(): number | undefined {
-    return this.#callToSettle;
   }
 
   /** Resolves when this request from the test may be forwarded. */
