@@ -27,9 +27,9 @@ export class TestRecorder {
 
   /**
    * Call this before each test. The first call marks the end of the suite's setup. Returns false if the state after
-   * the setup cannot be restored.
+   * the setup cannot be restored. `keepsObjects` is for a test that shares a setup hook with the previous one.
    */
-  async start(): Promise<boolean> {
+  async start({ keepsObjects = false } = {}): Promise<boolean> {
     if (!(await this.#waitUntilIdle())) return false;
     if (this.#setup === undefined) {
       const { prefixes } = this.#changeLog;
@@ -43,7 +43,8 @@ export class TestRecorder {
       await this.#waitUntilIdle();
     };
     try {
-      for (const baseline of this.#setup.baselines) await baseline.restore(pause, { shouldKeep });
+      for (const baseline of keepsObjects ? [] : this.#setup.baselines)
+        await baseline.restore(pause, { shouldKeep });
     } catch (error) {
       if (error instanceof ClusterError) return false;
       throw error;

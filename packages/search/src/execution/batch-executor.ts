@@ -5,7 +5,10 @@ import { systemClock } from '@corral/kit';
 import type { BatchProcess, Test, TestBatch } from '../runners/runner.js';
 import type { RunResult, RunSplitter, TestEnvironment } from '../runs/test-environment.js';
 import type { OutputLine, TestRun } from '../runs/test-run.js';
-import type { RunSpec } from '../state/run-log.js';
+import type { RunningBatch } from '../scheduler/costs.js';
+import type { BatchMember } from '../scheduler/sequences.js';
+import type { CompletedRun, RunSpec } from '../state/run-log.js';
+import { BatchProgress } from './batch-progress.js';
 import { toTestRun } from './executor.js';
 import type { ExecutionContext } from './executor.js';
 
@@ -19,7 +22,8 @@ const [logLinesMax, lineLengthMax] = [2_000, 2_000];
 type Ending = 'ready' | 'exited' | 'timed-out';
 
 export class BatchExecutor {
-  readonly batch: TestBatch;
+  readonly #members: readonly BatchMember[];
+  readonly #progress: BatchProgress;
   readonly #process: BatchProcess;
   readonly #context: ExecutionContext;
   readonly #processId = randomUUID();
@@ -31,11 +35,12 @@ export class BatchExecutor {
 
   private constructor(
     environment: TestEnvironment,
-    batch: TestBatch,
+    members: readonly BatchMember[],
     process: BatchProcess,
     context: ExecutionContext,
   ) {
-    this.batch = batch;
+    this.#members = members;
+    this.#progress = new BatchProgress(members.map(({ test }) => test));
     this.#process = process;
     this.#context = context;
     const signal = AbortSignal.any([context.signal, this.#killed.signal]);
@@ -56,31 +61,61 @@ export class BatchExecutor {
   static async start(
     environment: TestEnvironment,
     batch: TestBatch,
+    members: readonly BatchMember[],
     context: ExecutionContext,
   ): Promise<BatchExecutor> {
-    return new BatchExecutor(environment, batch, await batch.start(), context);
+    const process = await batch.start(members.map(({ test }) => test));
+    return new BatchExecutor(environment, members, process, context);
   }
 
-  /** False once a test has failed, because it may have left the process in a state that fails later tests. */
-  get isUsable(): boolean {
-    return this.#isUsable && this.#runCount < runsMax;
+  /** Undefined once a test has failed, because it may have left the process in a state that fails later tests. */
+  get running(): RunningBatch | undefined {
+    const isWorn = this.#runCount >= runsMax && this.#progress.sequence === undefined;
+    return this.#isUsable && !isWorn ? this.#progress : undefined;
   }
 
-  /** Returns undefined if the run has to be made in a new process, or if the search was stopped. */
-  async execute(spec: RunSpec, test: Test): Promise<TestRun | undefined> {
+  /**
+   * Runs the test, after the tests that precede it in its sequence. If one of those fails, its run is returned instead.
+   * Returns undefined if the run has to be made in a new process, or if the search was stopped.
+   */
+  async execute(spec: RunSpec, test: Test): Promise<CompletedRun | undefined> {
+    const startedAt = this.#runCount === 0 ? systemClock.now() : undefined;
+    for (;;) {
+      const keepsObjects = this.#progress.sequence !== undefined;
+      const next = this.#progress.advance(test);
+      const earlier =
+        next.id === test.id ? undefined : this.#members.find((member) => member.test === next);
+      const run = await this.#runTest(earlier ?? spec, next, { keepsObjects, startedAt });
+      if (run === undefined) return undefined;
+      if (earlier === undefined || run.code !== 0) return { spec: earlier ?? spec, run };
+    }
+  }
+
+  /** Lets the process run the suite's teardown, and waits until it has exited. */
+  async close(): Promise<void> {
+    this.#process.finish();
+    const timer = systemClock.setTimer(timeoutsMs.teardown, () => this.#killed.abort());
+    await this.#exit.finally(() => timer.cancel());
+  }
+
+  /** `startedAt` is set if the process was started for the current call of `execute`. */
+  async #runTest(
+    spec: RunSpec,
+    test: Test,
+    { keepsObjects, startedAt }: { keepsObjects: boolean; startedAt: number | undefined },
+  ): Promise<TestRun | undefined> {
     const { fault, pause, planned, timeoutMs } = spec;
-    const startedAt = systemClock.now();
-    const isFirstRun = this.#runCount++ === 0;
+    this.#runCount += 1;
     let ending = await this.#waitUntilReady(timeoutMs + timeoutsMs.setup);
     const { vocabulary, isTestRequest: spares } = planned?.context ?? {};
-    const options = { failure: fault, vocabulary, spares, pause };
+    const options = { failure: fault, vocabulary, spares, pause, keepsObjects };
     const splitter =
       ending === 'ready' && (await this.#splitter?.startTest(options)) ? this.#splitter : undefined;
-    if (splitter === undefined && !isFirstRun) {
+    if (splitter === undefined && startedAt === undefined) {
       this.#isUsable = false;
       return undefined;
     }
-    const startupMs = isFirstRun ? systemClock.now() - startedAt : 0;
+    const startupMs = startedAt === undefined ? 0 : systemClock.now() - startedAt;
     if (splitter !== undefined) {
       this.#process.startTest(test);
       ending = await this.#waitUntilReady(timeoutMs);
@@ -98,13 +133,6 @@ export class BatchExecutor {
     );
     this.#isUsable &&= run.code === 0;
     return { ...run, batch: { processId: this.#processId, startupMs } };
-  }
-
-  /** Lets the process run the suite's teardown, and waits until it has exited. */
-  async close(): Promise<void> {
-    this.#process.finish();
-    const timer = systemClock.setTimer(timeoutsMs.teardown, () => this.#killed.abort());
-    await this.#exit.finally(() => timer.cancel());
   }
 
   /** Kills the process, unless it has exited. Its exit code is never 0, because it has not finished its test. */

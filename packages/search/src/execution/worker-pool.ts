@@ -2,11 +2,10 @@
 import { errorMessage } from '@corral/kit';
 import { summarizeFailure } from '../runs/failure-summary.js';
 import type { TestEnvironment } from '../runs/test-environment.js';
-import type { TestRun } from '../runs/test-run.js';
 import { createBaselineSpec, createParallelCheckSpec } from '../scheduler/run-specs.js';
 import { scheduleRun } from '../scheduler/scheduler.js';
 import { findCommonFailure } from '../state/common-failure.js';
-import type { LogEntry, RunSpec } from '../state/run-log.js';
+import type { CompletedRun, LogEntry, RunSpec } from '../state/run-log.js';
 import { deriveState } from '../state/search-state.js';
 import type { SearchState } from '../state/search-state.js';
 import type { SearchSettings } from '../state/settings.js';
@@ -27,7 +26,9 @@ export type PoolResult = {
 type Job = {
   readonly spec: RunSpec;
   readonly worker: Worker;
-  readonly result: Promise<{ readonly run: TestRun | undefined } | { readonly error: unknown }>;
+  readonly result: Promise<
+    { readonly completed: CompletedRun | undefined } | { readonly error: unknown }
+  >;
   wasConcurrent: boolean;
 };
 
@@ -93,10 +94,10 @@ export class WorkerPool {
     const occupied = this.#idle.filter(({ hasProcess }) => hasProcess);
     const start =
       spec.isExclusive && occupied.length > 0
-        ? stopBatches(occupied).then(() => worker.execute(spec))
-        : worker.execute(spec);
+        ? stopBatches(occupied).then(() => worker.execute(spec, this.#state))
+        : worker.execute(spec, this.#state);
     const result = start.then(
-      (run) => ({ run }),
+      (completed) => ({ completed }),
       (error: unknown) => ({ error }),
     );
     const wasConcurrent = !spec.isExclusive && running.length + occupied.length > 0;
@@ -112,10 +113,11 @@ export class WorkerPool {
     );
     const { spec, worker, wasConcurrent } = job;
     this.#jobs.delete(job);
-    if ('run' in result || this.#deadline.hasPassed) {
+    if ('completed' in result || this.#deadline.hasPassed) {
       // The same worker gets the next run, because it may have the process of the test's batch.
       this.#idle.unshift(worker);
-      if ('run' in result && result.run) this.#append({ spec, run: result.run, wasConcurrent });
+      if ('completed' in result && result.completed)
+        this.#append({ ...result.completed, wasConcurrent });
       return true;
     }
     if (spec.purpose === 'baseline' && this.#findFaultedTest() === undefined) throw result.error;
@@ -177,10 +179,10 @@ export class WorkerPool {
     const spec = createParallelCheckSpec(this.#state, state);
     // Use new processes, because a test may also fail when it is repeated in the same one.
     await stopBatches(workers);
-    const pending = workers.map((worker) => worker.execute(spec));
+    const pending = workers.map((worker) => worker.execute(spec, this.#state));
     // Wait for all runs before an error is thrown, so that none is left in progress.
     await Promise.allSettled(pending);
-    const runs = (await Promise.all(pending)).flatMap((run) => run ?? []);
+    const runs = (await Promise.all(pending)).flatMap((completed) => completed?.run ?? []);
     const failed = runs.find(({ code }) => code !== 0);
     if (failed !== undefined) {
       const lines = summarizeFailure(failed).message.map((line) => `\n    ${line}`);

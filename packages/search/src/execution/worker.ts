@@ -1,8 +1,9 @@
 // Executes one run at a time in a test environment, and keeps the process of a batch running between its runs.
-import type { TestBatch } from '../runners/runner.js';
 import type { TestEnvironment } from '../runs/test-environment.js';
-import type { TestRun } from '../runs/test-run.js';
-import type { RunSpec } from '../state/run-log.js';
+import type { RunningBatch } from '../scheduler/costs.js';
+import { selectBatchMembers } from '../scheduler/sequences.js';
+import type { CompletedRun, RunSpec } from '../state/run-log.js';
+import type { SearchState } from '../state/search-state.js';
 import { BatchExecutor } from './batch-executor.js';
 import { executeRun } from './executor.js';
 import type { ExecutionContext } from './executor.js';
@@ -21,21 +22,31 @@ export class Worker {
     return this.#executor !== undefined;
   }
 
-  /** The batch whose process is waiting for its next test. */
-  get runningBatch(): TestBatch | undefined {
-    return this.#executor?.isUsable === true ? this.#executor.batch : undefined;
+  get runningBatch(): RunningBatch | undefined {
+    return this.#executor?.running;
   }
 
-  /** Returns undefined if the search was stopped during the run. */
-  async execute(spec: RunSpec): Promise<TestRun | undefined> {
+  /**
+   * Returns the run, or that of an earlier test in its sequence if that test failed. Returns undefined if the
+   * search was stopped during the run.
+   */
+  async execute(spec: RunSpec, search: SearchState): Promise<CompletedRun | undefined> {
     const { test, isBatched = false } = spec;
     const batch = isBatched ? test?.batch : undefined;
-    if (batch === undefined || batch !== this.runningBatch) await this.stopBatch();
-    if (test === undefined || batch === undefined)
-      return executeRun(this.#environment, spec, this.#context);
-    this.#executor ??= await BatchExecutor.start(this.#environment, batch, this.#context);
-    const run = await this.#executor.execute(spec, test);
-    return run !== undefined || this.#context.signal.aborted ? run : this.execute(spec);
+    if (test === undefined || batch === undefined) {
+      await this.stopBatch();
+      const run = await executeRun(this.#environment, spec, this.#context);
+      return run && { spec, run };
+    }
+    if (this.runningBatch?.canRun(test) !== true) await this.stopBatch();
+    this.#executor ??= await BatchExecutor.start(
+      this.#environment,
+      batch,
+      selectBatchMembers(search, test),
+      this.#context,
+    );
+    const completed = await this.#executor.execute(spec, test);
+    return completed ?? (this.#context.signal.aborted ? undefined : this.execute(spec, search));
   }
 
   async stopBatch(): Promise<void> {

@@ -94,6 +94,11 @@ export type Test = {
   /** Set if the test can share a process with other tests. */
   readonly batch?: TestBatch | undefined;
   /**
+   * Tests of a batch with the same value form a sequence, such as Ginkgo's Ordered container. A process runs each of
+   * them at most once, in the listed order, and with no other test in between.
+   */
+  readonly sequence?: symbol | undefined;
+  /**
    * Prepares a run of only this test. Each run gets its own result file, because runs may overlap.
    */
   start(): PreparedRun;
@@ -116,9 +121,12 @@ export type PreparedRun = {
 };
 
 /** Tests that can run in one process, so that the suite's setup runs only once for all of them. */
-export type TestBatch = { start(): Promise<BatchProcess> };
+export type TestBatch = {
+  /** Prepares a process that can run these tests of the batch. */
+  start(tests: readonly Test[]): Promise<BatchProcess>;
+};
 
-/** Controls a process that runs the tests of a batch on demand, in any order and any number of times. */
+/** Controls a process that runs the tests of a batch on demand. Only `Test.sequence` restricts their order. */
 export interface BatchProcess {
   readonly invocation: Invocation;
   readonly inspector: Inspector | undefined;
@@ -165,6 +173,8 @@ export type Activity = {
 };
 
 export type TestResult = {
+  /** Whether the run included a setup or teardown hook that runs once for several tests, such as Ginkgo's BeforeAll. */
+  readonly hasSharedHook?: boolean;
   /**
    * `not-run` means that the runner did not find the test, or exited before reporting its result.
    */

@@ -4,10 +4,12 @@ import type { KeyVocabulary, RecordedRequest } from '@corral/witness';
 
 const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 const longIdPattern = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;
+/** The suffix that Kubernetes appends to a `generateName`. It has no vowels, so it is rarely a word. */
+const generatedSuffixPattern = /(?<=-)[bcdfghj-np-tv-xz24-9]{5}(?![\da-z])/g;
 
 /**
  * Learns which parts of the keys stay the same between runs, and which are random. With only one run there is
- * nothing to compare, so UUIDs and other long IDs are assumed to be random. Thanks to this guess, most slow tests
+ * nothing to compare, so UUIDs, other long IDs and generated suffixes are assumed to be random. Thanks to this guess, most slow tests
  * need no second baseline run.
  */
 export function inferVocabulary(
@@ -17,7 +19,7 @@ export function inferVocabulary(
   const [trace] = traces;
   if (trace === undefined || traces.length > 1) return learnVocabulary(traces);
   const changeIds = (part: string): string =>
-    part.replace(uuidPattern, '0').replace(longIdPattern, '0');
+    part.replace(uuidPattern, '0').replace(longIdPattern, '0').replace(generatedSuffixPattern, '0');
   return learnVocabulary([trace, trace.map(({ parts }) => ({ parts: parts.map(changeIds) }))]);
 }
 

@@ -79,11 +79,13 @@ export type Launch = {
 /** Splits the run of a batch process into one run for each test. */
 export interface RunSplitter {
   /**
-   * Restores the server's state after the suite's setup, and starts recording. Returns false if the process is not fit
-   * for another test.
+   * Restores the server's state after the suite's setup, unless `keepsObjects` is set, and starts recording. Returns
+   * false if the process is not fit for another test.
    */
   startTest(
-    options: Pick<RunOptions, 'failure' | 'vocabulary' | 'spares' | 'pause'>,
+    options: Pick<RunOptions, 'failure' | 'vocabulary' | 'spares' | 'pause'> & {
+      readonly keepsObjects: boolean;
+    },
   ): Promise<boolean>;
   /** Returns what has been recorded since `startTest`. */
   finishTest(): Promise<Omit<RunResult, 'failure' | 'code' | 'isHung'>>;

@@ -1,8 +1,15 @@
 // Estimates how long runs take, including the time to start the process of a batch.
-import type { TestBatch } from '../runners/runner.js';
+import type { Test } from '../runners/runner.js';
 import type { LogEntry } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
+
+/** The process of a batch that is waiting for its next test. */
+export type RunningBatch = {
+  /** The sequence that the process is in the middle of. */
+  readonly sequence: Test['sequence'];
+  canRun(test: Test): boolean;
+};
 
 export function measureEntryMs({ run }: LogEntry): number {
   return run.lengthMs + (run.batch?.startupMs ?? 0);
@@ -16,7 +23,8 @@ export function estimateStartupMs({ log }: SearchState): number {
 /** Whether a run of the test has to start the process of its batch, or to end that of another batch. */
 export function switchesBatch(
   { test, isolated }: TestState,
-  runningBatch: TestBatch | undefined,
+  runningBatch: RunningBatch | undefined,
 ): boolean {
-  return (isolated === undefined ? undefined : test?.batch) !== runningBatch;
+  if (test === undefined || isolated === undefined) return runningBatch !== undefined;
+  return runningBatch?.canRun(test) !== true;
 }

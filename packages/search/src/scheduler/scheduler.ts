@@ -1,7 +1,6 @@
 // Picks the next run of a search. It is a pure function of the log, the runs in progress and the time.
 import { isAccepted } from '../findings/accepted-entries.js';
 import { haveSameCause } from '../findings/causes.js';
-import type { TestBatch } from '../runners/runner.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
@@ -12,8 +11,10 @@ import type { TestState } from '../state/test-state.js';
 import type { Trial } from '../state/trials.js';
 import { isTimeToConfirm } from './confirmation-time.js';
 import { measureEntryMs, switchesBatch } from './costs.js';
+import type { RunningBatch } from './costs.js';
 import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
 import { minBy, selectFault } from './select-fault.js';
+import { getSequence, PassPlanner } from './sequences.js';
 
 /**
  * A search starts by running tests only without faults. This phase lasts `ms`, or `fraction` of the time limit if
@@ -25,13 +26,13 @@ type OpenTrial = Trial & { readonly state: TestState };
 
 /**
  * Returns the run to start next, or undefined if none can start now. If none is running either, the search is
- * complete. `runningBatch` is the batch whose process the run could use without starting it.
+ * complete. `runningBatch` is the process that the run could use without starting one.
  */
 export function scheduleRun(
   search: SearchState,
   running: readonly RunSpec[],
   elapsedMs: number,
-  runningBatch?: TestBatch,
+  runningBatch?: RunningBatch,
 ): RunSpec | undefined {
   const { tests, settings, candidates } = search;
   const idleTests = tests.filter(({ test }) => running.every((spec) => spec.test?.id !== test?.id));
@@ -51,19 +52,29 @@ export function scheduleRun(
   const isPrimary = ({ planned, isShared }: Candidate): boolean =>
     planned.priority === 'primary' && !isShared;
   const startedTest = idleTests.find(
-    (state) => state.needsBaseline && (state.baselines.length > 0 || state.needsExclusiveRuns),
+    (state) => isStarted(state) && state.needsBaseline && getSequence(state) === undefined,
   );
+  const urgentTrials = openTrials.filter(({ next }) => next?.isUrgent === true);
+  const prefersFaults = areBaselinesAhead(search);
   const hasNewFinding = listConfirmed(tests).some(
     ({ outcome }) =>
       outcome.classification.rank === 'finding' && !isAccepted(settings.accepted, outcome),
   );
 
-  return (
-    followUp(openTrials.find(({ next }) => next?.isUrgent === true)) ??
-    baseline(startedTest) ??
-    confirmationIf(isTimeToConfirm(search, suspects, elapsedMs)) ??
-    (areBaselinesAhead(search) ? fault(isPrimary) : undefined) ??
+  const isWorthARun = hasNewFinding || candidates.some(isPrimary) ? isPrimary : (): boolean => true;
+  const passes = new PassPlanner(search, runningBatch, (state, takesNewTests) => {
+    const trial = urgentTrials.find((other) => other.state === state && other.run.batch);
+    const isDue = state.needsBaseline && (isStarted(state) || takesNewTests || !prefersFaults);
+    return (
+      followUp(trial) ??
+      baseline(isDue && idleTests.includes(state) ? state : undefined) ??
+      fault((candidate) => candidate.state === state && isWorthARun(candidate))
+    );
+  });
+  const selectBestRun = (): RunSpec | undefined =>
+    (prefersFaults ? fault(isPrimary) : undefined) ??
     baseline(selectNewTest(tests, idleTests, runningBatch)) ??
+    followUp(urgentTrials[0]) ??
     confirmationIf(settings.protocol.hasSlowRuns !== true) ??
     fault(isPrimary) ??
     fault(({ planned }) => planned.priority === 'primary') ??
@@ -71,17 +82,31 @@ export function scheduleRun(
     // Skip the low-priority faults once there is a new finding, so that the user gets the report sooner.
     (hasNewFinding
       ? undefined
-      : (fault(({ planned }) => planned.priority === 'similar') ?? fault(() => true)))
+      : (fault(({ planned }) => planned.priority === 'similar') ?? fault(() => true)));
+
+  // In a sequence, even an urgent run waits for the next pass.
+  return (
+    followUp(urgentTrials.find(({ state, run }) => !run.batch || !getSequence(state))) ??
+    baseline(startedTest) ??
+    confirmationIf(isTimeToConfirm(search, suspects, elapsedMs)) ??
+    passes.continue() ??
+    passes.begin(selectBestRun())
   );
+}
+
+function isStarted({ baselines, needsExclusiveRuns }: TestState): boolean {
+  return baselines.length > 0 || needsExclusiveRuns;
 }
 
 /**
  * Whether the fault can start while `running` is in progress. Faults of the same test only run in parallel once
- * the test has had enough baseline runs. Before that, another run could still change the names of its requests.
+ * the test has had enough baseline runs. Before that, another run could still change the names of its requests. A
+ * sequence takes that risk, because its process would otherwise have to run the test without a fault.
  */
 function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): boolean {
   const allowsParallelFaults =
-    state.baselines.length >= baselinesForStableNames && !state.needsExclusiveRuns;
+    (state.baselines.length >= baselinesForStableNames || getSequence(state) !== undefined) &&
+    !state.needsExclusiveRuns;
   return running.every(
     ({ test, purpose, fault }) =>
       test?.id !== state.test?.id ||
@@ -137,7 +162,7 @@ function listConfirmed(tests: readonly TestState[]): readonly Trial[] {
 function selectNewTest(
   tests: readonly TestState[],
   idleTests: readonly TestState[],
-  runningBatch: TestBatch | undefined,
+  runningBatch: RunningBatch | undefined,
 ): TestState | undefined {
   const waiting = new Set(idleTests.filter(({ needsBaseline }) => needsBaseline));
   const visits = countBy(

@@ -1,10 +1,10 @@
 // Picks the fault that is most likely to show new behavior.
-import type { TestBatch } from '../runners/runner.js';
 import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
 import { estimateStartupMs, switchesBatch } from './costs.js';
+import type { RunningBatch } from './costs.js';
 
 /**
  * Weights that lower a fault's priority when similar faults have already been tried. Each weight applies to one
@@ -22,7 +22,7 @@ const durationPenalty = 3;
 export function selectFault(
   search: SearchState,
   candidates: readonly Candidate[],
-  runningBatch: TestBatch | undefined,
+  runningBatch: RunningBatch | undefined,
 ): Candidate | undefined {
   const { tests, settings } = search;
   const startupMs = estimateStartupMs(search);

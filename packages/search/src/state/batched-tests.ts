@@ -44,8 +44,10 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
       if (repeat !== undefined) return chooseResult(trial, repeat);
       if (!isReportable(trial.outcome.classification.rank))
         return hasLeft ? { ...trial, next: undefined } : trial;
-      // A passing test leaves its process running, so its follow-up runs are much quicker in the batch.
-      const staysInBatch = trial.run.code === 0 && trial.next !== undefined && !hasLeft;
+      // A passing test leaves its process running, so its follow-up runs are much quicker in the batch. In a sequence,
+      // each of them takes another pass, which is only worthwhile for the runs that may clear the suspicion.
+      const isQuick = batched.test?.sequence === undefined || trial.next?.isUrgent === true;
+      const staysInBatch = trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeft;
       const next = staysInBatch ? trial.next : planIsolatedRun(trial.planned, isolated, entries);
       return { ...markUnconfirmed(trial), next };
     }),

@@ -8,9 +8,9 @@ import type { TestRun } from '../runs/test-run.js';
 
 export type RunLog = readonly LogEntry[];
 
-export type LogEntry = {
-  readonly spec: RunSpec;
-  readonly run: TestRun;
+export type CompletedRun = { readonly spec: RunSpec; readonly run: TestRun };
+
+export type LogEntry = CompletedRun & {
   /** Whether another run was in progress at some point during this one. */
   readonly wasConcurrent: boolean;
 };

@@ -1,20 +1,11 @@
 // Tests whole searches in which the tests share a process.
 import { expect, it } from 'vitest';
 import { formatFaultId } from '../../src/runs/fault-id.js';
-import type { Script, ScriptedRun } from './scripted-run.js';
+import { runOrderTest } from './order-test.js';
+import type { Script } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
 
 const options = { isBatched: true, tests: ['tea', 'coffee', 'milk'] };
-
-/** Runs a test whose operator updates an order once. `onError` handles an error, and by default retries. */
-function runOrderTest(run: ScriptedRun, onError?: () => void, name = run.testId): void {
-  const update = (): boolean => run.write('operator', 'update', `Order ${name}`, { state: 'done' });
-  run.watch();
-  run.write('test', 'create', `Order ${name}`);
-  if (!update()) (onError ?? update)();
-  run.read();
-  run.cleanUp(`Order ${name}`);
-}
 
 it('runs the baselines and the harmless faults of all tests in one process', async () => {
   const { result, processes } = await searchOperator(runOrderTest, options);

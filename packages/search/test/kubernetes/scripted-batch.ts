@@ -1,4 +1,5 @@
 // Simulates the process of a batch, together with the test environment that records its tests.
+import assert from 'node:assert/strict';
 import type { BatchProcess, Invocation, Test, TestResult } from '../../src/runners/runner.js';
 import type { RunOptions, RunResult } from '../../src/runs/test-environment.js';
 import type { ScriptedRun } from './scripted-run.js';
@@ -10,11 +11,14 @@ export class ScriptedBatch implements BatchProcess {
   readonly inspector = undefined;
   isAlive = true;
   readonly #runTest: RunTest;
+  /** The remaining tests of the sequence. */
+  readonly #sequence: string[];
   #options: RunOptions = {};
   #run: ScriptedRun | undefined;
   #exit = (): void => undefined;
 
-  constructor(runTest: RunTest) {
+  constructor(tests: readonly Test[], runTest: RunTest) {
+    this.#sequence = tests.filter(({ sequence }) => sequence).map(({ id }) => id);
     this.#runTest = runTest;
   }
 
@@ -36,7 +40,8 @@ export class ScriptedBatch implements BatchProcess {
     return Promise.resolve();
   }
 
-  startTest({ id }: Test): void {
+  startTest({ id, sequence }: Test): void {
+    if (sequence !== undefined) assert.equal(id, this.#sequence.shift());
     this.#run = this.#runTest(id, this.#options);
   }
 

@@ -21,13 +21,14 @@ const changeTypes = { create: 'created', update: 'changed', delete: 'deleted' } 
 
 /** Records the steps of a simulated run. Each step advances the clock by 10 ms. */
 export class ScriptedRun {
-  readonly options: RunOptions;
+  readonly options: RunOptions & { readonly keepsObjects?: boolean };
   /** The sequence number of this run within the search, starting at 1. */
   readonly number: number;
   testId = '';
   /** The sequence number of the run's process, starting at 1. */
   processNumber = 1;
   isBatched = false;
+  hasSharedHook = false;
   /** How many runs the process had before this one. */
   earlierRunCount = 0;
   /** Whether the process can run another test after this one. */
@@ -130,6 +131,7 @@ export class ScriptedRun {
       status: failure ? 'failed' : 'passed',
       ...(failure && { failure }),
       startedAt: this.startedAt,
+      hasSharedHook: this.hasSharedHook,
       phases: this.#phases,
     };
   }

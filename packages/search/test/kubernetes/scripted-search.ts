@@ -16,6 +16,8 @@ export type ScriptedSearchOptions = Partial<SearchOptions> & {
   readonly tests?: readonly string[];
   /** Whether all tests belong to one batch. */
   readonly isBatched?: boolean;
+  /** Whether the tests of the batch form one sequence. */
+  readonly isSequence?: boolean;
 };
 
 export type ScriptedSearchResult = {
@@ -34,7 +36,13 @@ export type ScriptedSearchResult = {
 
 export async function searchOperator(
   script: Script,
-  { kinds = ['refused'], tests = ['orders'], isBatched, ...options }: ScriptedSearchOptions = {},
+  {
+    kinds = ['refused'],
+    tests = ['orders'],
+    isBatched,
+    isSequence,
+    ...options
+  }: ScriptedSearchOptions = {},
 ): Promise<ScriptedSearchResult> {
   const processes: string[][] = [];
   const testResults = new Map<string, TestResult>();
@@ -61,16 +69,20 @@ export async function searchOperator(
     return Promise.resolve(scripted.toTestRun());
   };
   const batch: TestBatch = {
-    start() {
-      const batchProcess = new ScriptedBatch((id, runOptions) => runTest(id, runOptions, true));
+    start(members) {
+      const batchProcess = new ScriptedBatch(members, (id, runOptions) =>
+        runTest(id, runOptions, true),
+      );
       batches.set(batchProcess.invocation.words[0]!, batchProcess);
       return Promise.resolve(batchProcess);
     },
   };
+  const sequence = isSequence === true ? Symbol() : undefined;
   const createTest = (id: string): Test => ({
     id,
     group: '',
     batch: isBatched === true ? batch : undefined,
+    sequence,
     start() {
       const runId = crypto.randomUUID();
       return { invocation: { words: [runId, id] }, read: () => testResults.get(runId)! };

@@ -2,8 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { findGinkgo } from '@corral/kit/testing';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { detectRunner } from '../../src/execution/detect-runner.js';
+import type { Test } from '../../src/runners/runner.js';
 import { createRunnerContext } from './runner-context.js';
 
 const ginkgo = findGinkgo();
@@ -33,55 +34,82 @@ var _ = Describe("shop", func() {
 	Context("order", Ordered, func() {
 		BeforeAll(func() { fmt.Println("ran BeforeAll") })
 		It("is placed", func() { fmt.Println("ran placed") })
+		It("is packed", func() { fmt.Println("ran packed") })
 		It("is paid", func() { fmt.Println("ran paid") })
+		It("is sent", func() { fmt.Println("ran sent") })
+		AfterAll(func() { fmt.Println("ran AfterAll") })
 	})
 	It("is last", func() {})
 })
 `;
 
-it.runIf(ginkgo !== undefined)(
-  'runs specs in any order and repeatedly in one process',
-  async () => {
-    const context = { ...createRunnerContext({ 'shop_test.go': source }), wantsBatches: true };
-    const command = [await ginkgo!.build(context.cwd)];
-    const tests = await detectRunner(command, context)!.list(command, context);
-    const findTest = (name: string) => tests.find(({ id }) => id === `shop ${name}`)!;
-    const batches = [...new Set(tests.map(({ batch }) => batch))];
-    const listMembers = (batch: unknown): string[] =>
-      tests.filter((test) => test.batch === batch).map(({ id }) => id.slice('shop '.length));
-    expect(listMembers(undefined)).toEqual(['is serial', 'is last']);
-    expect(batches.filter(Boolean).map(listMembers)).toEqual([
-      ['logs', 'fails', 'waits', 'order is placed'],
-      ['order is paid'],
-    ]);
+async function listSuite() {
+  const context = { ...createRunnerContext({ 'shop_test.go': source }), wantsBatches: true };
+  const command = [await ginkgo!.build(context.cwd)];
+  return { cwd: context.cwd, tests: await detectRunner(command, context)!.list(command, context) };
+}
 
-    const worker = await findTest('logs').batch!.start();
-    const { words, env } = worker.invocation;
-    const child = spawn(words[0]!, words.slice(1), {
-      cwd: context.cwd,
-      env: { ...process.env, ...env },
-    });
-    onTestFinished(() => {
-      child.kill('SIGKILL');
-      worker.close();
-    });
-    let stdout = '';
-    child.stdout.on('data', (chunk) => (stdout += String(chunk)));
-    worker.inspector!.attach(child.pid!);
-    const run = async (name: string) => {
+async function startWorker(names: readonly string[]) {
+  const { cwd, tests } = await listSuite();
+  const findTest = (name: string) => tests.find(({ id }) => id === `shop ${name}`)!;
+  const worker = await findTest('logs').batch!.start(names.map(findTest));
+  const { words, env } = worker.invocation;
+  const child = spawn(words[0]!, words.slice(1), { cwd, env: { ...process.env, ...env } });
+  onTestFinished(() => {
+    child.kill('SIGKILL');
+    worker.close();
+  });
+  let stdout = '';
+  child.stdout.on('data', (chunk) => (stdout += String(chunk)));
+  worker.inspector!.attach(child.pid!);
+  return {
+    worker,
+    child,
+    readStdout: () => stdout,
+    run: async (name: string) => {
       await worker.waitUntilReady();
       worker.startTest(findTest(name));
       await worker.waitUntilReady();
       return worker.read(findTest(name), { code: 0, lines: [] });
-    };
+    },
+    /** Returns the nodes that have run. */
+    finish: async () => {
+      worker.finish();
+      await once(child, 'close');
+      return stdout.match(/(?<=^ran ).*/gm)?.join(' ');
+    },
+  };
+}
 
-    for (const name of ['order is placed', 'logs', 'order is placed', 'logs'])
-      expect(await run(name)).toMatchObject({ status: 'passed' });
-    expect(worker.readLog()).toBe('a log line\n');
+describe.runIf(ginkgo !== undefined)('a batch', () => {
+  it('has the specs of an Ordered container as a sequence', async () => {
+    const { tests } = await listSuite();
+    const listNames = (isSelected: (test: Test) => boolean): string =>
+      tests
+        .filter(isSelected)
+        .map(({ id }) => id.slice('shop '.length))
+        .join(', ');
+
+    expect(listNames(({ batch }) => batch === undefined)).toBe('is serial, is last');
+    expect(listNames(({ sequence }) => sequence !== undefined)).toBe(
+      'order is placed, order is packed, order is paid, order is sent',
+    );
+  });
+
+  it('runs specs in any order and repeatedly in one process', async () => {
+    const { worker, child, readStdout, run, finish } = await startWorker([
+      'logs',
+      'fails',
+      'waits',
+    ]);
+
     expect(await run('fails')).toMatchObject({ status: 'failed', failure: { message: 'no tea' } });
+    expect(await run('logs')).toMatchObject({ status: 'passed' });
+    expect(await run('logs')).toMatchObject({ status: 'passed' });
+    expect(worker.readLog()).toBe('a log line\n');
 
     const waiting = run('waits');
-    await vi.waitUntil(() => stdout.includes('waiting'), { timeout: 60_000 });
+    await vi.waitUntil(() => readStdout().includes('waiting'), { timeout: 60_000 });
     expect(await worker.inspector!.look()).toEqual({
       phase: 'clean-up',
       stacks: [expect.arrayContaining([expect.stringMatching(/\.waitForStdin$/)])],
@@ -89,10 +117,31 @@ it.runIf(ginkgo !== undefined)(
     child.stdin.write('x');
     await waiting;
 
-    worker.finish();
-    await once(child, 'close');
-    expect(stdout.match(/(?<=^ran ).*/gm)?.join(' ')).toBe(
-      'BeforeSuite BeforeAll placed logs BeforeAll placed logs AfterSuite',
-    );
-  },
-);
+    expect(await finish()).toBe('BeforeSuite logs logs AfterSuite');
+  });
+
+  it('runs the selected specs of an Ordered container one by one', async () => {
+    const names = ['order is placed', 'order is paid', 'order is sent', 'logs'];
+    const { run, finish } = await startWorker(names);
+
+    const results = [];
+    for (const name of names) results.push(await run(name));
+
+    expect(results.map(({ status }) => status)).toEqual(names.map(() => 'passed'));
+    expect(results.map(({ hasSharedHook = false }) => hasSharedHook)).toEqual([
+      true,
+      false,
+      true,
+      false,
+    ]);
+    expect(await finish()).toBe('BeforeSuite BeforeAll placed paid sent AfterAll logs AfterSuite');
+  });
+
+  it('skips the rest of an Ordered container when it finishes early', async () => {
+    const { run, finish } = await startWorker(['order is placed', 'order is paid']);
+
+    await run('order is placed');
+
+    expect(await finish()).toBe('BeforeSuite BeforeAll placed AfterSuite');
+  });
+});

@@ -9,8 +9,8 @@ export function createRunSplitter(testbed: Testbed, output: RecordedOutput): Run
   const recorder = testbed.createTestRecorder();
   let start = { wallTime: 0, time: 0 };
   return {
-    async startTest({ failure: fault, vocabulary, spares, pause }) {
-      if (!(await recorder.start())) return false;
+    async startTest({ failure: fault, vocabulary, spares, pause, keepsObjects }) {
+      if (!(await recorder.start({ keepsObjects }))) return false;
       start = { wallTime: systemClock.wallTime(), time: systemClock.now() };
       faultProxy.startTest({
         spares,

@@ -19,7 +19,7 @@ export type BatchOptions = {
   readonly isInspectable: boolean;
 };
 
-type Member = { readonly spec: Spec; readonly group: number };
+type Member = { readonly id: string; readonly spec: Spec; readonly group: number };
 
 /** Each spec of a batch adds a flag to the command line, whose length is limited. */
 const specsPerBatchMax = 500;
@@ -28,32 +28,35 @@ const specsPerBatchMax = 500;
  * Returns the batch of each test that can run in one. `specs` maps test IDs to specs.
  *
  * A worker runs one group at a time, which is a single spec or a whole Ordered container. Only the command line can
- * skip the other specs of a container, so a batch has at most one spec from each container.
+ * skip the specs of a container, so they form a sequence.
  */
 export async function createBatches(
   specs: ReadonlyMap<string, Spec>,
   options: BatchOptions,
   context: RunnerContext,
-): Promise<ReadonlyMap<string, TestBatch>> {
+): Promise<ReadonlyMap<string, Pick<Test, 'batch' | 'sequence'>>> {
   const groups = specs.size === 0 ? [] : await listGroups(options.launcher, context);
   const groupsByKey = new Map(groups.flatMap((keys, i) => keys.map((key) => [key, i] as const)));
-  const batches: { members: Map<string, Member>; groups: Set<number> }[] = [];
-  for (const [id, spec] of specs) {
+  const all = [...specs].flatMap(([id, spec]) => {
     const group = groupsByKey.get(spec.key);
-    if (group === undefined) continue;
-    let batch = batches.find(
-      (other) => !other.groups.has(group) && other.groups.size < specsPerBatchMax,
-    );
-    if (batch === undefined) batches.push((batch = { members: new Map(), groups: new Set() }));
-    batch.members.set(id, { spec, group });
-    batch.groups.add(group);
+    return group === undefined ? [] : [{ id, spec, group }];
+  });
+  const fields = new Map<string, Pick<Test, 'batch' | 'sequence'>>();
+  while (all.length > 0) {
+    const members = all.splice(0, specsPerBatchMax);
+    const batch: TestBatch = {
+      start(tests) {
+        const ids = new Set(tests.map(({ id }) => id));
+        return Worker.open(
+          members.filter(({ id }) => ids.has(id)),
+          options,
+        );
+      },
+    };
+    const sequences = groups.map((keys) => (keys.length > 1 ? Symbol('Ordered') : undefined));
+    for (const { id, group } of members) fields.set(id, { batch, sequence: sequences[group] });
   }
-  return new Map(
-    batches.flatMap(({ members }) => {
-      const batch: TestBatch = { start: () => Worker.open(members, options) };
-      return [...members.keys()].map((id) => [id, batch] as const);
-    }),
-  );
+  return fields;
 }
 
 /**
@@ -74,24 +77,25 @@ async function listGroups(launcher: Launcher, context: RunnerContext): Promise<s
 }
 
 class Worker implements BatchProcess, WorkerListener, Inspector {
-  readonly #members: ReadonlyMap<string, Member>;
+  readonly #members: readonly Member[];
   readonly #options: BatchOptions;
   readonly #requester = new ReportRequester();
   readonly #readyListeners: (() => void)[] = [];
   #coordinator: Coordinator | undefined;
-  /** Set while the worker waits for its next group. */
-  #assignGroup: ((index: number) => void) | undefined;
+  /** Set while the worker waits for its next spec. In the middle of a group, it ignores the argument. */
+  #resume: ((group: number) => void) | undefined;
+  #current: Member | undefined;
   #reports: SpecReport[] = [];
   #phase: Phase = 'set-up';
   #isInSuite = false;
   #isFinishing = false;
 
-  private constructor(members: ReadonlyMap<string, Member>, options: BatchOptions) {
+  private constructor(members: readonly Member[], options: BatchOptions) {
     this.#members = members;
     this.#options = options;
   }
 
-  static async open(members: ReadonlyMap<string, Member>, options: BatchOptions): Promise<Worker> {
+  static async open(members: readonly Member[], options: BatchOptions): Promise<Worker> {
     const worker = new Worker(members, options);
     worker.#coordinator = await Coordinator.open(worker);
     return worker;
@@ -100,7 +104,7 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
   get invocation(): Invocation {
     const { launcher, select } = this.#options;
     const { flags = [], env } = this.#coordinator?.worker ?? {};
-    const specs = [...this.#members.values()].map(({ spec }) => spec);
+    const specs = this.#members.map(({ spec }) => spec);
     return launcher.createInvocation([...select(specs), ...flags], env);
   }
 
@@ -109,7 +113,7 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
   }
 
   async waitUntilReady(): Promise<void> {
-    if (this.#assignGroup !== undefined) return;
+    if (this.#resume !== undefined) return;
     await new Promise<void>((resolve) => this.#readyListeners.push(resolve));
   }
 
@@ -117,12 +121,13 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
     this.#reports = [];
     this.#phase = 'set-up';
     this.#requester.forgiveMisses();
-    this.#assign(this.#members.get(id)?.group ?? noMoreGroups);
+    this.#current = this.#members.find((member) => member.id === id);
+    this.#assign(this.#current?.group ?? noMoreGroups);
   }
 
   read({ id }: Test, exit: Exit): TestResult {
     const { entry, roots } = this.#options.launcher;
-    const specs = [this.#members.get(id) ?? []].flat().map(({ spec }) => spec);
+    const specs = this.#members.filter((member) => member.id === id).map(({ spec }) => spec);
     return toSuiteResult({ SpecReports: this.#reports }, exit, { entry, specs, roots });
   }
 
@@ -134,6 +139,7 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
     this.#isFinishing = true;
     // A signal would kill the process once Ginkgo has removed its handler.
     this.detach();
+    if (this.#hasNextInGroup()) this.#coordinator?.abort();
     this.#assign(noMoreGroups);
   }
 
@@ -141,19 +147,19 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
     this.#coordinator?.[Symbol.dispose]();
   }
 
-  chooseGroup(): number | Promise<number> {
-    if (this.#isFinishing) return noMoreGroups;
-    const index = new Promise<number>((resolve) => (this.#assignGroup = resolve));
-    for (const listener of this.#readyListeners.splice(0)) listener();
-    return index;
+  chooseGroup(): Promise<number> {
+    return this.#waitForTest();
   }
 
   onSuiteStart(): void {
     this.#isInSuite = true;
   }
 
-  onSpecReport(report: SpecReport): void {
+  async onSpecReport(report: SpecReport): Promise<void> {
     this.#reports.push(report);
+    // Ginkgo does not ask before the next spec of a group, so delay the response to this report instead.
+    const isCurrent = isSpec(report) && toSpec(report).key === this.#current?.spec.key;
+    if (isCurrent && this.#hasNextInGroup()) await this.#waitForTest();
   }
 
   onProgressReport(report: ProgressReport): void {
@@ -176,12 +182,24 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
 
   look(): Promise<Activity | undefined> {
     // No test code runs between two specs.
-    if (this.#assignGroup !== undefined) return Promise.resolve({ phase: this.#phase, stacks: [] });
+    if (this.#resume !== undefined) return Promise.resolve({ phase: this.#phase, stacks: [] });
     return this.#isInSuite ? this.#requester.request() : Promise.resolve(undefined);
   }
 
-  #assign(index: number): void {
-    this.#assignGroup?.(index);
-    this.#assignGroup = undefined;
+  #hasNextInGroup(): boolean {
+    const current = this.#current;
+    return current !== this.#members.findLast(({ group }) => group === current?.group);
+  }
+
+  async #waitForTest(): Promise<number> {
+    if (this.#isFinishing) return noMoreGroups;
+    const group = new Promise<number>((resolve) => (this.#resume = resolve));
+    for (const listener of this.#readyListeners.splice(0)) listener();
+    return group;
+  }
+
+  #assign(group: number): void {
+    this.#resume?.(group);
+    this.#resume = undefined;
   }
 }

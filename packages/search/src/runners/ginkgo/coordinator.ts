@@ -1,6 +1,6 @@
 // The server side of Ginkgo's protocol for parallel runs. A worker process asks its coordinator which group of specs
 // to run next, and posts its reports there. Corral acts as the coordinator of a single worker, so that it can run
-// specs in any order and any number of times, without changing the suite.
+// groups in any order and any number of times, without changing the suite.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -14,7 +14,8 @@ import type { ProgressReport, SpecReport } from './report.js';
 export type WorkerListener = {
   /** Resolves to the index of the group that the worker runs next, or to `noMoreGroups`. */
   chooseGroup(): number | Promise<number>;
-  onSpecReport(report: SpecReport): void;
+  /** The worker waits until the returned promise resolves. */
+  onSpecReport(report: SpecReport): void | Promise<void>;
   onSuiteStart?(): void;
   onProgressReport?(report: ProgressReport): void;
 };
@@ -27,11 +28,13 @@ export class Coordinator implements Disposable {
   readonly #listener: WorkerListener;
   /** A secret prefix, so that other users of this machine cannot post reports. */
   readonly #prefix = `/${randomUUID()}`;
+  #isAborted = false;
 
   private constructor(listener: WorkerListener) {
     this.#listener = listener;
     // Never close an idle connection. Go does not retry a POST that races with the close.
     this.#server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
+      if (this.#isAborted && request.url === `${this.#prefix}/abort`) response.statusCode = 410;
       this.#respond(request).then(
         (body) => response.end(JSON.stringify(body)),
         () => response.destroy(),
@@ -59,6 +62,11 @@ export class Coordinator implements Disposable {
     return { flags, env: { GINKGO_PARALLEL_PROTOCOL: 'HTTP' } };
   }
 
+  /** Makes the worker skip the rest of its group. It polls for this, and also asks before each spec. */
+  abort(): void {
+    this.#isAborted = true;
+  }
+
   [Symbol.dispose](): void {
     this.#server.close();
     this.#server.closeAllConnections();
@@ -71,7 +79,7 @@ export class Coordinator implements Disposable {
       case `${this.#prefix}/counter`:
         return { Index: await this.#listener.chooseGroup() };
       case `${this.#prefix}/did-run`:
-        this.#listener.onSpecReport(await readBody());
+        await this.#listener.onSpecReport(await readBody());
         return {};
       case `${this.#prefix}/progress-report`:
         this.#listener.onProgressReport?.(await readBody());

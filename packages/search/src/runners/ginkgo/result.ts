@@ -46,7 +46,11 @@ export function toSuiteResult(
       : onlySpec;
   const isRetried = executed.some((node) => node.NumAttempts > 1 && !node.MaxMustPassRepeatedly);
   const startedAt = parseTime({ Time: executed[0]?.StartTime ?? '' });
+  const hasSharedHook = executed.some(({ SpecEvents }) =>
+    SpecEvents?.some(({ NodeType }) => NodeType === 'BeforeAll' || NodeType === 'AfterAll'),
+  );
   const details = {
+    ...(hasSharedHook ? { hasSharedHook } : {}),
     phases: findPhases(report, findPosition),
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(isRetried ? { isRetried } : {}),

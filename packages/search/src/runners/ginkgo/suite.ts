@@ -105,7 +105,7 @@ async function listTests(
   // A batch runs the suite's setup without faults. Leave one test out, so that the setup gets its faults there.
   singleSpecs.delete(tests.at(-1)?.id ?? '');
   const batches = await createBatches(singleSpecs, { launcher, select, isInspectable }, context);
-  return tests.map((test) => ({ ...test, batch: batches.get(test.id) }));
+  return tests.map((test) => ({ ...test, ...batches.get(test.id) }));
 }
 
 function splitBySpec({ specs }: Unit): Unit[] {
