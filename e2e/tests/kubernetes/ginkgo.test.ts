@@ -64,6 +64,9 @@ it.runIf(ginkgo !== undefined)(
     expect(stderr).toContain(`one job at a time: the tests listen on port ${port}`);
     const pids = readFileSync(join(dir, 'pids'), 'utf8').split('\n');
     expect(pids.length - new Set(pids).size).toBeGreaterThan(3);
+    const [firstPid, secondPid] = readFileSync(join(dir, 'ordered-pids'), 'utf8').split('\n');
+    expect(secondPid).toMatch(/^\d+$/);
+    expect(secondPid).toBe(firstPid);
     expect(code).toBe(9);
   },
   330_000,

@@ -38,8 +38,8 @@ func eventuallySend(method, path, body string) {
 }
 
 // recordProcess lets the calling test see which runs have shared a process.
-func recordProcess() {
-	file, err := os.OpenFile("pids", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+func recordProcess(name string) {
+	file, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	Expect(err).NotTo(HaveOccurred())
 	defer file.Close()
 	fmt.Fprintln(file, os.Getpid())
@@ -47,7 +47,7 @@ func recordProcess() {
 
 var _ = Describe("an order", func() {
 	BeforeEach(func() {
-		recordProcess()
+		recordProcess("pids")
 		// Nothing deletes this object, so the spec can only be repeated if Corral does.
 		eventuallySend("POST", "/api/v1/namespaces", `{"metadata":{"name":"shop"}}`)
 		eventuallySend("POST", configMaps, `{"metadata":{"name":"tea"}}`)
@@ -60,6 +60,17 @@ var _ = Describe("an order", func() {
 			return order.Data, err
 		}, "1500ms", "250ms").Should(HaveKeyWithValue("state", "done"))
 	})
+})
+
+var _ = Describe("a depot", Ordered, func() {
+	BeforeAll(func() { eventuallySend("POST", "/api/v1/namespaces", `{"metadata":{"name":"depot"}}`) })
+
+	for _, name := range []string{"opens", "stays open"} {
+		It(name, func() {
+			eventuallySend("GET", "/api/v1/namespaces/depot", "")
+			recordProcess("ordered-pids")
+		})
+	}
 })
 
 // Corral runs the last spec in a process of its own, and the others in a shared one.

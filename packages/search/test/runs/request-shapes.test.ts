@@ -1,5 +1,7 @@
+import { applyVocabulary } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
 import { expect, it } from 'vitest';
-import { generalizeName, getRequestShape } from '../../src/runs/request-shapes.js';
+import { generalizeName, getRequestShape, inferVocabulary } from '../../src/runs/request-shapes.js';
 
 it.each([
   ['Put test_ant/config', 'test_app.T.test_ant', 'Put */config'],
@@ -17,4 +19,17 @@ it.each([
 
 it('shortens the key of a request to its first two path segments', () => {
   expect(getRequestShape('Put /jobs/running/mail/a', undefined)).toBe('Put /jobs/running/');
+});
+
+it.each([
+  ['pod-xzkwb', 'pod-*'],
+  ['pod-xzkwb/web', 'pod-*/web'],
+  ['pod-queue', 'pod-queue'],
+  ['pod-strngth', 'pod-strngth'],
+])('after a single run, names the object %s as %s', (key, expected) => {
+  const run = [{ parts: ['get ', key] } as unknown as RecordedRequest];
+
+  const [request] = applyVocabulary(inferVocabulary([{ seen: run }]), run);
+
+  expect(request?.name).toBe(`get ${expected}`);
 });
