@@ -68,8 +68,11 @@ export function createFollowUpSpec(
 ): RunSpec {
   const { isolated = state } = state;
   if (followUp.purpose === 'baseline') return createBaselineSpec(search, isolated);
-  if (followUp.purpose === 'fault')
-    return { ...createFaultSpec(search, isolated, followUp.planned), isExclusive: true };
+  if (followUp.purpose === 'fault') {
+    const spec = createFaultSpec(search, isolated, followUp.planned);
+    // This run can complete a confirmation that began in the batch. In a sequence, the confirmation only follows it.
+    return { ...spec, isExclusive: spec.isExclusive || state.test?.sequence === undefined };
+  }
   const common = createCommonFields(search, run.batch === undefined ? isolated : state);
   // Runs that confirm a finding run alone. Otherwise, a failure from another job's load or ports could be blamed
   // on the fault.

@@ -10,7 +10,7 @@ import { baselinesForStableNames } from '../state/test-history.js';
 import type { TestState } from '../state/test-state.js';
 import type { Trial } from '../state/trials.js';
 import { isTimeToConfirm } from './confirmation-time.js';
-import { measureEntryMs, switchesBatch } from './costs.js';
+import { switchesBatch } from './costs.js';
 import type { RunningBatch } from './costs.js';
 import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
 import { minBy, selectFault } from './select-fault.js';
@@ -39,7 +39,7 @@ export function scheduleRun(
   const openTrials = listOpenTrials(search, idleTests);
   const followUp = (trial: OpenTrial | undefined): RunSpec | undefined =>
     trial?.next && createFollowUpSpec(search, trial.state, trial, trial.next);
-  const suspects = openTrials.filter(({ outcome }) => outcome.classification.rank === 'finding');
+  const suspects = openTrials.filter((trial) => trial.outcome.classification.rank === 'finding' && !waitsForPass(trial));
   const confirmationIf = (isDue: boolean): RunSpec | undefined =>
     isDue ? followUp(suspects[0]) : undefined;
   const baseline = (state: TestState | undefined): RunSpec | undefined =>
@@ -63,7 +63,7 @@ export function scheduleRun(
 
   const isWorthARun = hasNewFinding || candidates.some(isPrimary) ? isPrimary : (): boolean => true;
   const passes = new PassPlanner(search, runningBatch, (state, takesNewTests) => {
-    const trial = urgentTrials.find((other) => other.state === state && other.run.batch);
+    const trial = urgentTrials.find((other) => other.state === state && waitsForPass(other));
     const isDue = state.needsBaseline && (isStarted(state) || takesNewTests || !prefersFaults);
     return (
       followUp(trial) ??
@@ -72,9 +72,9 @@ export function scheduleRun(
     );
   });
   const selectBestRun = (): RunSpec | undefined =>
+    followUp(urgentTrials[0]) ??
     (prefersFaults ? fault(isPrimary) : undefined) ??
     baseline(selectNewTest(tests, idleTests, runningBatch)) ??
-    followUp(urgentTrials[0]) ??
     confirmationIf(settings.protocol.hasSlowRuns !== true) ??
     fault(isPrimary) ??
     fault(({ planned }) => planned.priority === 'primary') ??
@@ -84,14 +84,18 @@ export function scheduleRun(
       ? undefined
       : (fault(({ planned }) => planned.priority === 'similar') ?? fault(() => true)));
 
-  // In a sequence, even an urgent run waits for the next pass.
   return (
-    followUp(urgentTrials.find(({ state, run }) => !run.batch || !getSequence(state))) ??
+    followUp(urgentTrials.find((trial) => !waitsForPass(trial))) ??
     baseline(startedTest) ??
     confirmationIf(isTimeToConfirm(search, suspects, elapsedMs)) ??
     passes.continue() ??
     passes.begin(selectBestRun())
   );
+}
+
+/** Whether the trial's next run is in a sequence. It then waits for the next pass, although it is urgent. */
+function waitsForPass({ state, run, next }: OpenTrial): boolean {
+  return next?.isUrgent === true && run.batch !== undefined && getSequence(state) !== undefined;
 }
 
 function isStarted({ baselines, needsExclusiveRuns }: TestState): boolean {
@@ -188,8 +192,5 @@ function areBaselinesAhead(search: SearchState): boolean {
 }
 
 function sumDurations({ log }: SearchState, isCounted: (spec: RunSpec) => boolean): number {
-  return log.reduce(
-    (total, entry) => total + (isCounted(entry.spec) ? measureEntryMs(entry) : 0),
-    0,
-  );
+  return log.reduce((total, { spec, run }) => total + (isCounted(spec) ? run.lengthMs : 0), 0);
 }

@@ -24,6 +24,7 @@ it('shortens the key of a request to its first two path segments', () => {
 it.each([
   ['pod-xzkwb', 'pod-*'],
   ['pod-xzkwb/web', 'pod-*/web'],
+  ['job-tea-8a3f1', 'job-tea-*'],
   ['pod-queue', 'pod-queue'],
   ['pod-strngth', 'pod-strngth'],
 ])('after a single run, names the object %s as %s', (key, expected) => {

@@ -1,5 +1,6 @@
 // Takes snapshots of a run's objects, normalized so that they can be compared between runs.
 import type { ObjectChange } from '@corral/witness/kubernetes';
+import { generatedSuffixPattern } from '../../runs/request-shapes.js';
 import type { TestRun } from '../../runs/test-run.js';
 
 type KubernetesObject = ObjectChange['object'];
@@ -47,14 +48,13 @@ const changeTimesByRun = new WeakMap<TestRun, readonly number[]>();
 
 /**
  * Returns the words that occur in the object names of every baseline run. All other words are assumed to be
- * randomly generated.
+ * randomly generated. With only one run, the words that look generated are left out, which often saves a second run.
  */
 export function findStableWords(baselines: readonly TestRun[]): ReadonlySet<string> {
+  const listWords = (name: string): readonly string[] =>
+    (baselines.length > 1 ? name : name.replace(generatedSuffixPattern, '')).match(wordPattern) ?? [];
   const [first = [], ...others] = baselines.map((run) =>
-    listChanges(run).flatMap(
-      ({ object: { metadata } }) =>
-        (metadata.generateName ?? metadata.name).match(wordPattern) ?? [],
-    ),
+    listChanges(run).flatMap(({ object: { metadata } }) => listWords(metadata.generateName ?? metadata.name)),
   );
   const otherSets = others.map((words) => new Set(words));
   return new Set(first.filter((word) => otherSets.every((words) => words.has(word))));
