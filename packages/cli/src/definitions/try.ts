@@ -100,7 +100,7 @@ export function addTryCommand(
           )
           .option(
             '--jobs <number>',
-            'number of clusters to run in parallel, if the tests allow it (default: half the CPUs, or fewer if memory is short)',
+            'number of clusters to run in parallel, if the tests allow it (default: half the CPUs, more with --kubernetes on a small machine, fewer if memory is short)',
           )
           .option(
             '--accept',

@@ -18,6 +18,16 @@ it.each([
 });
 
 it.each([
+  ['etcd', 2, 1],
+  ['kubernetes', 1, 1],
+  ['kubernetes', 2, 2],
+  ['kubernetes', 6, 4],
+  ['kubernetes', 12, 6],
+] as const)('for %s on %d CPUs, runs %d jobs', (protocol, cpuCount, jobs) => {
+  expect(chooseDefaultJobs(protocol, { ...createMachine(64), cpuCount })).toBe(jobs);
+});
+
+it.each([
   [
     'an ancestor in cgroup v2',
     {

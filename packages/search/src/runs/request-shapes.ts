@@ -5,8 +5,7 @@ import type { KeyVocabulary, RecordedRequest } from '@corral/witness';
 const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 const longIdPattern = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;
 /** Matches a short hash, or the suffix that Kubernetes appends to a `generateName`, which has no vowels. */
-export const generatedSuffixPattern =
-  /(?<=-)(?:[bcdfghj-np-tv-xz24-9]{5}|[\da-f]{5,})(?![\da-z])/g;
+export const generatedSuffixPattern = /(?<=-)(?:[bcdfghj-np-tv-xz24-9]{5}|[\da-f]{5,})(?![\da-z])/g;
 
 /**
  * Learns which parts of the keys stay the same between runs, and which are random. With only one run there is

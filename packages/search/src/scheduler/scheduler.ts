@@ -39,7 +39,9 @@ export function scheduleRun(
   const openTrials = listOpenTrials(search, idleTests);
   const followUp = (trial: OpenTrial | undefined): RunSpec | undefined =>
     trial?.next && createFollowUpSpec(search, trial.state, trial, trial.next);
-  const suspects = openTrials.filter((trial) => trial.outcome.classification.rank === 'finding' && !waitsForPass(trial));
+  const suspects = openTrials.filter(
+    (trial) => trial.outcome.classification.rank === 'finding' && !waitsForPass(trial),
+  );
   const confirmationIf = (isDue: boolean): RunSpec | undefined =>
     isDue ? followUp(suspects[0]) : undefined;
   const baseline = (state: TestState | undefined): RunSpec | undefined =>
@@ -62,13 +64,15 @@ export function scheduleRun(
   );
 
   const isWorthARun = hasNewFinding || candidates.some(isPrimary) ? isPrimary : (): boolean => true;
-  const passes = new PassPlanner(search, runningBatch, (state, takesNewTests) => {
+  const passes = new PassPlanner(search, runningBatch, (state, accepts) => {
     const trial = urgentTrials.find((other) => other.state === state && waitsForPass(other));
-    const isDue = state.needsBaseline && (isStarted(state) || takesNewTests || !prefersFaults);
+    const isDue = state.needsBaseline && (isStarted(state) || accepts !== 'due' || !prefersFaults);
     return (
       followUp(trial) ??
       baseline(isDue && idleTests.includes(state) ? state : undefined) ??
-      fault((candidate) => candidate.state === state && isWorthARun(candidate))
+      fault(
+        (candidate) => candidate.state === state && (accepts === 'any' || isWorthARun(candidate)),
+      )
     );
   });
   const selectBestRun = (): RunSpec | undefined =>

@@ -15,8 +15,11 @@ export function getSequence({ test, isolated }: TestState): Test['sequence'] {
   return isolated === undefined ? undefined : test?.sequence;
 }
 
-/** Returns the run that a test needs next, if any. `takesNewTests` asks for its first baseline, even if faults are due. */
-type SelectRun = (state: TestState, takesNewTests: boolean) => RunSpec | undefined;
+/**
+ * Returns the run that a test needs next, if any. `due` only accepts a run that is worth its time now. `new` also
+ * accepts the first baseline of a test, and `any` also accepts a fault with a low priority.
+ */
+type SelectRun = (state: TestState, accepts: 'due' | 'new' | 'any') => RunSpec | undefined;
 
 export class PassPlanner {
   readonly #tests: readonly TestState[];
@@ -36,7 +39,9 @@ export class PassPlanner {
   /** Returns the next run of the pass that the running process is in the middle of. */
   continue(): RunSpec | undefined {
     const batch = this.#runningBatch;
-    return batch?.sequence && this.#selectFirst(this.#listTests(batch.sequence, batch), false);
+    const tests = batch?.sequence === undefined ? [] : this.#listTests(batch.sequence, batch);
+    // The process cannot skip a test, so the tests before one that is due might as well get a useful run.
+    return this.#selectFirst(tests, 'due') && this.#selectFirst(tests, 'any');
   }
 
   /** Returns `best`, or a run of an earlier test of its sequence, because the process cannot return to that test. */
@@ -46,7 +51,9 @@ export class PassPlanner {
     const batch = this.#runningBatch?.canRun(test) === true ? this.#runningBatch : undefined;
     const tests = this.#listTests(test.sequence, batch);
     const index = tests.findIndex((state) => state.test?.id === test.id);
-    return this.#selectFirst(tests.slice(0, index), best.purpose === 'baseline') ?? best;
+    return (
+      this.#selectFirst(tests.slice(0, index), best.purpose === 'baseline' ? 'new' : 'due') ?? best
+    );
   }
 
   /** Without a `batch`, a new process starts, which can run every test of the sequence. */
@@ -56,9 +63,12 @@ export class PassPlanner {
     );
   }
 
-  #selectFirst(tests: readonly TestState[], takesNewTests: boolean): RunSpec | undefined {
+  #selectFirst(
+    tests: readonly TestState[],
+    accepts: Parameters<SelectRun>[1],
+  ): RunSpec | undefined {
     for (const state of tests) {
-      const spec = this.#selectRun(state, takesNewTests);
+      const spec = this.#selectRun(state, accepts);
       if (spec !== undefined) return spec;
     }
     return undefined;

@@ -42,8 +42,11 @@ const cgroupVersions = [
 
 export function chooseDefaultJobs(protocol: ProtocolName, machine = inspectMachine()): number {
   const availableBytes = Math.min(machine.availableBytes, ...listCgroupHeadrooms(machine));
-  // Use half the CPUs, because each job runs both a cluster and the test command.
-  const jobs = Math.min(machine.cpuCount / 2, availableBytes / jobBytes[protocol]);
+  // Use half the CPUs, because each job runs both a cluster and the test command. An operator's tests mostly wait for
+  // their next poll, so a small machine can afford one job for each CPU.
+  const { cpuCount } = machine;
+  const jobsMin = protocol === 'kubernetes' ? Math.min(cpuCount, 4) : 0;
+  const jobs = Math.min(Math.max(cpuCount / 2, jobsMin), availableBytes / jobBytes[protocol]);
   return Math.max(1, Math.floor(jobs));
 }
 

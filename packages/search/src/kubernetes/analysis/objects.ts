@@ -52,9 +52,12 @@ const changeTimesByRun = new WeakMap<TestRun, readonly number[]>();
  */
 export function findStableWords(baselines: readonly TestRun[]): ReadonlySet<string> {
   const listWords = (name: string): readonly string[] =>
-    (baselines.length > 1 ? name : name.replace(generatedSuffixPattern, '')).match(wordPattern) ?? [];
+    (baselines.length > 1 ? name : name.replace(generatedSuffixPattern, '')).match(wordPattern) ??
+    [];
   const [first = [], ...others] = baselines.map((run) =>
-    listChanges(run).flatMap(({ object: { metadata } }) => listWords(metadata.generateName ?? metadata.name)),
+    listChanges(run).flatMap(({ object: { metadata } }) =>
+      listWords(metadata.generateName ?? metadata.name),
+    ),
   );
   const otherSets = others.map((words) => new Set(words));
   return new Set(first.filter((word) => otherSets.every((words) => words.has(word))));
