@@ -55,6 +55,7 @@ async function bootTestCluster(
   const cluster = await Cluster.up({
     home: testHome,
     environment: process.env,
+    isTemporary: true,
     onProgress(progress) {
       if (progress.kind !== 'warning' || printedWarnings.has(progress.text)) return;
       printedWarnings.add(progress.text);

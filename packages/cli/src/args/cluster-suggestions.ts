@@ -23,6 +23,7 @@ export function withClusterSuggestions(
   const {
     name,
     known: knownClusters = [],
+    temporary = [],
     near: similarClusters = [],
     nodeOf: clustersWithNode = [],
   } = error.details as Partial<UnknownClusterDetails>;
@@ -44,7 +45,8 @@ export function withClusterSuggestions(
     : clusters.map((cluster) =>
         uncheckedRemedy(`corral ${toCommandLine(args.with(nameIndex, cluster))}`),
       );
-  const remedies = nameIndex === -1 ? suggestNameOption(command, args, knownClusters) : suggestions;
+  const selectable = knownClusters.filter((cluster) => !temporary.includes(cluster));
+  const remedies = nameIndex === -1 ? suggestNameOption(command, args, selectable) : suggestions;
   return error.withRemedies([...remedies, ...error.remedies]);
 }
 

@@ -11,7 +11,12 @@ import { printObject } from '../render/objects.js';
 import { pluralize, formatBytes } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { resolveClusterName, openCluster, createProgress } from '../options/options.js';
+import {
+  listSelectableClusters,
+  resolveClusterName,
+  openCluster,
+  createProgress,
+} from '../options/options.js';
 
 export type DownFlags = CommonOptions & {
   readonly all?: boolean;
@@ -39,7 +44,7 @@ export async function runDown(
   }
   if (isAll) await recoverClusters(context.home, context.environment);
   const requestedName = name ?? flags.name ?? context.environment['CORRAL_NAME'] ?? '';
-  const names = Cluster.list(context.home);
+  const names = listSelectableClusters(context);
   if (!isAll && requestedName === '' && names.length > 1) {
     throw new UsageError(
       `there are several clusters (${names.join(', ')}): specify one, or use --all`,

@@ -143,8 +143,15 @@ async function summarizeCluster(cluster: Cluster): Promise<{
   readonly diskBytes: number;
   /** The cluster's directory. The name is part of the JSON output of `corral ls`. */
   readonly folder: string;
+  readonly temporary?: true;
 }> {
   const { createdAt } = cluster.plan;
   const [status, diskBytes] = await Promise.all([cluster.status(), diskUsage(cluster.folder)]);
-  return { status, createdAt, diskBytes, folder: cluster.folder };
+  return {
+    status,
+    createdAt,
+    diskBytes,
+    folder: cluster.folder,
+    ...(cluster.isTemporary && { temporary: true }),
+  };
 }

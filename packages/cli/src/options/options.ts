@@ -12,18 +12,27 @@ import type { CommonOptions } from './output-format.js';
 
 const nameVariable = 'CORRAL_NAME';
 
+/** Returns the name for a cluster that may not exist yet. Throws UsageError. */
 export function resolveClusterName(
   argument: string | undefined,
   options: CommonOptions,
   context: Context,
 ): string {
   const name = explicitName(argument, options) ?? context.environment['CORRAL_NAME'];
-  return name === undefined || name === '' ? 'default' : name;
+  return name === undefined || name === '' ? defaultName(context) : name;
+}
+
+/**
+ * Lists the clusters that a command may select without being given a name. A temporary cluster is
+ * not among them, because it belongs to the command that booted it.
+ */
+export function listSelectableClusters({ home }: Context): readonly string[] {
+  return Cluster.list(home).filter((name) => !new Cluster(home, name).isTemporary);
 }
 
 /**
  * Opens the first of these that applies: the argument, `--name`, `CORRAL_NAME`, the only cluster,
- * the only running cluster, "default".
+ * the only running cluster, "default". The last three rules ignore temporary clusters.
  * Unless `--quiet` is set, a name that was not on the command line is printed on stderr.
  * `announce: 'ambiguous'` prints it only if there are several clusters, which suits commands that
  * pass another program's stderr through.
@@ -42,11 +51,11 @@ export async function openCluster(
     }
     return Cluster.attach(context.home, explicit);
   }
-  if (Cluster.list(context.home).length === 0) {
+  if (listSelectableClusters(context).length === 0) {
     await recoverClusters(context.home, context.environment);
   }
   const names = Cluster.list(context.home);
-  const { name, reason } = await chooseName(names, context);
+  const { name, reason } = await chooseName(context);
   if (reason === nameVariable && !names.includes(name)) {
     throw new ClusterError(
       'E_UNKNOWN_CLUSTER',
@@ -155,11 +164,11 @@ function explicitName(argument: string | undefined, options: CommonOptions): str
 }
 
 async function chooseName(
-  names: readonly string[],
   context: Context,
 ): Promise<{ readonly name: string; readonly reason: string }> {
   const fromEnvironment = context.environment['CORRAL_NAME'] ?? '';
   if (fromEnvironment !== '') return { name: fromEnvironment, reason: nameVariable };
+  const names = listSelectableClusters(context);
   const [only, second] = names;
   if (only !== undefined && second === undefined) return { name: only, reason: 'the only one' };
   const running: string[] = [];
@@ -173,7 +182,14 @@ async function chooseName(
   const [firstRunning, secondRunning] = running;
   if (firstRunning !== undefined && secondRunning === undefined)
     return { name: firstRunning, reason: 'the only one running' };
-  return { name: 'default', reason: `one of ${names.length}; use -n to select another` };
+  return { name: defaultName(context), reason: `one of ${names.length}; use -n to select another` };
+}
+
+function defaultName({ home }: Context): string {
+  if (!new Cluster(home, 'default').isTemporary) return 'default';
+  throw new UsageError(
+    '"default" is a temporary cluster that belongs to another command. Name a cluster with -n NAME',
+  );
 }
 
 export function readStore(text: string | undefined): ClusterSpec['store'] {

@@ -121,10 +121,10 @@ export class Cluster extends FaultShorthands {
     const provider = createProvider(spec, options.environment);
     try {
       const plan = await preparePlan(provider, { home, spec, onProgress, signal, pull });
-      if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid)) {
+      const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;
+      if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid, owner)) {
         throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
       }
-      if (options.isTemporary === true) state.markTemporary(identifyProcess(process.pid));
       await data?.copyTo(state).catch((error: unknown) => {
         state.remove();
         throw error;
@@ -227,6 +227,11 @@ export class Cluster extends FaultShorthands {
 
   get plan(): ClusterPlan {
     return this.#state.readPlan();
+  }
+
+  /** Whether the cluster ends with the process that booted it, as that of `corral run` does. */
+  get isTemporary(): boolean {
+    return this.#state.isTemporary;
   }
 
   /** The cluster's state directory. */

@@ -2,12 +2,14 @@
 import { ClusterError, editDistance } from '@corral/kit';
 import { namePattern } from '../model/planner/check-spec.js';
 import { roleTargets } from '../model/status/targets.js';
-import { listClusters, readPlans } from '../model/state/cluster-state.js';
+import { ClusterState, listClusters, readPlans } from '../model/state/cluster-state.js';
 
 /** The `details` of an E_UNKNOWN_CLUSTER error. */
 export type UnknownClusterDetails = {
   readonly name: string;
   readonly known: readonly string[];
+  /** The temporary clusters among `known`. They belong to other commands, and are never suggested. */
+  readonly temporary: readonly string[];
   /** The clusters in which `name` is the name or role of a node. */
   readonly nodeOf: readonly string[];
   /** The clusters with a similar name. Empty if `name` refers to a node. */
@@ -16,23 +18,27 @@ export type UnknownClusterDetails = {
 
 export function unknownClusterError(home: string, name: string): ClusterError {
   const existingClusters = listClusters(home);
+  const temporary = existingClusters.filter((other) => new ClusterState(home, other).isTemporary);
   const clustersWithNode = readPlans(home)
+    .filter((plan) => !temporary.includes(plan.name))
     .filter(({ nodes }) => roleTargets.includes(name) || nodes.some((node) => node.name === name))
     .map((plan) => plan.name);
   const similarNames =
     clustersWithNode.length > 0
       ? []
-      : existingClusters.filter((candidate) => isMistyped(name, candidate));
+      : existingClusters.filter((other) => !temporary.includes(other) && isMistyped(name, other));
   const details: UnknownClusterDetails = {
     name,
     known: existingClusters,
+    temporary,
     nodeOf: clustersWithNode,
     near: similarNames,
   };
+  const labels = existingClusters.map((other) =>
+    temporary.includes(other) ? `${other} (temporary)` : other,
+  );
   const existingText =
-    existingClusters.length === 0
-      ? 'there are no clusters'
-      : `existing clusters: ${existingClusters.join(' ')}`;
+    labels.length === 0 ? 'there are no clusters' : `existing clusters: ${labels.join(' ')}`;
   const nodeHint =
     clustersWithNode.length === 0 ? '' : `. ${name} is a node of ${clustersWithNode.join(', ')}`;
   const isNew =

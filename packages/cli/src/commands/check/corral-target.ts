@@ -21,6 +21,7 @@ import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import {
+  listSelectableClusters,
   readFailover,
   readChoice,
   openCluster,
@@ -61,7 +62,7 @@ export async function createCorralTarget(
       context.onLeave({
         undoing: `Healing the faults and checking the history${isFresh ? `, then removing "${cluster.name}"` : ''}`,
         hint: isFresh
-          ? `to remove the cluster: corral down ${cluster.name}`
+          ? 'the cluster removes itself; to check on it: corral ls'
           : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
       const code = await identifyCodeUnderTest(await cluster.status({ units: false }));
@@ -95,7 +96,7 @@ function formatOption(flags: CheckFlags, option: 'store' | 'failover'): string {
   return value === undefined ? '' : ` --${option} ${value}`;
 }
 
-/** Boots a new cluster with `--fresh`, or if none is named and none exists. */
+/** Boots a new cluster with `--fresh`, or if none is named and none can be selected. */
 async function openOrBootCluster(
   options: FaultCheckParams,
   flags: CheckFlags,
@@ -105,8 +106,9 @@ async function openOrBootCluster(
   const { home, environment, signal } = context;
   const isNamed = (flags.name ?? environment['CORRAL_NAME'] ?? '') !== '';
   if (flags.fresh !== true) {
-    if (!isNamed && Cluster.list(home).length === 0) await recoverClusters(home, environment);
-    if (isNamed || Cluster.list(home).length > 0) {
+    if (!isNamed && listSelectableClusters(context).length === 0)
+      await recoverClusters(home, environment);
+    if (isNamed || listSelectableClusters(context).length > 0) {
       const bootOption = (['central', 'runtime', 'store', 'failover'] as const).find(
         (option) => flags[option] !== undefined,
       );
@@ -141,7 +143,7 @@ async function openOrBootCluster(
     ignoreUnknown: false,
   };
   return {
-    cluster: await Cluster.up({ home, environment, signal, spec, onProgress }),
+    cluster: await Cluster.up({ home, environment, signal, spec, onProgress, isTemporary: true }),
     isFresh: true,
   };
 }

@@ -104,14 +104,17 @@ export class ClusterState {
   /**
    * Atomically creates a new cluster's directory with its plan. Returns false if the directory
    * already exists, so only one of several concurrent callers succeeds. `creatorPid` is the process
-   * that will boot the cluster. A cluster with an incomplete `plan` can only be removed.
+   * that will boot the cluster. A cluster with an `owner` is temporary. A cluster with an incomplete
+   * `plan` can only be removed.
    */
-  createPlan(plan: Partial<ClusterPlan>, creatorPid: number): boolean {
+  createPlan(plan: Partial<ClusterPlan>, creatorPid: number, owner?: ProcessIdentity): boolean {
     const clustersDir = dirname(this.dir);
     mkdirSync(clustersDir, { recursive: true, mode: 0o700 });
     const stagingDir = mkdtempSync(join(clustersDir, `.${basename(this.dir)}.${creatorPid}.`));
     try {
       writeFileSync(join(stagingDir, 'maker'), `${creatorPid}\n`, { mode: 0o600 });
+      if (owner !== undefined)
+        writeFileSync(join(stagingDir, 'owner.json'), JSON.stringify(owner), { mode: 0o600 });
       writeDurably(join(stagingDir, 'plan.json'), serializePlan(plan));
       renameSync(stagingDir, this.dir);
       return true;
@@ -138,8 +141,8 @@ export class ClusterState {
     }
   }
 
-  markTemporary(owner: ProcessIdentity): void {
-    writeFileSync(join(this.dir, 'owner.json'), JSON.stringify(owner), { mode: 0o600 });
+  get isTemporary(): boolean {
+    return existsSync(join(this.dir, 'owner.json'));
   }
 
   /**
