@@ -99,10 +99,18 @@ export async function bindListeners(
     serveMetrics({ app }) {
       metricsListeners.serve(restrictToMetrics(app.handle));
     },
-    serveProbes({ server: { backend }, v3 }) {
+    serveProbes({ server, v3 }) {
       const httpListeners = httpClients ?? clients;
       httpListeners.serveEarly(memberProbePath, (_request, response) =>
-        handleProbe({ backend, v3: v3?.routes, serves: httpListeners.isServing }, response),
+        handleProbe(
+          {
+            backend: server.backend,
+            v3: v3?.routes,
+            serves: httpListeners.isServing,
+            disk: server.diskProblem,
+          },
+          response,
+        ),
       );
     },
     serveClients({ app, v3 }, clock) {

@@ -16,6 +16,8 @@ export type MemberProbe = {
   readonly serves: boolean;
   readonly learners: readonly string[];
   readonly alarms: readonly { readonly alarm: string; readonly memberId: string }[];
+  /** Why the member cannot save writes. Omitted if its disk works. */
+  readonly disk?: 'full' | 'stalled' | undefined;
 };
 
 /**

@@ -10,9 +10,13 @@ export type ProbeTarget = {
   readonly v3: V3Routes | undefined;
   /** Whether the member serves clients. It is false until the member first reaches quorum. */
   readonly serves: boolean;
+  readonly disk: MemberProbe['disk'];
 };
 
-export function handleProbe({ backend, v3, serves }: ProbeTarget, response: ServerResponse): void {
+export function handleProbe(
+  { backend, v3, serves, disk }: ProbeTarget,
+  response: ServerResponse,
+): void {
   const { role, term, commitIndex, appliedIndex, leaderId } = backend.raft;
   const state: MemberProbe = {
     id: backend.memberId,
@@ -24,6 +28,7 @@ export function handleProbe({ backend, v3, serves }: ProbeTarget, response: Serv
     serves,
     learners: backend.members().flatMap(({ id, isLearner }) => (isLearner === true ? [id] : [])),
     alarms: v3?.alarms() ?? [],
+    disk,
   };
   sendText(response, 200, ['Content-Type', 'application/json'], JSON.stringify(state));
 }

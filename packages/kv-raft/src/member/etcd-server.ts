@@ -277,6 +277,12 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     return leader === undefined && voters.size > 0 && reachable.length <= voters.size / 2;
   }
 
+  /** Why this member cannot save writes, if it cannot. */
+  get diskProblem(): 'full' | 'stalled' | undefined {
+    if (this.#diskFullHandler.isFull) return 'full';
+    return this.#host.isDiskStalled ? 'stalled' : undefined;
+  }
+
   /** Applies the recovered log and starts ticking. */
   start(): void {
     this.#isStarted = true;

@@ -6,6 +6,7 @@ import { Applier } from '../../src/member/state/applier.js';
 import { NoSpaceError } from '../../src/disk/errors.js';
 import type { HostMessage } from '../../src/peer/transport.js';
 import { MemberMetrics } from '../../src/member/common/member-metrics.js';
+import { stallTimeoutMs } from '../../src/member/raft/save-watchdog.js';
 import { noopListener, takeSnapshot } from '../support/applier-helpers.js';
 import { makeHardState, identity, setEntry } from '../support/disk/entries.js';
 import { MemoryStorage } from '../support/disk/memory-storage.js';
@@ -293,6 +294,38 @@ describe('a full disk', () => {
 
     expect(leaderOf(restarted)).toBe(restarted.id);
     cluster.network.stall([]);
+  });
+});
+
+describe('the reported disk problem', () => {
+  it('is "full" until there is space again', async () => {
+    const { server, storage } = await startCluster(['a1']).leader();
+
+    storage.reportSpace('full');
+    expect(server.diskProblem).toBe('full');
+    storage.reportSpace('ok');
+    expect(server.diskProblem).toBeUndefined();
+  });
+
+  it('is "stalled" only while a save has been pending for seconds', async () => {
+    const cluster = startCluster(['a1']);
+    const leader = await cluster.leader();
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
+    const problemAfter = async (ms: number) => {
+      for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += tickMs) {
+        await cluster.clock.advance(tickMs);
+        await runEventLoop();
+      }
+      return leader.server.diskProblem;
+    };
+
+    expect(await problemAfter(2 * stallTimeoutMs), 'while idle').toBeUndefined();
+    leader.storage.hold();
+    void cluster.write(leader, 'key');
+    expect(await problemAfter(stallTimeoutMs / 2), 'while merely slow').toBeUndefined();
+    expect(await problemAfter(stallTimeoutMs)).toBe('stalled');
+    leader.storage.release();
+    expect(await problemAfter(tickMs)).toBeUndefined();
   });
 });
 

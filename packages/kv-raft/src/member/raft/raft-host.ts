@@ -19,6 +19,7 @@ import type { Applier } from '../state/applier.js';
 import { entryOverheadBytes } from '../common/limits.js';
 import type { RaftStats } from './raft-stats.js';
 import { SaveQueue } from './save-queue.js';
+import { SaveWatchdog } from './save-watchdog.js';
 import type { Snapshotter } from './snapshotter.js';
 import type { Storage } from '../../disk/storage.js';
 import type { Transport } from '../../peer/transport.js';
@@ -75,6 +76,7 @@ const applyBudgetBytes = 256 * 1024;
 export class RaftHost {
   readonly #options: RaftHostOptions;
   readonly #saveQueue: SaveQueue;
+  readonly #watchdog: SaveWatchdog;
   #isScheduled = false;
   #isClosed = false;
   /** The snapshot that is being restored. If a newer one arrives during the restore, it replaces this one. */
@@ -95,8 +97,9 @@ export class RaftHost {
 
   constructor(options: RaftHostOptions) {
     this.#options = options;
+    this.#watchdog = new SaveWatchdog(options.storage, options.tickMs);
     this.#saveQueue = new SaveQueue({
-      storage: options.storage,
+      storage: this.#watchdog,
       onSaved: (readyNumber, messages) => this.#onSaved(readyNumber, messages),
       onFailure: (error) => this.#fail(error),
     });
@@ -120,6 +123,10 @@ export class RaftHost {
   /** Whether a disk write is in flight. The loop runs again when it completes. */
   get isSaving(): boolean {
     return this.#saveQueue.isBusy;
+  }
+
+  get isDiskStalled(): boolean {
+    return this.#watchdog.isStalled;
   }
 
   get isClosed(): boolean {
@@ -178,6 +185,7 @@ export class RaftHost {
       this.#options.core.tick();
       this.#chunkSenders.clear();
       this.#options.listener.onTick();
+      this.#watchdog.tick();
       this.#ticks += 1;
       if (this.#ticks % 10 === 0) this.#saveQueue.flushIdle();
     });
