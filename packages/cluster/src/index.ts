@@ -57,8 +57,10 @@ export { clearStore } from './model/store-adapters/contents.js';
 export type { StoreContents } from './model/store-adapters/contents.js';
 export { urlsForClients } from './model/status/targets.js';
 export {
+  hasConnectedLeader,
   hasQuorum,
   isSettled,
+  membersOf,
   servingMembers,
   votersOf,
   withExternalVoters,
@@ -121,7 +123,8 @@ export {
   failoverModes,
 } from './model/store-settings/failover-setting.js';
 export { alarmAdvice, clearAlarmCommands, describeAlarms } from './model/status/alarms.js';
-export type { Alarm } from './model/status/status.js';
+export { describeWriteProblems, reportDisks } from './model/status/disks.js';
+export type { Alarm, DiskProblem } from './model/status/status.js';
 export { enableV3Command, isV3Requested, servesV3 } from './model/store-settings/v3-setting.js';
 export { requestedSettings } from './model/store-settings/requested-settings.js';
 export { formatUpCommand } from './model/planner/up-command.js';

@@ -16,6 +16,12 @@ export type NodeView = {
   } | null;
   /** Set if the member did not respond to the status request in time. */
   readonly slowToAnswer?: true;
+  /** Set if the node's member was removed from the member list. */
+  readonly removed?: true;
+  /** Set if the node's member is a learner, even while it is down. */
+  readonly learner?: true;
+  /** Set if the member's disk cannot take writes. */
+  readonly disk?: { readonly problem: string };
   readonly faults: readonly string[];
 };
 
@@ -25,4 +31,17 @@ export type ClusterView = {
   readonly nodes: readonly NodeView[];
   /** Active alarms of the v3 API. */
   readonly alarms?: readonly { readonly alarm: string }[];
+  /** Members that run on no node. `raft` is null while one does not respond. */
+  readonly otherMembers?: readonly {
+    readonly learner?: true;
+    readonly raft: { readonly role: string } | null;
+  }[];
 };
+
+/** Returns the nodes whose member votes. */
+export function listVoters(nodes: readonly NodeView[]): readonly NodeView[] {
+  return nodes.filter(
+    ({ role, raft, removed, learner }) =>
+      role === 'central' && removed !== true && (raft?.learner ?? learner) !== true,
+  );
+}

@@ -7,6 +7,7 @@ import { blockingKinds } from './faults.js';
 import { suggestQuickFailover } from './store/failover-advice.js';
 import { storeApis } from './store/store-apis.js';
 import type { ApiName } from './store/store-apis.js';
+import { listVoters } from './cluster-view.js';
 import type { ClusterView, NodeView } from './cluster-view.js';
 
 export type WaitOptions = {
@@ -42,15 +43,19 @@ export class ClusterWaiter<View extends ClusterView> {
     const description = excluded === undefined ? 'a leader' : `a leader other than ${excluded}`;
     return this.until(
       description,
-      ({ nodes, leader }) => {
+      (status) => {
+        const { nodes, leader } = status;
         const candidate = nodes.find(({ name }) => name === leader && name !== excluded);
-        return candidate === undefined || hasLostQuorum(candidate, nodes) ? undefined : candidate;
+        return candidate === undefined || hasLostQuorum(candidate, status) ? undefined : candidate;
       },
       options,
     );
   }
 
-  /** Waits until all nodes are running, no fault or alarm is active, and every central node follows the leader. */
+  /**
+   * Waits until all nodes are running, there is no fault, alarm or disk problem, and every voting
+   * member follows the leader.
+   */
   healthy(options: WaitOptions = {}): Promise<View> {
     const check = (status: View): View | undefined =>
       status.state === 'healthy' ? status : undefined;
@@ -117,10 +122,15 @@ export class ClusterWaiter<View extends ClusterView> {
 }
 
 /** A leader that has lost its quorum still reports itself as the leader until it notices. */
-function hasLostQuorum({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
-  const voters = nodes.filter((node) => node.role === 'central' && node.raft?.learner !== true);
+function hasLostQuorum(
+  { name, raft, faults }: NodeView,
+  { nodes, otherMembers = [] }: ClusterView,
+): boolean {
+  const voters = listVoters(nodes);
+  const externalVoters = otherMembers.filter(({ learner }) => learner !== true);
   const unreachable = voters.filter(
     (other) =>
+      (other.raft === null && other.slowToAnswer !== true) ||
       (other.raft?.term ?? 0) > (raft?.term ?? 0) ||
       blockingKinds.some((kind) =>
         [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((faultName) =>
@@ -128,16 +138,21 @@ function hasLostQuorum({ name, raft, faults }: NodeView, nodes: readonly NodeVie
         ),
       ),
   );
-  return faults.includes('no-leader') || unreachable.length >= voters.length / 2;
+  const lostCount =
+    unreachable.length + externalVoters.filter((other) => other.raft === null).length;
+  return faults.includes('no-leader') || lostCount >= (voters.length + externalVoters.length) / 2;
 }
 
 /** Returns a summary such as "degraded, n1 leader term 3 applied 41, n2 killed, n3 follower ... (cut:n1>n3)". */
 function describeCluster({ state, nodes, alarms = [] }: ClusterView): string {
-  const nodeSummaries = nodes.map(({ name, state: nodeState, raft, slowToAnswer, faults }) => {
+  const nodeSummaries = nodes.map((node) => {
+    const { name, state: nodeState, raft, slowToAnswer, removed, disk, faults } = node;
+    if (removed === true) return `${name} removed`;
     const role =
       raft === null ? nodeState : `${raft.role} term ${raft.term} applied ${raft.applied}`;
     const slow = slowToAnswer === true ? ', slow to respond' : '';
-    return `${name} ${role}${slow}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
+    const diskText = disk === undefined ? '' : `, disk ${disk.problem}`;
+    return `${name} ${role}${slow}${diskText}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
   });
   return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...nodeSummaries].join(
     ', ',

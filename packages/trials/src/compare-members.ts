@@ -2,6 +2,7 @@
 // that they report.
 import { ClusterError } from '@corral/kit';
 import type { StoreApi } from './store/store-api.js';
+import { listVoters } from './cluster-view.js';
 import type { ClusterView } from './cluster-view.js';
 
 /**
@@ -12,12 +13,13 @@ import type { ClusterView } from './cluster-view.js';
  *   being applied.
  */
 export async function compareMembers(
-  { nodes, leader }: ClusterView,
+  { nodes, leader, otherMembers = [] }: ClusterView,
   api: Pick<StoreApi, 'content'>,
 ): Promise<ClusterError | 'different' | undefined> {
   // Skip learners, which do not serve a read of all keys.
-  const voters = nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
-  if (leader === null || voters.some(({ raft }) => raft === null)) return 'different';
+  const voters = listVoters(nodes);
+  const hasLeader = leader !== null || otherMembers.some(({ raft }) => raft?.role === 'leader');
+  if (!hasLeader || voters.some(({ raft }) => raft === null)) return 'different';
   const contents = await Promise.all(
     voters.map(async ({ name, clientUrls: [url = ''] }) => {
       const content = await api.content(url);

@@ -47,6 +47,29 @@ describe('ClusterWaiter', () => {
     expect((await waiter.leader({ not: createNode('n1') })).name).toBe('n2');
   });
 
+  it.each<[string, readonly Partial<NodeView>[], ClusterView['otherMembers']]>([
+    [
+      'killed followers',
+      [
+        { state: 'killed', raft: null },
+        { state: 'killed', raft: null },
+      ],
+      [],
+    ],
+    ['unstarted members', [], [{ raft: null }]],
+  ])(
+    '`leader()` ignores a leader that lacks a majority because of %s',
+    async (_, others, otherMembers = []) => {
+      const leader = createNode('n1', { raft: { role: 'leader', term: 3, applied: 1 } });
+      const nodes = [leader, ...others.map((other, i) => createNode(`n${i + 2}`, other))];
+      const statuses = [{ ...createStatus('n1', nodes), otherMembers }];
+      const recovered = createStatus('n9', [createNode('n9')]);
+      const waiter = new ClusterWaiter(() => Promise.resolve(statuses.shift() ?? recovered));
+
+      expect((await waiter.leader()).name).toBe('n9');
+    },
+  );
+
   it.each<[string, Partial<NodeView>]>([
     ['isolates all members', { faults: ['no-leader'] }],
     ['cuts it off from a majority', { faults: ['cut:n1>n2', 'cut:n1>n3'] }],

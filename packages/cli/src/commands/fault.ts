@@ -1,6 +1,12 @@
 // Implements `corral fault`, which injects, heals and lists faults. The commands are defined in
 // definitions/fault.ts.
-import { formatAge, listMemberLinks, nameFlag } from '@corral/cluster';
+import {
+  formatAge,
+  listMemberLinks,
+  nameFlag,
+  votersOf,
+  withExternalVoters,
+} from '@corral/cluster';
 import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
@@ -117,9 +123,10 @@ export async function partition(
   const cluster = await openCluster(undefined, flags, context);
   const [a, b] = await readGroups(cluster, args);
   const oneWay = flags.oneWay === true;
-  const { leader } = await cluster.status();
+  const status = await cluster.status();
+  const { leader } = status;
   const links = linksBetween(a, b, { oneWay });
-  const central = cluster.plan.nodes.filter((node) => node.role === 'central');
+  const central = votersOf(withExternalVoters(status));
   // A leader that is cut off from the majority soon steps down, so work out whether to expect a new
   // one.
   const groupWithoutLeader =

@@ -1,6 +1,6 @@
 // Implements `corral node`, which lists, inspects, adds, removes, starts and stops nodes.
 import type { Hint } from '@corral/kit';
-import { explainMissing, nameFlag, urlsForClients } from '@corral/cluster';
+import { explainMissing, nameFlag, reportDisks, urlsForClients } from '@corral/cluster';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
@@ -76,7 +76,7 @@ async function printNode(
     ['reason', node.state === 'running' ? null : (missing?.why ?? null)],
     ['raft', raft === null ? null : `${raft.role}, term ${raft.term}`],
     ['commit', raft === null ? null : `${raft.commit}, applied ${raft.applied}`],
-    ['member', node.memberId],
+    ['member', node.removed === true ? 'removed from the member list' : node.memberId],
     ['hostname', node.hostname],
     ['machine id', details.machineId],
     ['address', node.address],
@@ -89,6 +89,9 @@ async function printNode(
     ['cloud-config', details.cloudConfig],
     ['root', node.root],
     ['disk', details.diskBytes === null ? null : formatBytes(details.diskBytes)],
+    ...reportDisks([node]).map(
+      ({ summary, location }) => ['', `${summary} (${location})`] as const,
+    ),
     ['log', details.log],
     ...node.units.flatMap(({ name, state, reason, warnings = [] }) => [
       ['unit', `${name} ${state}${reason === undefined ? '' : `: ${reason}`}`] as const,
@@ -134,11 +137,14 @@ export async function runRemove(
 ): Promise<void> {
   const format = readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
-  const { name, role, root } = await cluster.resolve(target);
+  const { name, role, root, removed } = await cluster.resolve(target);
   if (flags.dryRun === true) {
     const bytes = root === null ? 0 : await diskUsage(root);
     const result = { cluster: cluster.name, node: name, role, removed: false, bytes };
-    const memberNote = role === 'central' ? '; it would also be removed from the member list' : '';
+    const memberNote =
+      role === 'central' && removed !== true
+        ? '; it would also be removed from the member list'
+        : '';
     if (format !== 'table') await printObject(context, format, result);
     else
       printOut(

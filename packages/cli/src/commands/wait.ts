@@ -2,8 +2,9 @@
 // times out.
 import {
   canUseQuickFailover,
-  describeAlarms,
+  describeWriteProblems,
   explainMissing,
+  hasConnectedLeader,
   hasKey,
   nameFlag,
   listSlowNodes,
@@ -32,7 +33,7 @@ type Condition = (status: ClusterStatus) => boolean | Promise<boolean>;
 
 const conditions: Readonly<Record<string, Condition>> = {
   ready: (status) => status.state === 'healthy',
-  leader: (status) => status.leader !== null,
+  leader: hasConnectedLeader,
   converged: (status) =>
     listSlowNodes(status).length === 0 && new Set(appliedIndexes(status)).size === 1,
 };
@@ -131,12 +132,18 @@ async function describeState(cluster: Cluster): Promise<string> {
   );
   return [
     status.state,
-    ...describeAlarms(status),
-    status.leader === null ? 'no leader' : `leader ${status.leader}`,
+    ...describeWriteProblems(status),
+    describeLeader(status),
     ...(applied.length === 0 ? [] : [`applied ${applied.join(' ')}`]),
     ...explainMissing(view).missing.map(({ node, why: reason }) => `${node} ${reason}`),
     ...workers.map(({ name, state }) => `${name} ${state}`),
   ].join(', ');
+}
+
+function describeLeader(status: ClusterStatus): string {
+  const isConnected = hasConnectedLeader(status);
+  if (status.leader === null) return isConnected ? 'the leader is not a node' : 'no leader';
+  return `leader ${status.leader}${isConnected ? '' : ' without a confirmed majority'}`;
 }
 
 function appliedIndexes({ nodes }: ClusterStatus): readonly number[] {

@@ -1,8 +1,9 @@
 // Applies `--timeout` to a whole command. On timeout the work is aborted, and the error names the
 // slow node and includes the end of its log. Ctrl-C also aborts the work.
-import { storeUnit } from '@corral/cluster';
+import { reportDisks, storeUnit } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { readDuration } from './options.js';
 
@@ -71,19 +72,32 @@ async function createTimeoutError(options: TimeoutOptions): Promise<ClusterError
     `${commandName} timed out after ${timeout}${reasonSuffix}. ${cleanupMessage}`,
     {
       details: diagnosis === undefined ? {} : { node: diagnosis.node, log: diagnosis.log },
-      remedies: ['increase the timeout: --timeout 2m'],
+      remedies: [diagnosis?.remedy ?? 'increase the timeout: --timeout 2m'],
     },
   );
 }
 
+type Diagnosis = {
+  readonly node: string;
+  readonly reason: string;
+  readonly log: readonly string[];
+  /** Set if more time would not help. */
+  readonly remedy?: Remedy;
+};
+
 async function findSlowNode(
   cluster: Cluster | undefined,
   context: Context,
-): Promise<
-  { readonly node: string; readonly reason: string; readonly log: readonly string[] } | undefined
-> {
+): Promise<Diagnosis | undefined> {
   if (cluster === undefined) return undefined;
-  const { nodes, leader } = await cluster.status();
+  const { nodes: allNodes, leader } = await cluster.status();
+  const nodes = allNodes.filter(({ removed }) => removed !== true);
+  const diskNode = nodes.find(({ disk }) => disk !== undefined);
+  const [report] = reportDisks(nodes);
+  if (diskNode !== undefined && report !== undefined) {
+    const { summary, location, remedy } = report;
+    return { node: diskNode.name, reason: `${summary} (${location})`, log: [], remedy };
+  }
   const notServing = nodes.filter((node) => !isServing(node));
   // Prefer a node without faults, because the command does not wait for a node that was broken on
   // purpose.

@@ -1,6 +1,6 @@
 // Renders the cluster status: a health summary, one row per node, and then the missing nodes and
 // active faults with the commands that fix them.
-import type { Hint } from '@corral/kit';
+import type { Hint, Remedy } from '@corral/kit';
 import {
   formatAge,
   alarmAdvice,
@@ -10,6 +10,7 @@ import {
   explainMissing,
   nameFlag,
   listSlowNodes,
+  reportDisks,
   urlsForClients,
 } from '@corral/cluster';
 import type {
@@ -45,6 +46,8 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     nodeTable(rows, context, wide),
     ...otherMemberLines(status),
     ...waitingLines(status),
+    ...removedLines(status),
+    ...diskLines(status),
     ...alarmLines(status),
     ...missingLines(view, context),
     ...faultLines(view, context),
@@ -112,6 +115,24 @@ function waitingLines({ nodes }: ClusterStatus): readonly string[] {
   return [
     `waiting: ${names.join(' ')} · a restarted member serves clients only after it has joined a quorum`,
   ];
+}
+
+function removedLines(status: ClusterStatus): readonly string[] {
+  const lines = status.nodes
+    .filter(({ removed }) => removed === true)
+    .map(({ name }) => {
+      const remedy: Remedy = `corral node rm ${name}${nameFlag(status.name)}`;
+      return `  ${name}  is no longer in the member list  fix: ${remedy}`;
+    });
+  return lines.length === 0 ? [] : ['removed', ...lines];
+}
+
+function diskLines({ nodes }: ClusterStatus): readonly string[] {
+  const lines = reportDisks(nodes).flatMap(({ summary, location, remedy }) => [
+    `  ${summary}: ${location}`,
+    `    fix: ${remedy}`,
+  ]);
+  return lines.length === 0 ? [] : ['disks', ...lines];
 }
 
 function alarmLines(status: ClusterStatus): readonly string[] {
@@ -211,13 +232,16 @@ function nodeCells(node: NodeStatus, highestCommit: number): readonly string[] {
   ];
 }
 
-function formatState({ state, slowToAnswer, waitsForQuorum }: NodeStatus): string {
+function formatState({ state, slowToAnswer, waitsForQuorum, disk }: NodeStatus): string {
+  if (disk !== undefined) return `disk-${disk.problem}`;
   if (slowToAnswer === true) return 'slow';
   if (waitsForQuorum === true) return 'waiting';
   return state === 'running' ? 'up' : state;
 }
 
-function formatRole({ role, raft }: NodeStatus): string {
+function formatRole({ role, raft, removed, learner }: NodeStatus): string {
+  if (removed === true) return 'removed';
+  if (learner === true) return 'learner';
   if (raft === null) return role === 'worker' ? 'worker' : '-';
   return raft.learner === true ? 'learner' : raft.role;
 }

@@ -1,5 +1,6 @@
 // Lists failed and skipped units and cloud-config warnings, each with its reason. A problem that
 // several nodes share is listed once.
+import { storeUnit } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 
 type Unit = ClusterStatus['nodes'][number]['units'][number];
@@ -19,10 +20,12 @@ export function formatUnitProblems(
   const add = (node: string, text: string): void => {
     nodesByProblem.set(text, [...(nodesByProblem.get(text) ?? []), node]);
   };
-  for (const { name, state, units, warnings = [] } of nodes) {
+  for (const { name, state, units, removed, warnings = [] } of nodes) {
     // No unit runs on a node that is down, and its row in the table already says so.
     if (state !== 'running') continue;
     for (const unit of units) {
+      // The store of a removed member is expected to exit.
+      if (removed === true && unit.name === storeUnit) continue;
       if (unit.state !== 'active') add(name, `${unit.name}  ${formatUnitState(unit)}`);
       for (const text of include.warnings ? (unit.warnings ?? []) : []) {
         add(name, `${unit.name}  warning: ${text}`);

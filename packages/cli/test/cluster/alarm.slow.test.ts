@@ -3,6 +3,8 @@ import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import type { ClusterStatus } from '@corral/cluster';
+import { findTool } from '@corral/kit';
+import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { subprocessEnv, runInProcess, launcher, createTempHome } from '../run-cli.js';
 
@@ -47,4 +49,33 @@ it('reports the NOSPACE alarm and prints commands that clear it', async () => {
   await fill();
   expect((await corral('reset')).code).toBe(0);
   await expect.poll(status).toMatchObject({ state: 'healthy' });
+});
+
+const hasEtcd = findTool('etcd', process.env, []) !== undefined;
+if (!hasEtcd) reportNotTested('the alarms of a real etcd: etcd is not on PATH');
+
+it.each([
+  ['corral', 'CORRUPT'],
+  ...(hasEtcd
+    ? [
+        ['etcd', 'NOSPACE'],
+        ['etcd', 'CORRUPT'],
+      ]
+    : []),
+])('starts with --store %s despite a %s alarm, and reports it', async (store, alarm) => {
+  const home = createTempHome(onTestFinished);
+  const environment = { CORRAL_NAME: `alarm-${process.pid}` };
+  const corral = (line: string) => runInProcess(line.split(' '), { home, environment });
+  onTestFinished(async () => {
+    await corral('down');
+  });
+  const booted = await corral(`up --central 1 --workers 0 --store ${store} -o json`);
+  const { clientUrls, memberId } = (JSON.parse(booted.stdout) as ClusterStatus).nodes[0]!;
+  const request = { action: 'ACTIVATE', memberID: BigInt(`0x${memberId}`).toString(), alarm };
+  const body = JSON.stringify(request);
+  await fetch(`${clientUrls[0]}/v3/maintenance/alarm`, { method: 'POST', body });
+
+  await corral('stop');
+
+  expect((await corral('start')).stdout).toContain(`DEGRADED  alarm ${alarm}`);
 });

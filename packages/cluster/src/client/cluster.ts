@@ -49,6 +49,9 @@ import {
   writeRedirectFile,
 } from '../model/state/dashboard-address.js';
 import { checkHome } from '../model/state/directory-errors.js';
+import { explainFullDisk } from '../model/status/disk-check.js';
+import { readMembership } from '../model/status/membership-file.js';
+import { withMembership, withoutRemovedNodes } from '../model/status/membership.js';
 import { checkRemovable } from '../model/state/remove-tree.js';
 import { withCloudConfigs } from '../model/planner/reload.js';
 import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './daemon-client.js';
@@ -130,6 +133,8 @@ export class Cluster extends FaultShorthands {
         throw error;
       });
       await startDaemon(state, 'up');
+    } catch (error) {
+      throw explainFullDisk(error, state.dir);
     } finally {
       provider.release?.();
     }
@@ -139,9 +144,10 @@ export class Cluster extends FaultShorthands {
       // The daemon exits after a failed boot. Wait for the exit, so that the next `up` with this
       // name does not connect to the old daemon. If waiting fails, still report the boot error.
       await cluster.#daemon.waitForExit().catch(() => undefined);
+      const explained = explainFullDisk(error, state.dir);
       throw options.keepOnFailure === true
-        ? error
-        : adjustRemediesAfterRollback(error, formatUpCommand(spec, '--keep-on-failure'));
+        ? explained
+        : adjustRemediesAfterRollback(explained, formatUpCommand(spec, '--keep-on-failure'));
     }
     return cluster;
   }
@@ -172,7 +178,11 @@ export class Cluster extends FaultShorthands {
       : withCloudConfigs(cluster.plan, spec);
     await cluster.#checkPorts(spec);
     for (const text of warnings) onProgress({ kind: 'warning', text });
-    if (plan !== undefined) cluster.#state.writePlan(plan);
+    try {
+      if (plan !== undefined) cluster.#state.writePlan(plan);
+    } catch (error) {
+      throw explainFullDisk(error, cluster.folder);
+    }
     await cluster.start(onProgress, signal);
     return { cluster, was: running ? 'running' : 'stopped' };
   }
@@ -265,6 +275,12 @@ export class Cluster extends FaultShorthands {
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
+    await this.#start(onProgress, signal).catch((error: unknown) => {
+      throw explainFullDisk(error, this.folder);
+    });
+  }
+
+  async #start(onProgress: (progress: Progress) => void, signal?: AbortSignal): Promise<void> {
     if (await this.#daemon.isRunningOrAdopt()) {
       signal?.throwIfAborted();
       try {
@@ -326,7 +342,10 @@ export class Cluster extends FaultShorthands {
     const status = await this.#daemon.callIfRunning('status', { ...options, caller: process.pid });
     if (status !== undefined) return status;
     const { plan } = this;
-    return { ...stoppedStatus(plan), ...getStoreInfo(plan) };
+    const stopped = stoppedStatus(plan);
+    const membership = readMembership(this.#state.membershipFile);
+    const nodes = stopped.nodes.map((node) => withMembership(node, membership));
+    return { ...stopped, nodes, ...getStoreInfo(plan) };
   }
 
   /** Streams the cluster's status changes and events. */
@@ -584,7 +603,10 @@ export class Cluster extends FaultShorthands {
 
   /** Describes the cluster for the exporters, which write deployment files for other machines. */
   async exported(options: ExportOptions = {}): Promise<ExportedCluster> {
-    return withFaults(describeForExport(this.plan, options), await this.faults());
+    // The daemon saves the current member list when it reports the status.
+    await this.status({ units: false });
+    const plan = withoutRemovedNodes(this.plan, readMembership(this.#state.membershipFile));
+    return withFaults(describeForExport(plan, options), await this.faults());
   }
 
   /**
@@ -597,7 +619,8 @@ export class Cluster extends FaultShorthands {
   ): Promise<ExportedData> {
     const { nodes } = await this.status({ units: false });
     const { exportData } = await import('./export/data.js');
-    return exportData({ state: this.#state, plan: this.plan, nodes, environment }, options);
+    const plan = withoutRemovedNodes(this.plan, readMembership(this.#state.membershipFile));
+    return exportData({ state: this.#state, plan, nodes, environment }, options);
   }
 
   keeperLog(lines = 20): string {

@@ -35,7 +35,7 @@ export function toConnectionOptions(
   const selected = nodes.filter(
     (node) =>
       (role === undefined || node.role === role) &&
-      (nodeName === undefined || node.name === nodeName),
+      (nodeName === undefined ? node.removed !== true : node.name === nodeName),
   );
   const endpoints = selected.flatMap((node) => node.clientUrls.slice(0, 1));
   return { endpoints, ...(timeoutMs === undefined ? {} : { timeoutMs }) };
@@ -44,7 +44,7 @@ export function toConnectionOptions(
 /** Returns one URL per node, for applications on the host. The leader's URL comes first. */
 export function listEndpoints({ nodes, leader }: StatusSummary, role: Role): readonly string[] {
   return nodes
-    .filter((node) => node.role === role)
+    .filter((node) => node.role === role && node.removed !== true)
     .sort((a, b) => Number(b.name === leader) - Number(a.name === leader))
     .flatMap((node) => urlsForClients(node).slice(0, 1));
 }

@@ -34,6 +34,8 @@ import { SharedBoot } from './rpc/shared-boot.js';
 const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
 const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
 const logger = jsonLogger({ clock: systemClock, write: (line) => process.stderr.write(line) });
+// On a full disk the log cannot be written, but the daemon must keep running to report that.
+process.stderr.on('error', () => undefined);
 const prng = randomPrng();
 const plan = state.readPlan();
 const { owner } = state;
@@ -291,6 +293,7 @@ async function main(): Promise<void> {
   controller = new Controller({
     ...dependencies,
     writePlan: (newPlan) => state.writePlan(newPlan),
+    membershipFile: state.membershipFile,
     recordEvent: (event, at) => monitor.record(event, at),
     runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),
   });

@@ -70,7 +70,7 @@ async function listEndpoints(source: ClusterSource): Promise<readonly string[]> 
   const { nodes, leader } = await source.status({ units: false });
   const priority = ({ name, role }: (typeof nodes)[number]): number =>
     name === leader ? 0 : role === 'central' ? 1 : 2;
-  const running = nodes.filter(({ state }) => state === 'running');
+  const running = nodes.filter(({ state, removed }) => state === 'running' && removed !== true);
   return running
     .sort((a, b) => priority(a) - priority(b))
     .flatMap(({ clientUrls }) => clientUrls.find((url) => url.startsWith('http:')) ?? []);

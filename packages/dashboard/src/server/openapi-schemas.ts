@@ -87,7 +87,17 @@ export const schemas: Readonly<Record<string, Schema>> = {
     },
     'removed?': {
       const: true,
-      description: 'The node is running, but its member was removed from the member list.',
+      description:
+        "The node's member was removed from the member list. The node counts neither toward the quorum nor as missing.",
+    },
+    'learner?': { const: true, description: "The node's member does not vote." },
+    'disk?': {
+      ...objectSchema({
+        problem: { enum: ['full', 'read-only', 'stalled', 'failed'] },
+        path: string,
+        'mount?': string,
+      }),
+      description: 'Why the member cannot save writes. While it is set, `state` is not `healthy`.',
     },
     'waitsForQuorum?': {
       const: true,

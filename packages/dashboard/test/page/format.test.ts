@@ -190,3 +190,20 @@ describe('buildHeadline', () => {
     );
   });
 });
+
+it('names a full disk in the headline, but not a removed node', () => {
+  const healthy = createStatus({ central: 3 });
+  const overrides = [
+    {},
+    { disk: { problem: 'full', path: '/d' } },
+    { removed: true, raft: null },
+  ] as const;
+  const nodes = healthy.nodes.map((node, i) => ({ ...node, ...overrides[i] }));
+  const status = { ...healthy, nodes, state: 'degraded', tolerates: 0 } as const;
+
+  expect(buildHeadline({ status, faults: [] }, 0)).toEqual({
+    title: 'Degraded',
+    suffix: ': n2 disk full',
+    explanation: 'the disk of n2 is full · writes fail, or are about to',
+  });
+});

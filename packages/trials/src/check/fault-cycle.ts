@@ -1,6 +1,7 @@
 // Injects one fault into a healthy cluster, heals it, and waits until the cluster is healthy again.
 import { systemClock } from '@corral/kit';
 import type { BreakableCluster } from './checked-cluster.js';
+import { listVoters } from '../cluster-view.js';
 import type { FaultSpec } from '../faults.js';
 import { toFaultSpecs } from './fault-schedule.js';
 import type { PlannedFault } from './fault-schedule.js';
@@ -25,9 +26,9 @@ export async function runFaultCycle(
   },
 ): Promise<FaultOutcome> {
   const { nodes, leader } = await cluster.settle({ withinMs: recoveryTimeoutMs });
-  const centralNames = nodes.filter(({ role }) => role === 'central').map(({ name }) => name);
+  const centralNames = listVoters(nodes).map(({ name }) => name);
   const leaderFirst = centralNames.sort((a, b) => Number(b === leader) - Number(a === leader));
-  const allNames = nodes.map(({ name }) => name);
+  const allNames = nodes.filter(({ removed }) => removed !== true).map(({ name }) => name);
   for (const spec of toFaultSpecs(fault, leaderFirst, allNames)) await actions.inject(spec);
   await actions.hold(fault.holdMs);
   const healedAt = systemClock.now();

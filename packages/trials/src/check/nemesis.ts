@@ -79,9 +79,9 @@ export function createNemesisPlan(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,
   targetsMax: number,
+  centralCount = cluster.plan.nodes.filter(({ role }) => role === 'central').length,
 ): NemesisPlan {
   const prng = seededPrng(seed).fork('faults');
-  const centralCount = cluster.plan.nodes.filter(({ role }) => role === 'central').length;
   return {
     first: planInitialFaults(kinds, timeMs),
     ...(kinds.length === 0

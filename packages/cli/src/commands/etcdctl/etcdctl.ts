@@ -3,6 +3,7 @@ import {
   apiNames,
   checkServesV3,
   explainMissing,
+  membersOf,
   pointsToNodeEngine,
   nameFlag,
   nodeEngineVariable,
@@ -264,9 +265,13 @@ function firstClientUrl(node: NodeStatus): readonly string[] {
 
 function centralNodes(view: StatusView): readonly NodeStatus[] {
   const { reachable } = explainMissing(view);
-  const central = view.status.nodes.filter((node) => node.role === 'central');
-  const rank = ({ name, raft, slowToAnswer }: NodeStatus): number =>
-    reachable.includes(name) ? 0 : raft === null && slowToAnswer !== true ? 2 : 1;
-  // Clients try the first endpoint first, so put partitioned and stopped members last.
+  const central = membersOf(view.status.nodes);
+  const rank = ({ name, raft, slowToAnswer, disk }: NodeStatus): number =>
+    reachable.includes(name) && disk === undefined
+      ? 0
+      : raft === null && slowToAnswer !== true
+        ? 2
+        : 1;
+  // Clients try the first endpoint first, so put the members that cannot take a write last.
   return [...central].sort((a, b) => rank(a) - rank(b));
 }

@@ -103,6 +103,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     causes: [
       'Corral checks the free space before it creates a cluster or an image. Each member reserves space for its log, because a full disk would stop it in the middle of a run.',
       'The disk filled up while a cluster or an image was being created.',
+      "A cluster or a node cannot start, because a member's disk is full. The data is kept: free some space, and start it again.",
     ],
     remedies: [
       'corral ls  # show the disk usage of each cluster',
@@ -118,6 +119,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     meaning: 'Corral cannot use its state directory or the temporary directory.',
     causes: [
       'The path belongs to another user, is read-only, or is not a directory. A command that was run with sudo may have created it.',
+      "A node cannot start, because its member's disk is read-only, stalled or failing. The error names the directory.",
       'Clusters are stored in ~/.local/state/corral, unless CORRAL_HOME or XDG_STATE_HOME is set. Temporary files go to /tmp, unless TMPDIR is set.',
     ],
     remedies: [

@@ -7,7 +7,8 @@ import {
   presetLayouts,
   chooseRuntime,
   describeData,
-  describeAlarms,
+  describeWriteProblems,
+  membersOf,
   enableV3Command,
   nameFlag,
   waitForPendingShutdown,
@@ -266,8 +267,8 @@ function attachIfExists(home: string, name: string): Cluster | undefined {
 }
 
 function describeHealth(status: ClusterStatus): string {
-  const alarms = describeAlarms(status);
-  if (alarms.length > 0) return `State: ${status.state}; ${alarms.join('; ')}.`;
+  const problems = describeWriteProblems(status);
+  if (problems.length > 0) return `State: ${status.state}; ${problems.join('; ')}.`;
   const slow = listSlowNodes(status);
   if (slow.length > 0) return `State: ${status.state}; slow to respond: ${slow.join(' ')}.`;
   const failureSuffix = formatFailureCount(status);
@@ -278,7 +279,7 @@ function describeHealth(status: ClusterStatus): string {
 
 function listCloudConfigFailures({ nodes }: ClusterStatus): readonly string[] {
   return nodes
-    .filter(({ state }) => state === 'running')
+    .filter(({ state, removed }) => state === 'running' && removed !== true)
     .flatMap(({ name, units, warnings = [] }) =>
       [
         ...units.flatMap((unit) =>
@@ -308,8 +309,7 @@ function formatFailureCount(status: ClusterStatus): string {
 
 function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: Context): string {
   const nameOption = nameFlag(status.name);
-  const urls = status.nodes
-    .filter((node) => node.role === 'central')
+  const urls = membersOf(status.nodes)
     .map((node) => urlsForClients(node)[0] ?? '')
     .join(',');
   const exampleCommand: Remedy = isSingleDockerNode(cluster)

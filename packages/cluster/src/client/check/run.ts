@@ -14,7 +14,8 @@ import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
 import { requireApi } from '../../model/store-adapters/require-api.js';
-import { describeAlarms } from '../../model/status/alarms.js';
+import { describeWriteProblems } from '../../model/status/disks.js';
+import { votersOf } from '../../model/status/status.js';
 import {
   addNodesCommand,
   recoveryRemedies,
@@ -34,9 +35,13 @@ export async function runCheck(
   options: CheckOptions,
   onStart?: () => void,
 ): Promise<CheckRun> {
-  const faultyNodesMax = await preflight(cluster, options);
+  const { central, faultyNodesMax } = await preflight(cluster, options);
   onStart?.();
-  return runGenericCheck(cluster, options, createNemesisPlan(cluster, options, faultyNodesMax));
+  return runGenericCheck(
+    cluster,
+    options,
+    createNemesisPlan(cluster, options, faultyNodesMax, central),
+  );
 }
 
 /**
@@ -45,20 +50,27 @@ export async function runCheck(
  */
 const probeFaultMs = 10_000;
 
-/** Throws ClusterError if the check cannot work. Returns how many central nodes may be faulty at the same time. */
-async function preflight(cluster: Cluster, options: CheckOptions): Promise<number> {
+/**
+ * Throws ClusterError if the check cannot work. Returns how many central nodes vote, and how many of
+ * them may be faulty at the same time.
+ */
+async function preflight(
+  cluster: Cluster,
+  options: CheckOptions,
+): Promise<{ readonly central: number; readonly faultyNodesMax: number }> {
   validateCheckOptions(options);
   const status = await waitForResponsiveMembers(cluster);
   await checkHealth(cluster, status);
-  const url = status.nodes.find(({ role }) => role === 'central')?.clientUrls[0];
+  const url = votersOf(status.nodes)[0]?.clientUrls[0];
   if (options.api !== undefined && url !== undefined) {
     await requireApi(cluster.plan, url, options.api);
   }
-  const central = status.nodes.filter(({ role }) => role === 'central').length;
-  const names = status.nodes.map(({ name }) => name);
+  const central = votersOf(status.nodes).length;
+  const names = status.nodes.filter(({ removed }) => !removed).map(({ name }) => name);
   for (const kind of options.faults) await checkFaultSupported(cluster, kind, names);
   checkSize(options, { central, tolerates: status.tolerates, name: cluster.name });
-  return options.loseQuorum === true ? central : Math.max(1, status.tolerates);
+  const faultyNodesMax = options.loseQuorum === true ? central : Math.max(1, status.tolerates);
+  return { central, faultyNodesMax };
 }
 
 /** On a timeout, returns the current status. */
@@ -124,7 +136,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   const faults = await cluster.faults();
   const missing = explainAbsent({ status, faults, wallTime: systemClock.wallTime() });
   const reasons = [
-    ...describeAlarms(status),
+    ...describeWriteProblems(status),
     ...missing.map(({ node, why: reason }) => `${node} ${reason}`),
   ];
   throw new ClusterError(
@@ -135,7 +147,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
       remedies:
         missing.length === 0
           ? [
-              status.alarms === undefined
+              describeWriteProblems(status).length === 0
                 ? `corral fault heal --all${flag}`
                 : `corral status${flag}`,
             ]

@@ -3,11 +3,12 @@
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { explainTimeout } from '../../model/status/boot-errors.js';
-import { isMemberOfNode } from '../../model/status/member-poller.js';
+import { isMemberOfNode } from '../../model/status/membership.js';
 import { isProxy } from '../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import type { TestWriteResult, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import { leaderOf, withExternalVoters } from '../../model/status/status.js';
 import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
 import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
 
@@ -19,6 +20,10 @@ export type BootContext = {
   readonly prng: Prng;
   readonly getHandle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
+  /** Whether the node's member is known to have been removed. The boot leaves such a node out. */
+  readonly isRemoved: (name: string) => boolean;
+  /** Like `isRemoved`, but checks again. For a node that has failed to start. */
+  readonly detectRemoval: (name: string) => Promise<boolean>;
   /** The boot appends each step's duration as the step completes. */
   readonly steps: StepTiming[];
   /** Receives a progress event at the start and the end of each step. */
@@ -30,11 +35,13 @@ export type BootContext = {
 export async function bootCluster(context: BootContext): Promise<number> {
   const { plan, runtime, clock, signal } = context;
   const startedAt = clock.now();
-  const central = plan.nodes.filter((node) => node.role === 'central');
+  const isMember = ({ name, role }: NodePlan): boolean =>
+    role === 'central' && !context.isRemoved(name);
+  const central = plan.nodes.filter(isMember);
   const workers = plan.nodes.filter((node) => node.role === 'worker');
   const startPromises = new Map<string, Promise<void>>();
   const start = ({ name }: NodePlan): Promise<void> => {
-    const starting = startPromises.get(name) ?? context.getHandle(name).start();
+    const starting = startPromises.get(name) ?? startUnlessRemoved(context, name);
     startPromises.set(name, starting);
     starting.catch(() => undefined);
     return starting;
@@ -63,7 +70,7 @@ export async function bootCluster(context: BootContext): Promise<number> {
   await runStep(context, 'central nodes', async () => {
     await waitForNodes(central, 'the central nodes to start');
     const leader = await waitForLeader(context);
-    return `${joinNames(central)} · leader ${leader}`;
+    return `${joinNames(central.filter(isMember))} · leader ${leader}`;
   });
   if (workers.length > 0) {
     await runStep(context, 'worker nodes', async () => {
@@ -73,6 +80,14 @@ export async function bootCluster(context: BootContext): Promise<number> {
   }
   await runStep(context, 'proof', () => verifyCluster(context));
   return Math.round(clock.now() - startedAt);
+}
+
+async function startUnlessRemoved(context: BootContext, name: string): Promise<void> {
+  try {
+    await context.getHandle(name).start();
+  } catch (error) {
+    if (context.signal.aborted || !(await context.detectRemoval(name))) throw error;
+  }
 }
 
 async function runStep(
@@ -91,7 +106,7 @@ async function runStep(
 }
 
 async function throwWithDiagnosis(
-  context: Pick<BootContext, 'plan' | 'getHandle'>,
+  context: Pick<BootContext, 'plan' | 'getHandle' | 'isRemoved'>,
   error: unknown,
 ): Promise<never> {
   throw await explainTimeout(error, listHandles(context));
@@ -99,27 +114,25 @@ async function throwWithDiagnosis(
 
 async function waitForLeader(context: BootContext): Promise<string> {
   const { clock, signal } = context;
-  const status = await poll(
-    async () => {
-      const current = await context.status();
-      return current.leader === null ? undefined : current;
-    },
-    { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal },
-  ).catch((error: unknown) => {
+  const leader = await poll(async () => leaderOf(withExternalVoters(await context.status())), {
+    clock,
+    what: 'a leader',
+    timeoutMs: bootTimeoutMs,
+    signal,
+  }).catch((error: unknown) => {
     signal.throwIfAborted();
     return throwWithDiagnosis(
       context,
       new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
     );
   });
-  const leader = status.nodes.find((node) => node.name === status.leader);
-  return `${status.leader ?? ''}, term ${leader?.raft?.term ?? 0}`;
+  return `${leader.name}, term ${leader.raft?.term ?? 0}`;
 }
 
 /**
  * Writes a test key through the last node that runs etcd (usually a worker's proxy), and reads it
- * back from every central node. If authentication is enabled, each central node only has to
- * respond. Returns a summary line for the user.
+ * back from every central node. If authentication or an alarm prevents the write, each central node
+ * only has to respond. Returns a summary line for the user.
  */
 export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>): Promise<string> {
   const { store, clock, prng, signal } = context;
@@ -130,12 +143,13 @@ export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>
   const central = handles.filter(({ plan }) => plan.role === 'central');
   const value = String(prng.below(2 ** 31));
   const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
-  let requiresAuth = false;
+  let result: TestWriteResult;
   try {
-    requiresAuth = (await writeTestKeyThrough(store, entryNode, value, pollOptions)) === 'guarded';
+    result = await writeTestKeyThrough(store, entryNode, value, pollOptions);
     for (const { plan, clientUrls } of central) {
       const [url = ''] = clientUrls;
-      const isReadable = () => (requiresAuth ? store.isServing(url) : store.hasTestKey(url, value));
+      const isReadable = () =>
+        result === 'written' ? store.hasTestKey(url, value) : store.isServing(url);
       const isReady = async () =>
         (await isReadable()) && (await hasPublishedName(store, plan, url));
       await poll(async () => ((await isReady()) ? true : undefined), {
@@ -151,8 +165,10 @@ export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>
     );
   }
   const names = joinNames(central.map(({ plan }) => plan));
-  if (requiresAuth)
-    return `authentication is enabled, so no test key was written; queried ${names}`;
+  if (result !== 'written') {
+    const reason = result === 'alarm' ? 'an alarm is active' : 'authentication is enabled';
+    return `${reason}, so no test key was written; queried ${names}`;
+  }
   return `wrote /corral/ready through ${entryNode.plan.name}, read it back on ${names}`;
 }
 
@@ -174,8 +190,9 @@ async function hasPublishedName(
 function listHandles({
   plan,
   getHandle,
-}: Pick<BootContext, 'plan' | 'getHandle'>): readonly NodeHandle[] {
-  return plan.nodes.map(({ name }) => getHandle(name));
+  isRemoved,
+}: Pick<BootContext, 'plan' | 'getHandle' | 'isRemoved'>): readonly NodeHandle[] {
+  return plan.nodes.filter(({ name }) => !isRemoved(name)).map(({ name }) => getHandle(name));
 }
 
 export function joinNames(nodes: readonly NodePlan[]): string {
@@ -184,7 +201,7 @@ export function joinNames(nodes: readonly NodePlan[]): string {
 
 type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;
 
-/** Retries until the write succeeds, or is rejected because authentication is required. */
+/** Retries until the write succeeds, or is rejected because of authentication or an alarm. */
 export async function writeTestKeyThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,

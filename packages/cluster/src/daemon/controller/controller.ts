@@ -4,7 +4,12 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
-import { explainTimeout, adjustRemediesAfterRollback } from '../../model/status/boot-errors.js';
+import {
+  explainTimeout,
+  adjustRemediesAfterRollback,
+  hasLoggedRemoval,
+  removedNodeError,
+} from '../../model/status/boot-errors.js';
 import { bootCluster, joinNames, writeTestKeyThrough } from './boot.js';
 import type { BootContext } from './boot.js';
 import { resetCluster } from './reset.js';
@@ -15,10 +20,13 @@ import type { RolloutCaller, RolloutEnvironment } from '../rollout/environment.j
 import type { RecordEvent } from '../../model/events/events.js';
 import { FaultManager } from './faults.js';
 import { killAsLeader } from './kill-as-leader.js';
-import { listMemberLinks } from './member-links.js';
+import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
+import { findDiskProblem, withDiskWatch } from './node-disks.js';
 import { RequestFaultTracker } from './request-faults.js';
 import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
 import type { MemberView } from '../../model/status/member-poller.js';
+import { withMembership, withoutRemovedNodes } from '../../model/status/membership.js';
+import { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
 import { planAddedNode } from '../../model/planner/plan.js';
@@ -54,6 +62,8 @@ export type ControllerOptions = {
   readonly plan: ClusterPlan;
   readonly runtime: NodeRuntime;
   readonly writePlan: (plan: ClusterPlan) => void;
+  /** The path at which the last known member list is saved. */
+  readonly membershipFile?: string;
   /** Records an event when a fault is injected or healed, and when a node is added or removed. */
   readonly recordEvent?: RecordEvent | undefined;
   readonly clock: Clock;
@@ -70,6 +80,7 @@ export class Controller {
   readonly #handles = new Map<string, NodeHandle>();
   readonly #store: StoreAdapter;
   readonly #members: MemberPoller;
+  readonly #membership: MembershipTracker;
   readonly faults: FaultManager;
   readonly requestFaults: RequestFaultTracker;
   readonly upgrades: UpgradeManager;
@@ -91,6 +102,7 @@ export class Controller {
     const { runtime, clock, logger } = options;
     this.upgrades = new UpgradeManager(options.prng);
     this.#members = new MemberPoller(clock, this.#store);
+    this.#membership = new MembershipTracker(clock, this.#store, options.membershipFile);
     runtime.watchPowerActions?.((name) => this.#countAction(name));
     for (const node of this.#plan.nodes) this.#handles.set(node.name, runtime.create(node));
     this.faults = new FaultManager({
@@ -98,7 +110,7 @@ export class Controller {
       clock,
       logger,
       getHandle: (name) => this.#getHandle(name),
-      start: (name) => this.#start(name),
+      start: async (name) => void (await this.#startUnlessRemoved(name, () => this.#start(name))),
       listMemberLinks: () => listMemberLinks(this.#plan),
       recordEvent: options.recordEvent,
     });
@@ -120,7 +132,9 @@ export class Controller {
       await this.#reloadCloudConfig(name);
       for (const text of this.#warnings.get(name) ?? []) emit({ kind: 'warning', text });
     }
-    const total = await bootCluster({ ...this.#bootContext(signal), steps, emit });
+    const total = await this.#watchDisks(signal, (bootSignal) =>
+      bootCluster({ ...this.#bootContext(bootSignal), steps, emit }),
+    );
     this.#timings = { total, steps };
     // Ignore errors here, because the next upgrade also releases the locks.
     const rolloutEnv = this.#rolloutEnvironment({ emit, signal });
@@ -136,7 +150,11 @@ export class Controller {
     const { ports = [] } = this.#plan;
     if (ports.length === 0) return;
     await this.#options.runtime.clients?.servePorts(ports, () =>
-      rankEndpoints([...this.#handles.values()], this.faults.list(), this.#leader),
+      rankEndpoints(
+        [...this.#handles.values()].filter(({ plan }) => !this.#membership.isRemoved(plan.name)),
+        this.faults.list(),
+        this.#leader,
+      ),
     );
   }
 
@@ -146,21 +164,68 @@ export class Controller {
       plan: this.#plan,
       store: this.#store,
       getHandle: (name) => this.#getHandle(name),
-      // The boot polls often and only needs the leader, so skip the units and the other members.
-      status: () => this.#collectStatus((handle) => handle.inspect({ units: false }), false),
+      status: () => this.status({ units: false }),
+      isRemoved: (name) => this.#membership.isRemoved(name),
+      detectRemoval: (name) => this.#detectRemoval(name),
       signal,
     };
+  }
+
+  /** Watches the disk of `node`, or of all nodes, while `work` runs. See `withDiskWatch`. */
+  #watchDisks<T>(
+    signal: AbortSignal,
+    work: (signal: AbortSignal) => Promise<T>,
+    node?: string,
+  ): Promise<T> {
+    const nodes = async (): Promise<readonly NodeStatus[]> =>
+      (await this.status({ units: false })).nodes.filter(({ name, removed }) =>
+        node === undefined ? removed !== true : name === node,
+      );
+    const getHandle = (name: string): NodeHandle => this.#getHandle(name);
+    return withDiskWatch({ nodes, getHandle, clock: this.#options.clock, signal }, work);
+  }
+
+  /** The log covers a removal while no daemon was watching, when the other members may not be up yet. */
+  async #detectRemoval(name: string): Promise<boolean> {
+    const handle = this.#getHandle(name);
+    if (handle.plan.role !== 'central') return false;
+    await this.status({ units: false });
+    if (await hasLoggedRemoval(handle)) this.#membership.markRemoved(name);
+    return this.#membership.isRemoved(name);
+  }
+
+  /**
+   * Runs `start`, unless the node's member was removed and would only exit again. Resolves to
+   * whether it was removed. A paused node is always resumed.
+   */
+  async #startUnlessRemoved(name: string, start: () => Promise<void>): Promise<boolean> {
+    if (this.#membership.isRemoved(name)) {
+      // Read the member list again, because the user may have added the member back.
+      const { nodes } = await this.status({ units: false });
+      const node = nodes.find((candidate) => candidate.name === name);
+      if (node?.removed === true && node.state !== 'paused') return true;
+    }
+    try {
+      await start();
+      return false;
+    } catch (error) {
+      if (await this.#detectRemoval(name).catch(() => false)) return true;
+      throw error;
+    }
   }
 
   /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
   reset(signal: AbortSignal, user?: string): Promise<void> {
     return this.#serialize(() =>
-      resetCluster({
-        ...this.#bootContext(signal),
-        healAll: () => this.heal({}),
-        start: (name) => this.act(name, 'start'),
-        user,
-      }),
+      this.#watchDisks(signal, (resetSignal) =>
+        resetCluster({
+          ...this.#bootContext(resetSignal),
+          healAll: () => this.heal({}),
+          start: async (name) =>
+            void (await this.#startUnlessRemoved(name, () => this.#act(name, 'start'))),
+          user,
+        }),
+      ),
     );
   }
 
@@ -170,7 +235,8 @@ export class Controller {
    */
   async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    const { nodes } = await this.status({ units: false });
+    const status = await this.status({ units: false });
+    const nodes = status.nodes.filter(({ removed }) => removed !== true);
     const isDown = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
     const downNodes = nodes.filter(isDown);
     const isDownByFault = ({ name }: NodeStatus): boolean =>
@@ -235,10 +301,7 @@ export class Controller {
     return this.#collectStatus((handle) => handle.inspect(options));
   }
 
-  async #collectStatus(
-    inspect: (handle: NodeHandle) => Promise<NodeInfo>,
-    includeOtherMembers = true,
-  ): Promise<ClusterStatus> {
+  async #collectStatus(inspect: (handle: NodeHandle) => Promise<NodeInfo>): Promise<ClusterStatus> {
     const inspections = await Promise.all(
       [...this.#handles.values()].map(async (handle) => ({ handle, info: await inspect(handle) })),
     );
@@ -247,7 +310,7 @@ export class Controller {
       return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
     });
     const views = await this.#members.query(new Map(memberUrls));
-    const nodes = await Promise.all(
+    const queriedNodes = await Promise.all(
       inspections.map(async ({ handle, info }) => {
         const view = views.get(handle.plan.name);
         if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
@@ -257,10 +320,16 @@ export class Controller {
         return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : emptyView);
       }),
     );
-    const plans = inspections.map(({ handle }) => handle.plan);
-    const otherMembers = includeOtherMembers
-      ? await this.#members.findExternalMembers(plans, nodes)
-      : [];
+    // Use the current plan, because a node may have been added or deleted during the queries.
+    const otherMembers = await this.#membership.refresh(
+      this.#plan.nodes
+        .filter(({ role }) => role === 'central')
+        .map((plan) => {
+          const node = queriedNodes.find(({ name }) => name === plan.name);
+          return { clientUrls: [], peerUrls: [], ...emptyView, ...node, plan };
+        }),
+    );
+    const nodes = queriedNodes.map((node) => withMembership(node, this.#membership.current));
     const alarms = collectAlarms(views);
     const { token, size } = this.#plan;
     const { runtime } = this.#options;
@@ -290,9 +359,16 @@ export class Controller {
 
   /**
    * Starts, stops, restarts or reboots a node. This ends any fault on the node itself, but not
-   * faults on its links.
+   * faults on its links. Throws ClusterError.
    */
-  async act(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
+  async act(name: string, action: NodeAction, warn?: Warn): Promise<void> {
+    const run = (): Promise<void> => this.#act(name, action, warn);
+    if (action === 'stop') await run();
+    else if (await this.#startUnlessRemoved(name, run))
+      throw removedNodeError(this.#getHandle(name));
+  }
+
+  async #act(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
     const handle = this.#getHandle(name);
     this.#countAction(name);
     if (action === 'reboot') {
@@ -306,7 +382,14 @@ export class Controller {
   }
 
   /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
-  inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+  async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+    if (spec.kind === 'no-leader') {
+      await this.status({ units: false });
+      const { current } = this.#membership;
+      requireNoExternalVoters(current);
+      // Throws if only one member is left.
+      listMemberLinks(withoutRemovedNodes(this.#plan, current));
+    }
     if ('node' in spec) this.#countAction(spec.node);
     return this.faults.inject(spec, forMs);
   }
@@ -347,7 +430,14 @@ export class Controller {
       try {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
         await this.#start(plan.name, signal);
-        await this.#waitForWrite(this.#getHandle(plan.name), signal);
+        const handle = this.#getHandle(plan.name);
+        await this.#watchDisks(
+          signal,
+          (writeSignal) => this.#waitForWrite(handle, writeSignal),
+          plan.name,
+        );
+        // Record the new member, so that its removal can be recognized.
+        if (role === 'central') await this.status({ units: false });
       } catch (error) {
         await this.#remove(this.#getHandle(plan.name), user);
         throw adjustRemediesAfterRollback(error);
@@ -476,11 +566,13 @@ export class Controller {
     signal: AbortSignal = new AbortController().signal,
   ): Promise<void> {
     const { clock } = this.#options;
-    await withBootTimeout(clock, booted, `${name} to ${verb}`, signal).catch(
-      async (error: unknown) => {
-        throw await explainTimeout(error, [this.#getHandle(name)]);
-      },
-    );
+    const wait = (bootSignal: AbortSignal): Promise<void> =>
+      withBootTimeout(clock, booted, `${name} to ${verb}`, bootSignal).catch(
+        async (error: unknown) => {
+          throw await explainTimeout(error, [this.#getHandle(name)]);
+        },
+      );
+    await this.#watchDisks(signal, wait, name);
   }
 
   #countAction(name: string): void {
@@ -525,8 +617,10 @@ export class Controller {
     warn: Warn = () => undefined,
   ): Promise<void> {
     const { name, role } = handle.plan;
-    if (role === 'central')
-      await unregisterMember(handle.plan, await this.#membershipView(user), this.#store);
+    if (role === 'central') {
+      const view = await this.#membershipView(user);
+      if (!this.#membership.isRemoved(name)) await unregisterMember(handle.plan, view, this.#store);
+    }
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
     // Stop gracefully, so that the node's units can still report their shutdown to the remaining
@@ -538,6 +632,7 @@ export class Controller {
       ...this.#plan,
       nodes: this.#plan.nodes.filter((node) => node.name !== name),
     });
+    this.#membership.forget(name);
   }
 
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */
@@ -550,9 +645,15 @@ export class Controller {
     return result;
   }
 
-  #nodeStatus(handle: NodeHandle, info: NodeInfo, view: MemberView = emptyView): NodeStatus {
+  async #nodeStatus(
+    handle: NodeHandle,
+    info: NodeInfo,
+    view: MemberView = emptyView,
+  ): Promise<NodeStatus> {
     const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
     const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(info.warnings ?? [])];
+    const isRunningMember = plan.role === 'central' && info.state === 'running';
+    const disk = isRunningMember ? await findDiskProblem(handle, info.root, view) : undefined;
     return {
       name: plan.name,
       role: plan.role,
@@ -570,6 +671,7 @@ export class Controller {
       raft: view.raft,
       ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
       ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
+      ...(disk === undefined ? {} : { disk }),
       units: info.units.map(toUnitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
       faults: this.faults.listLabels(plan.name),

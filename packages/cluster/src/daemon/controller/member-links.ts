@@ -4,7 +4,19 @@ import { ClusterError } from '@corral/kit';
 import { linksAmong } from '@corral/trials';
 import type { DirectedLink } from '@corral/trials';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type { Membership } from '../../model/status/membership.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
+
+/** Throws ClusterError E_FAULT_UNAVAILABLE if a voter runs outside the cluster's nodes, where no link can be cut. */
+export function requireNoExternalVoters({ others }: Membership): void {
+  const voter = others.find(({ name, learner }) => name !== '' && learner !== true);
+  if (voter === undefined) return;
+  throw new ClusterError(
+    'E_FAULT_UNAVAILABLE',
+    `the member ${voter.name} is not a node, so its links cannot be cut and it could become the leader`,
+    { details: { fault: 'no-leader' }, remedies: ['stop a majority of the members instead'] },
+  );
+}
 
 /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
 export function listMemberLinks({ nodes, name }: ClusterPlan): readonly DirectedLink[] {

@@ -12,7 +12,7 @@ import {
   countVoters,
 } from '../../model/status/missing-nodes.js';
 import type { QuorumView } from '../../model/status/missing-nodes.js';
-import { isMemberOfNode } from '../../model/status/member-poller.js';
+import { isMemberOfNode } from '../../model/status/membership.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type {
@@ -133,7 +133,10 @@ async function findMemberId(
   store: StoreAdapter,
 ): Promise<string | undefined> {
   const members = await listMembers(urls, view, store, `${node.name} cannot be removed`);
-  return members.find((member) => isMemberOfNode(node, member, store))?.id;
+  // A member that was added by hand may have the node's address, with another port.
+  const isExternal = ({ id }: Member): boolean =>
+    view.status.otherMembers?.some((other) => other.id === id) === true;
+  return members.find((member) => isMemberOfNode(node, member, store) && !isExternal(member))?.id;
 }
 
 async function listMembers(
@@ -216,7 +219,7 @@ async function tryEachMember<T>(
 function listMemberUrls(view: MembershipView, except: string): Urls {
   const { status } = view;
   const candidates = status.nodes.filter(
-    (node) => node.name !== except && node.state === 'running',
+    (node) => node.name !== except && node.state === 'running' && node.raft?.learner !== true,
   );
   const [first, ...rest] = [
     ...candidates.filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true),

@@ -3,7 +3,7 @@
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import { clearStore } from '../../model/store-adapters/contents.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
-import { assessHealth, leaderOf } from '../../model/status/status.js';
+import { assessHealth, leaderOf, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { verifyCluster } from './boot.js';
 import type { BootContext } from './boot.js';
@@ -28,10 +28,10 @@ export async function resetCluster(context: ResetContext): Promise<void> {
   const status = await poll(
     async () => {
       const current = await context.status();
-      // Ignore alarms here, because clearing the store also clears them.
-      return assessHealth(current.nodes, current.otherMembers).state === 'healthy'
-        ? current
-        : undefined;
+      // Ignore alarms here, because clearing the store also clears them. Also ignore external
+      // members that are down, because Corral cannot start them.
+      const externalMembers = current.otherMembers?.filter(({ raft }) => raft !== null);
+      return assessHealth(current.nodes, externalMembers).state === 'healthy' ? current : undefined;
     },
     { clock, what: 'all nodes to be healthy', timeoutMs: bootTimeoutMs, intervalMaxMs: 50, signal },
   ).catch((error: unknown) => {
@@ -44,6 +44,6 @@ export async function resetCluster(context: ResetContext): Promise<void> {
 /** The leader comes first. */
 function listMemberUrls({ nodes }: ClusterStatus): readonly string[] {
   const leader = leaderOf(nodes);
-  const central = nodes.filter((node) => node.role === 'central' && node !== leader);
+  const central = votersOf(nodes).filter((node) => node !== leader);
   return [leader, ...central].flatMap((node) => node?.clientUrls.slice(0, 1) ?? []);
 }

@@ -5,6 +5,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import { viewLogsRemedy } from '../../model/status/boot-errors.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
+import { votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import type { NodeChange, Version } from './node-change.js';
@@ -90,8 +91,8 @@ export function describeWriteOutage(
   baseline: ClusterStatus,
   nodes: readonly NodeStatus[],
 ): string | undefined {
-  const centralCount = baseline.nodes.filter((node) => node.role === 'central').length;
-  if (baseline.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
+  const centralCount = votersOf(baseline.nodes).length;
+  if (baseline.tolerates > 0 || votersOf(nodes).length === 0) return undefined;
   return centralCount === 1
     ? 'only 1 central node: writes block while it restarts'
     : `${centralCount < 3 ? centralCount : 'only just enough'} central nodes: writes block while one of them restarts`;

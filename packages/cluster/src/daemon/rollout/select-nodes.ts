@@ -33,8 +33,10 @@ export function selectNodes(
       },
     );
   }
-  const findSkipReason = (node: NodeStatus): string | undefined =>
-    node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;
+  const findSkipReason = (node: NodeStatus): string | undefined => {
+    if (node.removed === true) return 'was removed from the member list';
+    return node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;
+  };
   const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
   const skipped = candidates.flatMap((node) => {
     const reason = findSkipReason(node);
@@ -42,7 +44,9 @@ export function selectNodes(
   });
   const [first] = skipped;
   if (names !== undefined && first !== undefined) {
-    const isDown = candidates.some(({ name, state }) => name === first.node && state !== 'running');
+    const isDown = candidates.some(
+      ({ name, state, removed }) => name === first.node && state !== 'running' && !removed,
+    );
     throw new ClusterError('E_FAILED', `${first.node} ${first.why}; no node was changed`, {
       remedies: isDown ? [`corral node start ${first.node}${nameFlag(status.name)}`] : [],
     });

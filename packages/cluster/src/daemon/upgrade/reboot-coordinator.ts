@@ -133,9 +133,7 @@ function canSpare(status: ClusterStatus, name: string): boolean {
 }
 
 function describeMissingMembers({ nodes }: ClusterStatus, name: string): string {
-  const missing = nodes.filter(
-    (node) => node.role === 'central' && node.name !== name && !node.raft,
-  );
+  const missing = votersOf(nodes).filter((node) => node.name !== name && !node.raft);
   if (missing.length === 0) return 'there is no leader';
   return missing
     .map(

@@ -50,6 +50,11 @@ export class ClusterState {
     return join(this.dir, 'keeper.log');
   }
 
+  /** Holds the last known member list. */
+  get membershipFile(): string {
+    return join(this.dir, 'members.json');
+  }
+
   lastDaemonLogLines(count: number): readonly string[] {
     return lastLines(this.daemonLog, count);
   }
@@ -205,6 +210,7 @@ export class ClusterState {
   /** Deletes everything that a boot created and the nodes wrote. The plan and the addresses are kept. */
   removeNodes(): void {
     for (const name of ['nodes', 'discovery', 'proven']) removeTree(join(this.dir, name));
+    removeTree(this.membershipFile);
   }
 }
 

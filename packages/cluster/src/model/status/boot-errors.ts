@@ -2,7 +2,7 @@
 // include the end of its log.
 import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { nameFlag } from './missing-nodes.js';
+import { nameFlag, replaceNodeCommand } from './missing-nodes.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
 import { isResponding } from '../store-adapters/http-probe.js';
 import { storeUnit } from '../store-settings/store-unit.js';
@@ -16,6 +16,21 @@ export async function startFailedError(node: NodeHandle, reason: string): Promis
     details: { node: name, log: await node.lastLogLines(logLineCount) },
     remedies: [viewLogsRemedy(node)],
   });
+}
+
+export function removedNodeError({ cluster, plan }: NodeHandle): ClusterError {
+  const message = `${plan.name} was removed from the member list, so its store can never start again`;
+  return new ClusterError('E_FAILED', message, { remedies: [replaceNodeCommand(plan, cluster)] });
+}
+
+/** Whether the node's member has logged that it was removed, which it does before it exits. */
+export async function hasLoggedRemoval(node: NodeHandle): Promise<boolean> {
+  // A real etcd logs about 50 more lines while it shuts down.
+  const lines = await node.lastLogLines(100).catch(() => []);
+  const isStart = (line: string): boolean => /restarting (local )?member/.test(line);
+  return lines
+    .slice(lines.findLastIndex(isStart) + 1)
+    .some((line) => line.includes('permanently removed from the cluster'));
 }
 
 export function notPausableError({ plan }: NodeHandle, state: NodeState): ClusterError {

@@ -6,7 +6,7 @@ import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
-import { votersOf, withExternalVoters } from './status.js';
+import { hasQuorum, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 export type MissingNode = {
@@ -30,7 +30,7 @@ const healCommandsMax = 2;
 /**
  * Splits the central nodes into `reachable` and `missing` ones, with an explanation for each
  * missing node. The reachable nodes are the leader's side of any partition, or the largest side if
- * there is no leader. `slow` lists the missing nodes whose only known problem is a slow response.
+ * there is no leader. `missing` also lists the unresponsive voters that run on no node. `slow` lists the missing nodes whose only known problem is a slow response.
  */
 export function explainMissing(view: QuorumView): {
   readonly reachable: readonly string[];
@@ -47,7 +47,7 @@ export function explainMissing(view: QuorumView): {
       node: node.name,
       ...(slow.includes(node.name) ? explainSlow(view) : explainNode(node, reachable, view)),
     }));
-  return { reachable, missing, slow };
+  return { reachable, missing: [...missing, ...explainExternalVoters(view)], slow };
 }
 
 export function countReachable(view: QuorumView): {
@@ -135,7 +135,10 @@ export function addNodesCommand(role: Role, count: number, cluster: string): Rem
  * A central node is removed first, to make room in the membership. A worker is removed last,
  * because the new worker copies its cloud-config from an existing one.
  */
-export function replaceNodeCommand({ name, role }: NodePlan, cluster: string): Remedy {
+export function replaceNodeCommand(
+  { name, role }: Pick<NodePlan, 'name' | 'role'>,
+  cluster: string,
+): Remedy {
   const flag = nameFlag(cluster);
   const steps: Remedy[] = [
     `corral node add --role ${role}${flag}`,
@@ -185,6 +188,21 @@ function findBlockingFaults(
           (from === node && others.includes(to)) || (to === node && others.includes(from)),
       ),
   );
+}
+
+function explainExternalVoters({ status }: QuorumView): readonly MissingNode[] {
+  const voters = (status.otherMembers ?? []).filter(({ learner }) => learner !== true);
+  // Removing a member takes a quorum.
+  const canRemove = hasQuorum(withExternalVoters(status));
+  return voters
+    .filter(({ raft }) => raft === null)
+    .map(({ id, name, peerUrls }) => ({
+      node: name === '' ? (peerUrls[0] ?? id) : name,
+      why: name === '' ? 'was added, but has not started' : 'is not a node, and is not responding',
+      remedy: canRemove
+        ? `corral etcdctl${nameFlag(status.name)} member remove ${id}  # unless you start it`
+        : 'start that member',
+    }));
 }
 
 function explainSlow({ status }: Pick<QuorumView, 'status'>): Omit<MissingNode, 'node'> {

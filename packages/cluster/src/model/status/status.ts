@@ -3,6 +3,16 @@ import { blockingKinds } from '@corral/trials/faults';
 import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
 
+/** Why a member cannot save writes, or soon will not be able to. */
+export type DiskProblem = {
+  /** `stalled`: a write has been pending for seconds. `failed`: the member exited on an I/O error. */
+  readonly problem: 'full' | 'read-only' | 'stalled' | 'failed';
+  /** The member's directory: on the host for a process node, and in the container otherwise. */
+  readonly path: string;
+  /** The mount point of the disk on the host. Omitted for a container node. */
+  readonly mount?: string;
+};
+
 export type NodeStatus = {
   readonly name: string;
   readonly role: Role;
@@ -40,6 +50,15 @@ export type NodeStatus = {
    * until it has one.
    */
   readonly waitsForQuorum?: true;
+  /**
+   * Set if the node's member was removed from the member list, for example with etcdctl. The node
+   * then counts neither toward the quorum nor as missing, and its `raft` is null.
+   */
+  readonly removed?: true;
+  /** Set if the member list names the node's member as a learner. Unlike `raft.learner`, also while it is down. */
+  readonly learner?: true;
+  /** Omitted unless the member's disk is known to have a problem. */
+  readonly disk?: DiskProblem;
   readonly units: readonly UnitStatus[];
   /** Warnings about the cloud-config from the node's last start. Omitted if there are none. */
   readonly warnings?: readonly string[];
@@ -83,7 +102,7 @@ export type ClusterStatus = {
   readonly name: string;
   readonly runtime: 'process' | 'docker';
   /**
-   * `degraded` also covers an active alarm, and the case where members are too slow to tell whether
+   * `degraded` also covers an active alarm, a disk problem, and the case where members are too slow to tell whether
    * there is a quorum. `healthy` and `no-quorum` are only reported when certain.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
@@ -116,10 +135,13 @@ export type ClusterStatus = {
 };
 
 /** The fields that determine whether a node counts toward a quorum. */
-type QuorumFields = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
+type QuorumFields = Pick<
+  NodeStatus,
+  'role' | 'state' | 'waitsForQuorum' | 'removed' | 'learner'
+> & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
-type HealthFields = QuorumFields & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
+type HealthFields = QuorumFields & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer' | 'disk'>;
 
 /** If two nodes claim to be the leader, the one with the lower term is stale. */
 export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
@@ -129,11 +151,18 @@ export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   return leaders.sort((a, b) => (b.raft?.term ?? 0) - (a.raft?.term ?? 0))[0];
 }
 
-/** Excludes central nodes that are known to be learners. */
-export function votersOf<N extends Pick<QuorumFields, 'role' | 'raft'>>(
+/** Returns the central nodes whose member has not been removed. */
+export function membersOf<N extends Pick<QuorumFields, 'role' | 'removed'>>(
   nodes: readonly N[],
 ): readonly N[] {
-  return nodes.filter(({ role, raft }) => role === 'central' && raft?.learner !== true);
+  return nodes.filter(({ role, removed }) => role === 'central' && removed !== true);
+}
+
+/** Excludes central nodes that are known to be removed or to be learners. */
+export function votersOf<N extends Pick<QuorumFields, 'role' | 'raft' | 'removed' | 'learner'>>(
+  nodes: readonly N[],
+): readonly N[] {
+  return membersOf(nodes).filter(({ raft, learner }) => (raft?.learner ?? learner) !== true);
 }
 
 /** Returns the cluster's nodes, followed by the voting members that do not run on a node. */
@@ -165,6 +194,32 @@ export function servingMembers<N extends QuorumFields>(nodes: readonly N[]): rea
   );
 }
 
+/**
+ * Returns the voters that can save and acknowledge a write: those that are connected to the leader
+ * and whose disk works.
+ */
+export function writableVoters<N extends HealthFields>(nodes: readonly N[]): readonly N[] {
+  return connectedVoters(nodes).filter(({ disk }) => disk === undefined);
+}
+
+/**
+ * Whether there is a leader that can reach a majority. A leader that has lost its majority reports
+ * itself as the leader until it notices, which with the defaults of etcd 2.3 may be never.
+ */
+export function hasConnectedLeader(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'>): boolean {
+  const members = withExternalVoters(status);
+  return connectedVoters(members).length >= majorityOf(votersOf(members));
+}
+
+/** Returns the leader, and the voters that follow it over links that no fault blocks. */
+function connectedVoters<N extends HealthFields>(nodes: readonly N[]): readonly N[] {
+  const leader = leaderOf(nodes);
+  if (leader === undefined) return [];
+  return votersOf(servingMembers(nodes)).filter(
+    (node) => node === leader || !isBlocked(node, leader),
+  );
+}
+
 /** Returns the highest commit index among the leader and its followers. */
 export function commitIndexOf(
   nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft'>[],
@@ -188,7 +243,8 @@ export function assessHealth(
   otherMembers: readonly OtherMember[] = [],
   alarms: readonly Alarm[] = [],
 ): Pick<ClusterStatus, 'state' | 'tolerates'> {
-  const nodes = withExternalVoters({ nodes: clusterNodes, otherMembers });
+  const remainingNodes = clusterNodes.filter(({ removed }) => removed !== true);
+  const nodes = withExternalVoters({ nodes: remainingNodes, otherMembers });
   const central = votersOf(nodes);
   const majority = majorityOf(central);
   const serving = votersOf(servingMembers(nodes)).length;
@@ -198,14 +254,19 @@ export function assessHealth(
     const mayHaveQuorum = countPossibleQuorum(central) >= majority;
     return { state: mayHaveQuorum ? 'degraded' : 'no-quorum', tolerates: 0 };
   }
+  const writable = writableVoters(nodes).length;
   const areAllHealthy = nodes.every(
-    ({ state, raft, faults, slowToAnswer = false }) =>
-      state === 'running' && raft?.role !== 'candidate' && faults.length === 0 && !slowToAnswer,
+    ({ state, raft, faults, disk, slowToAnswer = false }) =>
+      state === 'running' &&
+      raft?.role !== 'candidate' &&
+      faults.length === 0 &&
+      !slowToAnswer &&
+      disk === undefined,
   );
   return {
     state:
       areAllHealthy && serving === central.length && alarms.length === 0 ? 'healthy' : 'degraded',
-    tolerates: serving - majority,
+    tolerates: Math.max(0, writable - majority),
   };
 }
 
@@ -239,20 +300,19 @@ function countPossibleQuorum(central: readonly HealthFields[]): number {
   return timedOut.length + terms.filter((otherTerm) => otherTerm === term).length;
 }
 
-/** Whether every link between this node and the other central nodes is blocked in at least one direction. */
-function isCutOff({ name, faults }: HealthFields, central: readonly HealthFields[]): boolean {
-  if (faults.includes('no-leader')) return true;
-  const others = central.filter((node) => node.name !== name);
-  return (
-    others.length > 0 &&
-    others.every((other) =>
-      blockingKinds.some((kind) =>
-        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((label) =>
-          faults.includes(label),
-        ),
-      ),
-    )
-  );
+/** Whether every link between this node and the other central nodes is blocked. */
+function isCutOff(node: HealthFields, central: readonly HealthFields[]): boolean {
+  const others = central.filter(({ name }) => name !== node.name);
+  return others.length > 0 && others.every((other) => isBlocked(node, other));
+}
+
+/** Whether a fault blocks the link between two nodes in at least one direction. */
+function isBlocked({ name, faults }: HealthFields, other: HealthFields): boolean {
+  const labels = blockingKinds.flatMap((kind) => [
+    `${kind}:${name}>${other.name}`,
+    `${kind}:${other.name}>${name}`,
+  ]);
+  return ['no-leader', ...labels].some((label) => faults.includes(label));
 }
 
 /**

@@ -3,6 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import type { StoreAddress } from '@corral/trials';
 import { clientEndpoint } from '@corral/trials/faults';
+import { leaderOf, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 /** Throws ClusterError E_UNKNOWN_NODE, with a list of the valid names. */
@@ -23,9 +24,13 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
     : target === clientEndpoint
       ? ' "client" means the applications on this machine, and is only valid in link faults.'
       : suggestion;
-  const problem = roleTargets.includes(target)
-    ? `There is currently no ${target} in "${name}".`
-    : `No node "${target}" in "${name}".`;
+  const externalLeader = target === 'leader' ? leaderOf(withExternalVoters(status)) : undefined;
+  const problem =
+    externalLeader !== undefined
+      ? `The leader of "${name}" is the member ${externalLeader.name}, which is not a node.`
+      : roleTargets.includes(target)
+        ? `There is currently no ${target} in "${name}".`
+        : `No node "${target}" in "${name}".`;
   throw new ClusterError(
     'E_UNKNOWN_NODE',
     `${problem}${hint} Nodes: ${names}; roles: leader(${leader ?? 'none'}) follower worker any`,
@@ -33,14 +38,12 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
   );
 }
 
-/** `targets` defaults to all central nodes. Throws ClusterError. */
+/** `targets` defaults to the central nodes that vote. Throws ClusterError. */
 export function listStoreAddresses(
   status: ClusterStatus,
   targets: readonly string[] | undefined,
 ): readonly StoreAddress[] {
-  const nodes =
-    targets?.map((target) => resolveTarget(status, target)) ??
-    status.nodes.filter((node) => node.role === 'central');
+  const nodes = targets?.map((target) => resolveTarget(status, target)) ?? votersOf(status.nodes);
   return nodes.map(({ name, clientUrls: [url] }) => {
     if (url !== undefined) return { name, url };
     if (status.state !== 'stopped') {
@@ -74,14 +77,14 @@ export function urlsForClients({
 export const roleTargets: readonly string[] = ['leader', 'follower', 'worker', 'any'];
 
 function findByRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus | undefined {
-  const running = nodes.filter((node) => node.state === 'running');
+  const running = nodes.filter((node) => node.state === 'running' && node.removed !== true);
   switch (role) {
     case 'leader':
       return nodes.find((node) => node.name === leader);
     case 'worker':
       return running.find((node) => node.role === 'worker');
     case 'follower': {
-      const nonLeaders = running.filter((node) => node.role === 'central' && node.name !== leader);
+      const nonLeaders = votersOf(running).filter((node) => node.name !== leader);
       const followers = nonLeaders.filter((node) => node.raft !== null);
       // Prefer a member without faults. A partitioned member follows no leader, and may not have
       // noticed yet.

@@ -1,9 +1,9 @@
 // Describes a cluster's health for the headline of `corral status` and of the dashboard. Pure, so
 // it also runs in a browser.
 import type { FaultRecord } from '@corral/trials';
-import { describeAlarms } from './alarms.js';
+import { describeWriteProblems } from './disks.js';
 import { countReachable, countVoters } from './missing-nodes.js';
-import { hasQuorum, servingMembers, votersOf, withExternalVoters } from './status.js';
+import { hasConnectedLeader, votersOf, withExternalVoters, writableVoters } from './status.js';
 import type { ClusterStatus } from './status.js';
 
 export type VerdictView = {
@@ -21,15 +21,15 @@ export type Verdict = {
 
 export function describeVerdict(view: VerdictView): Verdict {
   const { title, words: text } = describeMembers(view);
-  const alarms = describeAlarms(view.status);
-  if (alarms.length === 0) return { title, words: text };
-  if (title === 'NO QUORUM') return { title, words: [text, ...alarms].join(' · ') };
-  // Drop "writes are possible", which would be misleading during an alarm.
+  const problems = describeWriteProblems(view.status);
+  if (problems.length === 0) return { title, words: text };
+  if (title === 'NO QUORUM') return { title, words: [text, ...problems].join(' · ') };
+  // Drop "writes are possible", which would be misleading after such a problem.
   const membersText = text.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
     words: [
-      ...alarms,
+      ...problems,
       title === 'SLOW TO ANSWER' ? `slow to respond: ${membersText}` : membersText,
     ].join(' · '),
   };
@@ -71,8 +71,15 @@ export function describeTolerance(status: ClusterStatus): string {
 function describeDegraded({ status, faults }: VerdictView): Verdict {
   const members = withExternalVoters(status);
   const { total, noun } = countVoters(status);
-  const servingText = `${votersOf(servingMembers(members)).length} of ${total} ${noun}`;
+  const writable = writableVoters(members).length;
+  const servingText = `${writable} of ${total} ${noun}`;
   const slow = listSlowNodes(status);
+  if (slow.length === 0 && writable <= total / 2) {
+    const words = hasConnectedLeader(status)
+      ? 'writes fail, or are about to'
+      : 'the leader cannot reach a majority · writes are impossible';
+    return { title: 'DEGRADED', words };
+  }
   if (slow.length === 0) {
     const toleranceText =
       status.tolerates === 0
@@ -80,10 +87,9 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
         : `can lose ${status.tolerates} more`;
     return { title: 'DEGRADED', words: `${servingText} · ${toleranceText}` };
   }
-  const writesText = hasQuorum(members)
-    ? 'writes are possible'
-    : 'unknown whether writes are possible';
-  const responsive = members.filter(({ name }) => !slow.includes(name));
+  const writesText =
+    writable > total / 2 ? 'writes are possible' : 'unknown whether writes are possible';
+  const responsive = members.filter(({ name, removed }) => !slow.includes(name) && !removed);
   const areOthersHealthy =
     faults.length === 0 &&
     responsive.every(({ role, state, raft }) => state === 'running' && (role === 'worker' || raft));

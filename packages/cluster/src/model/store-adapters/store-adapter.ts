@@ -20,6 +20,8 @@ export type RaftStatus = {
   readonly waitsForQuorum?: true;
   /** The cluster-wide alarms that this member knows about. Absent if there are none. */
   readonly alarms?: readonly RaisedAlarm[];
+  /** Why the member cannot save writes. Only Corral's etcd reports this. */
+  readonly disk?: 'full' | 'stalled';
 };
 
 /** `alarm` is etcd's name for the alarm, NOSPACE or CORRUPT. `memberId` is in hex. */
@@ -40,8 +42,11 @@ export type MemberResponse<T> =
   | { readonly kind: 'done'; readonly value: T }
   | { readonly kind: 'refused'; readonly reason: string; readonly isFinal: boolean };
 
-/** `guarded` means that the store works, but writes require credentials that Corral does not have. */
-export type TestWriteResult = 'written' | 'guarded';
+/**
+ * With `guarded` and `alarm`, the store is up but rejects the write. It requires credentials that
+ * Corral does not have, or has an alarm that the user can clear only while it runs.
+ */
+export type TestWriteResult = 'written' | 'guarded' | 'alarm';
 
 /** Each `url` is a member's client URL. An undefined response means that the member did not respond in time. */
 export interface StoreAdapter {
@@ -54,7 +59,7 @@ export interface StoreAdapter {
    * or if the server is not a member.
    */
   getRaftStatus(url: string, clock?: Clock): Promise<RaftStatus | NoResponse>;
-  /** Whether the member responds to key requests, even if only with an authentication error. */
+  /** Whether the member responds to key requests, even if only with an authentication error or an alarm. */
   isServing(url: string): Promise<boolean>;
   /** Writes the test key that verifies a boot. Returns undefined if the write failed. */
   writeTestKey(url: string, value: string): Promise<TestWriteResult | undefined>;
@@ -68,8 +73,8 @@ export interface StoreAdapter {
     timeoutMs?: number,
     user?: string,
   ): Promise<MemberResponse<readonly Member[]> | undefined>;
-  /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
-  listLearners(url: string, timeoutMs?: number): Promise<readonly string[]>;
+  /** Returns the IDs of the non-voting members, or undefined if there is no response. */
+  listLearners(url: string, timeoutMs?: number): Promise<readonly string[] | undefined>;
   /** On success, the value is the new member's ID if the response includes one. */
   addMember(
     url: string,

@@ -56,9 +56,10 @@ export const v2Adapter: StoreAdapter = {
   // and the v3 list may require a password.
   async listLearners(url, timeoutMs = membershipTimeoutMs) {
     const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
-    return (
-      parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.listLearners(url, timeoutMs)
-    );
+    if (response === undefined) return undefined;
+    const learners = parseMemberProbe(response.body)?.learners;
+    // A release that has neither route has no learners.
+    return learners ?? (await v3Adapter.listLearners(url, timeoutMs)) ?? [];
   },
 
   async addMember(url, peerUrl, user) {
@@ -116,7 +117,7 @@ async function getRaftStatus(
   if (typeof response === 'string') return response;
   const probe = parseMemberProbe(response.body);
   if (probe === undefined) return getRaftStatusFromDebugVars(url, clock);
-  const { id, role, term, commit, applied, leader, serves, learners, alarms } = probe;
+  const { id, role, term, commit, applied, leader, serves, learners, alarms, disk } = probe;
   return {
     role: leader === null ? 'candidate' : role,
     term,
@@ -127,6 +128,7 @@ async function getRaftStatus(
     ...(learners.includes(id) ? { learner: true } : {}),
     ...(serves ? {} : { waitsForQuorum: true }),
     ...(alarms.length === 0 ? {} : { alarms }),
+    ...(disk === undefined ? {} : { disk }),
   };
 }
 

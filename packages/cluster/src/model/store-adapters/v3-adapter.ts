@@ -19,13 +19,14 @@ export const v3Adapter: StoreAdapter = {
   async isServing(url) {
     const range = { key: testKey, serializable: true };
     const response = await post(url, 'kv/range', range);
-    return response?.status === 200 || requiresAuth(response);
+    return response?.status === 200 || requiresAuth(response) || hasAlarm(response);
   },
 
   async writeTestKey(url, value) {
     const put = { key: testKey, value: base64(value) };
     const response = await post(url, 'kv/put', put, testKeyTimeoutMs);
     if (requiresAuth(response)) return 'guarded';
+    if (hasAlarm(response)) return 'alarm';
     return response?.status === 200 ? 'written' : undefined;
   },
 
@@ -46,7 +47,7 @@ export const v3Adapter: StoreAdapter = {
 
   async listLearners(url, timeoutMs = membershipTimeoutMs) {
     const list = await post(url, 'cluster/member/list', {}, timeoutMs);
-    if (list?.status !== 200) return [];
+    if (list?.status !== 200) return undefined;
     return parseMembers(list).flatMap(({ ID, isLearner }) =>
       isLearner === true ? [toHex(ID)] : [],
     );
@@ -152,6 +153,10 @@ export async function postAsUser(
 
 function requiresAuth(response: HttpResponse | undefined): boolean {
   return /etcdserver: (user name is empty|permission denied)/.test(response?.body ?? '');
+}
+
+function hasAlarm(response: HttpResponse | undefined): boolean {
+  return /etcdserver: (mvcc: database space exceeded|corrupt cluster)/.test(response?.body ?? '');
 }
 
 function toMemberResponse<T>(

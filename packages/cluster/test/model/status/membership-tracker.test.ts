@@ -1,10 +1,12 @@
-// Tests finding external members, which belong to the etcd cluster but run on none of Corral's nodes.
+// Tests following the member list: removed members, learners, and external members, which run on
+// none of Corral's nodes.
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MemberPoller } from '../../../src/model/status/member-poller.js';
+import { MembershipTracker } from '../../../src/model/status/membership-tracker.js';
+import type { NodeStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
@@ -31,6 +33,63 @@ const nodeMembers = [
   { id: 'c3', name: 'n3', peerURLs: [nodePeerUrl(2)], clientURLs: [] },
 ];
 
+/** `nodes` are in the order of `nodePlans`. */
+function refresh(
+  tracker: MembershipTracker,
+  nodes: readonly Pick<NodeStatus, 'clientUrls' | 'memberId' | 'raft'>[],
+) {
+  return tracker.refresh(nodes.map((node, i) => ({ ...node, peerUrls: [], plan: nodePlans[i]! })));
+}
+
+describe("a node's member", () => {
+  /** Shows `tracker` the member list of n1, the only node that responds. */
+  async function report(
+    tracker: MembershipTracker,
+    members: readonly object[],
+    options: { readonly learners?: readonly string[]; readonly raft?: NodeStatus['raft'] } = {},
+  ) {
+    const url = await startFakeStore({
+      '/v2/members': { members },
+      '/debug/member': { serves: true, learners: options.learners ?? [] },
+    });
+    const n1 = { clientUrls: [url], memberId: 'a1', raft: options.raft ?? raft };
+    return refresh(tracker, [n1, unresponsive, unresponsive]);
+  }
+  const withoutN3 = nodeMembers.slice(0, 2);
+
+  it('counts as removed only if it was listed before', async () => {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+
+    await report(tracker, nodeMembers);
+    await report(tracker, withoutN3);
+
+    // n2 has never responded, so its custom host name cannot be recognized.
+    expect(['n1', 'n2', 'n3'].filter((name) => tracker.isRemoved(name))).toEqual(['n3']);
+  });
+
+  it('stays removed if only a member with an older list responds', async () => {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+    await report(tracker, nodeMembers);
+    await report(tracker, withoutN3);
+
+    await report(tracker, nodeMembers, { raft: { ...raft, role: 'candidate', applied: 4 } });
+
+    expect(tracker.isRemoved('n3')).toBe(true);
+  });
+
+  it('can be added back as a learner and promoted, even while it is down', async () => {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+    await report(tracker, nodeMembers);
+    await report(tracker, withoutN3);
+    const members = [...withoutN3, { id: 'd4', name: '', peerURLs: [nodePeerUrl(2)] }];
+
+    await report(tracker, members, { learners: ['d4'] });
+    expect(tracker.current.nodes['n3']).toEqual({ id: 'd4', learner: true });
+    await report(tracker, members);
+    expect(tracker.current.nodes['n3']).toEqual({ id: 'd4' });
+  });
+});
+
 describe('external members', () => {
   it('lists members that match no node by address or ID, with their Raft status', async () => {
     const raftStatus = { id: 'd4', term: 2, commit: 5, lead: 'a1', raftState: 'StateFollower' };
@@ -48,19 +107,11 @@ describe('external members', () => {
       '/v2/members': { members: [...nodeMembers, ...addedMembers] },
       '/v3/cluster/member/list': { members: [{ ID: '246', peerURLs: [], isLearner: true }] },
     });
-    const poller = new MemberPoller(systemClock, v2Adapter);
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
     const n1 = { clientUrls: [url], memberId: 'a1', raft };
 
-    await poller.findExternalMembers(nodePlans, [
-      n1,
-      { ...unresponsive, memberId: 'b2' },
-      unresponsive,
-    ]);
-    const externalMembers = await poller.findExternalMembers(nodePlans, [
-      n1,
-      unresponsive,
-      unresponsive,
-    ]);
+    await refresh(tracker, [n1, { ...unresponsive, memberId: 'b2' }, unresponsive]);
+    const externalMembers = await refresh(tracker, [n1, unresponsive, unresponsive]);
 
     expect(
       externalMembers.map(({ id, raft: raftView, learner }) => [id, raftView?.role, learner]),
@@ -90,9 +141,9 @@ describe('external members', () => {
       clientURLs: [externalUrl],
     };
     const url = await startFakeStore({ '/v2/members': { members: [...nodeMembers, addedMember] } });
-    const poller = new MemberPoller(systemClock, v2Adapter);
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
 
-    const externalMembers = await poller.findExternalMembers(nodePlans, [
+    const externalMembers = await refresh(tracker, [
       { clientUrls: [url], memberId: 'a1', raft },
       { ...unresponsive, memberId: 'b2' },
       unresponsive,
@@ -107,9 +158,9 @@ describe('external members', () => {
     const staleUrl = await startFakeStore({ '/v2/members': { members: nodeMembers } });
     const addedMember = { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'] };
     const url = await startFakeStore({ '/v2/members': { members: [...nodeMembers, addedMember] } });
-    const poller = new MemberPoller(systemClock, v2Adapter);
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
 
-    const externalMembers = await poller.findExternalMembers(nodePlans, [
+    const externalMembers = await refresh(tracker, [
       { clientUrls: [staleUrl], memberId: 'a1', raft: { ...raft, applied: 4 } },
       { clientUrls: [url], memberId: 'b2', raft },
       unresponsive,
@@ -119,7 +170,8 @@ describe('external members', () => {
       { id: 'd4', name: 'n4', peerUrls: ['http://127.0.0.1:1'], clientUrls: [], raft: null },
     ]);
     expect(
-      await poller.findExternalMembers(nodePlans, [unresponsive, unresponsive, unresponsive]),
-    ).toEqual([]);
+      await refresh(tracker, [unresponsive, unresponsive, unresponsive]),
+      'the last list, while no member responds',
+    ).toEqual(externalMembers);
   });
 });

@@ -152,6 +152,7 @@ function Links({ positions }: { readonly positions: ReadonlyMap<string, Point> }
   const selected = selection.value;
   const isVisible = (a: NodeStatus, b: NodeStatus): boolean => {
     if (faultyLinkKeys.has(`${a.name}>${b.name}`)) return false;
+    if (a.removed === true || b.removed === true) return false;
     if (a.role === 'worker' && b.role === 'worker') return false;
     if (status.nodes.length <= fullMeshNodesMax) return true;
     return selected?.kind === 'node' && [a.name, b.name].includes(selected.name);

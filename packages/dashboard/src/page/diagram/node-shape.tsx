@@ -15,6 +15,7 @@ export type NodeShapeProps = {
 };
 
 const hexagon = 'M0-31 27-15.5V15.5L0 31-27 15.5V-15.5Z';
+const warningIcon = 'M0-4V1M0 4V4.2';
 const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   killed: 'M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5',
   paused: 'M-2.5-4V4M2.5-4V4',
@@ -22,7 +23,12 @@ const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   'cut off': 'M-5 0H-2M2 0H5',
   'slow to respond': 'M0-4V0H3',
   waiting: 'M0-4V0H3',
-  unresponsive: 'M0-4V1M0 4V4.2',
+  unresponsive: warningIcon,
+  removed: 'M-4 0H4',
+  'disk full': warningIcon,
+  'disk read-only': warningIcon,
+  'disk stalled': warningIcon,
+  'disk failed': warningIcon,
 };
 
 export function NodeShape({ node, position, condition, lag, isSelected }: NodeShapeProps) {

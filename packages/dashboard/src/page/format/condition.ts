@@ -1,6 +1,6 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
 import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
-import type { ClusterStatus, NodeStatus } from '@corral/cluster';
+import type { ClusterStatus, DiskProblem, NodeStatus } from '@corral/cluster';
 import type { StatusResponse } from '../../server/api-types.js';
 import { formatFaultLabel, formatList } from '@corral/cluster/words';
 
@@ -9,6 +9,9 @@ export type Condition =
   | 'killed'
   | 'paused'
   | 'stopped'
+  /** The node's member was removed from the member list. */
+  | 'removed'
+  | `disk ${DiskProblem['problem']}`
   | 'cut off'
   | 'slow to respond'
   /** The member has not had quorum since it started, and does not serve clients. */
@@ -36,10 +39,12 @@ export function findNodeConditions(
 }
 
 function classifyNode(
-  { state, slowToAnswer, waitsForQuorum, faults }: NodeStatus,
+  { state, slowToAnswer, waitsForQuorum, faults, removed, disk }: NodeStatus,
   absenceReason: string | undefined,
 ): Condition {
+  if (removed === true) return 'removed';
   if (state !== 'running') return state;
+  if (disk !== undefined) return `disk ${disk.problem}`;
   // A `no-leader` fault stops all members from voting, but the node itself is healthy.
   if (faults.includes('no-leader')) return 'well';
   if (absenceReason?.startsWith('cut off') === true) return 'cut off';
@@ -84,7 +89,9 @@ function formatSuffix(
   title: keyof typeof titles,
   wallTime: number,
 ): string {
-  const conditions = [...findNodeConditions(cluster, wallTime)];
+  const conditions = [...findNodeConditions(cluster, wallTime)].filter(
+    ([, condition]) => condition !== 'removed',
+  );
   if (title === 'SLOW TO ANSWER') return `: ${formatList(conditions.map(([name]) => name))}`;
   const nodeReasons =
     conditions.length > 0
@@ -99,9 +106,9 @@ function formatSuffix(
   return visibleReasons.length === 0 ? '' : `: ${visibleReasons.join(', ')}`;
 }
 
-export function describeRole({ role, raft }: ClusterStatus['nodes'][number]): string {
+export function describeRole({ role, raft, learner }: ClusterStatus['nodes'][number]): string {
   if (role === 'worker') return 'worker';
-  if (raft === null) return 'central node';
+  if (raft === null) return learner === true ? 'learner' : 'central node';
   if (raft.learner === true) return 'learner';
   return raft.role;
 }

@@ -1,5 +1,6 @@
 // The reboot locks panel. It shows who holds each lock, and a command to release the lock of a
 // machine that is stuck.
+import { membersOf } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
 import type { Locks } from '../../server/api-types.js';
 import { CopyableCommand, ErrorMessage, Loading } from '../common/components.js';
@@ -57,7 +58,7 @@ function describeLock(max: number, holderCount: number): string {
 
 function formatUnlockCommand(group: string, id: string): string {
   const nodes = clusterState.value?.status.nodes ?? [];
-  const runningNode = nodes.find(({ role, state }) => role === 'central' && state === 'running');
+  const runningNode = membersOf(nodes).find(({ state }) => state === 'running');
   const groupFlag = group === '' ? '' : ` -group ${shellQuote(group)}`;
   return formatCorralCommand(
     `exec ${runningNode?.name ?? 'n1'}`,

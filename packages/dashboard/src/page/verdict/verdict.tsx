@@ -1,6 +1,6 @@
 // The banner above every view. It shows the cluster's health, its leader, and a button that heals
 // all faults.
-import { alarmAdvice, clearAlarmCommands } from '@corral/cluster/status';
+import { alarmAdvice, clearAlarmCommands, reportDisks } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { performAction } from '../actions/perform-action.js';
 import { Button, ErrorMessage } from '../common/components.js';
@@ -37,6 +37,13 @@ export function VerdictBanner() {
       </p>
       {explanation !== '' && <p class="aside">{explanation}</p>}
       <LeaderInfo />
+      {reportDisks(status.nodes).map(({ summary, location, remedy }) => (
+        <details key={summary} class="aside alarm">
+          <summary>What to do: {summary}</summary>
+          <p>{location}</p>
+          <pre>{remedy}</pre>
+        </details>
+      ))}
       {status.alarms !== undefined && (
         <details class="aside alarm">
           <summary>How to clear the alarm</summary>
@@ -65,8 +72,14 @@ function DisconnectedBanner() {
 }
 
 function LeaderInfo() {
-  const { leader, nodes } = clusterState.value?.status ?? { leader: null, nodes: [] };
-  if (leader === null) return <p class="leads">No leader</p>;
+  const status = clusterState.value?.status;
+  const { leader, nodes } = status ?? { leader: null, nodes: [] };
+  if (leader === null) {
+    const external = status?.otherMembers?.find(({ raft }) => raft?.role === 'leader');
+    const text =
+      external === undefined ? 'No leader' : `${external.name}, which is not a node, is the leader`;
+    return <p class="leads">{text}</p>;
+  }
   const term = nodes.find(({ name }) => name === leader)?.raft?.term;
   const election = lastElection.value;
   // Round down to whole seconds, since `now` changes only once a second.

@@ -1,0 +1,161 @@
+// Finds the problems of the nodes' disks, and turns a start that fails or hangs because of one into
+// an error that names the disk.
+import { ClusterError, errorMessage } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { resolveInRoot } from '@corral/units';
+import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { checkDisk, findMountPoint, mayBeDiskError } from '../../model/status/disk-check.js';
+import { reportDisks } from '../../model/status/disks.js';
+import type { NodeDisk } from '../../model/status/disks.js';
+import type { MemberView } from '../../model/status/member-poller.js';
+import type { DiskProblem, NodeStatus } from '../../model/status/status.js';
+import { storeVariables } from '../../model/store-settings/store-settings.js';
+
+type Problem = DiskProblem['problem'];
+
+/** The messages of Node and of Go. */
+const logPatterns: readonly (readonly [Problem, RegExp])[] = [
+  ['full', /\bENOSPC\b|no space left on device|disk quota exceeded|disk is full: the member/],
+  ['read-only', /\bEROFS\b|read-only file system/],
+  ['failed', /\bEIO\b|input\/output error/],
+];
+const logLineCount = 3;
+/** A start is given up if two checks in a row find a disk problem. */
+const watchIntervalMs = 5_000;
+
+/** The status is requested often, and scanning cloud-configs is slow. */
+const dirsCache = new WeakMap<NodePlan, readonly [string, ...string[]]>();
+
+/**
+ * Returns the disk problem of a running member. `root` is the node's directory on the host, or null
+ * for a container, where only the member's own report is available.
+ */
+export async function findDiskProblem(
+  handle: NodeHandle,
+  root: string | null,
+  view: MemberView,
+): Promise<DiskProblem | undefined> {
+  const problem = checkNodeDirs(handle.plan, root);
+  if (problem !== undefined) return problem;
+  if (view.disk !== undefined) return locate(view.disk, handle.plan, root);
+  // A member exits on an I/O error, so only its log tells.
+  const hasExited = root !== null && view.raft === null && view.slowToAnswer !== true;
+  const hasFailed = hasExited && (await findLoggedProblem(handle)) === 'failed';
+  return hasFailed ? locate('failed', handle.plan, root) : undefined;
+}
+
+export type DiskWatchOptions = {
+  /** Returns the current status of the nodes that the work needs. */
+  readonly nodes: () => Promise<readonly NodeStatus[]>;
+  readonly getHandle: (name: string) => NodeHandle;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+};
+
+/**
+ * Runs `work`, and aborts it if a disk stays full or read-only, because a member would wait for
+ * space until the boot times out. Throws ClusterError E_DISK_LOW or E_FOLDER_UNFIT if the work was
+ * aborted, or failed while a disk had a problem.
+ */
+export async function withDiskWatch<T>(
+  options: DiskWatchOptions,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const { nodes, clock, signal } = options;
+  const giveUp = new AbortController();
+  let wasBlocked = false;
+  const check = async (): Promise<void> => {
+    const blocked = (await nodes()).filter(
+      ({ disk }) => disk?.problem === 'full' || disk?.problem === 'read-only',
+    );
+    if (wasBlocked && blocked.length > 0) giveUp.abort(diskError(blocked));
+    wasBlocked = blocked.length > 0;
+  };
+  const timer = clock.every(watchIntervalMs, () => void check().catch(() => undefined), {
+    background: true,
+  });
+  try {
+    return await work(AbortSignal.any([signal, giveUp.signal]));
+  } catch (error) {
+    if (signal.aborted) throw error;
+    giveUp.signal.throwIfAborted();
+    const disks = mayBeDiskError(error) ? await diagnose(options).catch(() => []) : [];
+    throw disks.length === 0 ? error : diskError(disks, error);
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** Unlike the status, this also covers nodes that are down, workers, and the logs of containers. */
+async function diagnose({ nodes, getHandle }: DiskWatchOptions): Promise<readonly NodeDisk[]> {
+  const results = await Promise.all(
+    (await nodes()).map(async ({ name, state, root, raft, disk: reported }) => {
+      const handle = getHandle(name);
+      const isSilent = state === 'running' && raft === null;
+      const logged = isSilent ? await findLoggedProblem(handle) : undefined;
+      const disk =
+        reported ??
+        checkNodeDirs(handle.plan, root) ??
+        (logged === undefined ? undefined : locate(logged, handle.plan, root));
+      return disk === undefined ? [] : [{ name, disk }];
+    }),
+  );
+  return results.flat();
+}
+
+function diskError(disks: readonly NodeDisk[], cause?: unknown): ClusterError {
+  const reports = reportDisks(disks);
+  const problems = reports.map(({ summary, location }) => `${summary} (${location})`).join(', ');
+  const isFull = disks.some(({ disk }) => disk?.problem === 'full');
+  const consequence = cause === undefined ? 'the store cannot save writes' : errorMessage(cause);
+  return new ClusterError(isFull ? 'E_DISK_LOW' : 'E_FOLDER_UNFIT', `${problems}: ${consequence}`, {
+    cause,
+    details: { disks: disks.map(({ name, disk }) => ({ node: name, ...disk })) },
+    remedies: [...new Set(reports.map(({ remedy }) => remedy))],
+  });
+}
+
+function checkNodeDirs(plan: NodePlan, root: string | null): DiskProblem | undefined {
+  if (root === null) return undefined;
+  for (const dir of listMemberDirs(plan)) {
+    const path = toHostPath(root, dir);
+    const problem = checkDisk(path);
+    if (problem !== undefined) return { problem, path, mount: findMountPoint(path) };
+  }
+  return undefined;
+}
+
+async function findLoggedProblem(handle: NodeHandle): Promise<Problem | undefined> {
+  const log = (await handle.lastLogLines(logLineCount).catch(() => [])).join('\n');
+  return logPatterns.find(([, pattern]) => pattern.test(log))?.[0];
+}
+
+/** Attributes a problem that the member reported to the directory of its log. */
+function locate(problem: Problem, plan: NodePlan, root: string | null): DiskProblem {
+  const [dir] = listMemberDirs(plan);
+  if (root === null) return { problem, path: dir };
+  const path = toHostPath(root, dir);
+  return { problem, path, mount: findMountPoint(path) };
+}
+
+function toHostPath(root: string, dir: string): string {
+  try {
+    return resolveInRoot(root, dir);
+  } catch {
+    // The node's files cannot be read, so the best guess is the disk of its root.
+    return root;
+  }
+}
+
+/** The directory of the Raft log comes first. */
+function listMemberDirs(plan: NodePlan): readonly [string, ...string[]] {
+  const cached = dirsCache.get(plan);
+  if (cached !== undefined) return cached;
+  const variables = storeVariables(plan);
+  const dataDir = variables?.get('ETCD_DATA_DIR') ?? '/var/lib/etcd2';
+  const walDir = variables?.get('ETCD_WAL_DIR');
+  const dirs = walDir === undefined ? ([dataDir] as const) : ([walDir, dataDir] as const);
+  dirsCache.set(plan, dirs);
+  return dirs;
+}

@@ -1,0 +1,54 @@
+// Checks whether the disk of a directory can take writes, without writing to it.
+import { accessSync, constants, existsSync, statSync, statfsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
+import { diskRemedy } from './disks.js';
+import type { DiskProblem } from './status.js';
+
+/** With less free space, one request of etcd's default maximum size may not fit. */
+const freeBytesMin = 1.5 * 1024 * 1024;
+
+/** `dir` does not have to exist yet. */
+export function checkDisk(dir: string): DiskProblem['problem'] | undefined {
+  try {
+    const existingDir = findExistingDir(dir);
+    accessSync(existingDir, constants.W_OK);
+    const { bavail, bfree, bsize, files, ffree } = statfsSync(existingDir);
+    // Root may also use the blocks that the file system reserves.
+    const freeBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize;
+    // File systems without a fixed number of inodes report a total of 0.
+    return freeBytes < freeBytesMin || (files > 0 && ffree === 0) ? 'full' : undefined;
+  } catch (error) {
+    const code = systemErrorCode(error);
+    return code === 'EROFS' ? 'read-only' : code === 'EIO' ? 'failed' : undefined;
+  }
+}
+
+export function findMountPoint(dir: string): string {
+  let mount = findExistingDir(dir);
+  const deviceOf = (path: string) => statSync(path, { throwIfNoEntry: false })?.dev;
+  while (mount !== '/' && deviceOf(dirname(mount)) === deviceOf(mount)) mount = dirname(mount);
+  return mount;
+}
+
+/** Whether a disk problem may be the cause of `error`, because it names no more specific cause. */
+export function mayBeDiskError(error: unknown): boolean {
+  if (error instanceof ClusterError)
+    return ['E_FAILED', 'E_TIMEOUT', 'E_KEEPER_GONE'].includes(error.code);
+  return ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO'].includes(systemErrorCode(error) ?? '');
+}
+
+/**
+ * Returns ClusterError E_DISK_LOW if the disk of the cluster directory `dir` is full and may have
+ * caused `error`, and otherwise `error`. On a full disk, no log can record the cause.
+ */
+export function explainFullDisk(error: unknown, dir: string): unknown {
+  if (!mayBeDiskError(error) || checkDisk(dir) !== 'full') return error;
+  const disk = { problem: 'full', path: dir, mount: findMountPoint(dir) } as const;
+  const message = `the disk with the cluster's directory is full (${disk.mount}): ${errorMessage(error)}`;
+  return new ClusterError('E_DISK_LOW', message, { cause: error, remedies: [diskRemedy(disk)] });
+}
+
+function findExistingDir(dir: string): string {
+  return existsSync(dir) || dir === dirname(dir) ? dir : findExistingDir(dirname(dir));
+}
