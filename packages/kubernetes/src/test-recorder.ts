@@ -5,6 +5,7 @@ import { ClusterError } from '@corral/kit';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import { Baseline } from './control-plane/baseline.js';
 import type { ChangeLog } from './changes/change-log.js';
+import { SharedObjects } from './changes/shared-objects.js';
 import { isManagedByServer } from './changes/stored-objects.js';
 
 type Setup = {
@@ -17,6 +18,7 @@ export class TestRecorder {
   readonly #changeLog: ChangeLog;
   readonly #waitUntilIdle: () => Promise<boolean>;
   #setup: Setup | undefined;
+  readonly #sharedObjects = new SharedObjects();
 
   /** `waitUntilIdle` returns false if the operator is not fit for another test. */
   constructor(store: Etcd3Client, changeLog: ChangeLog, waitUntilIdle: () => Promise<boolean>) {
@@ -31,6 +33,7 @@ export class TestRecorder {
    */
   async start({ keepsObjects = false } = {}): Promise<boolean> {
     if (!(await this.#waitUntilIdle())) return false;
+    if (!keepsObjects) this.#sharedObjects.clear();
     if (this.#setup === undefined) {
       const { prefixes } = this.#changeLog;
       const baselines = await Promise.all(
@@ -49,14 +52,17 @@ export class TestRecorder {
       if (error instanceof ClusterError) return false;
       throw error;
     }
-    await this.#changeLog.take();
+    const changes = await this.#changeLog.take();
+    if (keepsObjects) this.#sharedObjects.update(changes ?? []);
     return true;
   }
 
-  /** Returns the changes of the suite's setup, followed by those of the test. Returns undefined if they are incomplete. */
+  /** Returns the changes of the test, preceded by those of its setup. Returns undefined if they are incomplete. */
   async finish(): Promise<readonly ObjectChange[] | undefined> {
     const changes = await this.#changeLog.take();
-    return changes && this.#setup?.changes?.concat(changes);
+    const shared = this.#sharedObjects.list();
+    this.#sharedObjects.update(changes ?? []);
+    return changes && this.#setup?.changes?.concat(shared, changes);
   }
 }
 
