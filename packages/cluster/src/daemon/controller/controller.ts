@@ -110,7 +110,9 @@ export class Controller {
       clock,
       logger,
       getHandle: (name) => this.#getHandle(name),
-      start: async (name) => void (await this.#startUnlessRemoved(name, () => this.#start(name))),
+      start: async (name) => {
+        await this.#startUnlessRemoved(name, () => this.#start(name));
+      },
       listMemberLinks: () => listMemberLinks(this.#plan),
       recordEvent: options.recordEvent,
     });
@@ -221,8 +223,9 @@ export class Controller {
         resetCluster({
           ...this.#bootContext(resetSignal),
           healAll: () => this.heal({}),
-          start: async (name) =>
-            void (await this.#startUnlessRemoved(name, () => this.#act(name, 'start'))),
+          start: async (name) => {
+            await this.#startUnlessRemoved(name, () => this.#act(name, 'start'));
+          },
           user,
         }),
       ),
