@@ -65,10 +65,18 @@ function mapAddresses(
 ): ReadonlyMap<string, string> {
   return new Map(
     names.flatMap((name) => {
-      const replacements = listAddresses(to[name]);
-      return listAddresses(from[name]).map((old, i) => [old, replacements[i] ?? old] as const);
+      const replacements = listCorralAddresses(to[name]);
+      return listCorralAddresses(from[name]).map(
+        (old, i) => [old, replacements[i] ?? old] as const,
+      );
     }),
   );
+}
+
+/** A number in one of Corral's paths is not a port. It may be the process ID in the name of a temporary directory. */
+function listCorralAddresses(value = ''): readonly string[] {
+  const addresses = listAddresses(value);
+  return value.startsWith('/') ? addresses.filter((text) => text.startsWith('try-')) : addresses;
 }
 
 /** Lists each port a second time without its host, because a wrapper may have split the address. */
