@@ -1,5 +1,6 @@
 // Runs a whole search: lists the tests, tries faults until none is left or time is up, and collects the findings.
 import { rmSync } from 'node:fs';
+import { systemClock } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import { ConnectionMonitor } from './execution/connection-monitor.js';
 import { Deadline } from './execution/deadline.js';
@@ -9,10 +10,11 @@ import { listTests, wholeCommand } from './execution/list-tests.js';
 import type { TestList } from './execution/list-tests.js';
 import type { SearchOptions, Suite } from './execution/options.js';
 import { guardOutputs } from './execution/output-guard.js';
+import { describeChangedOutputs, listChangedOutputs } from './execution/project-outputs.js';
 import { summarizeSearch } from './execution/results.js';
 import { createWrapper, searchWrapper } from './execution/search-wrapper.js';
-import type { CommandSearch } from './execution/search-wrapper.js';
 import { WorkerPool } from './execution/worker-pool.js';
+import type { CommandSearch } from './execution/wrapper-pass.js';
 import type { Findings } from './findings/findings.js';
 import type { TestEnvironment } from './runs/test-environment.js';
 import type { SearchSettings } from './state/settings.js';
@@ -36,7 +38,7 @@ async function searchUntil(
   options: SearchOptions,
   scratchDir: string,
 ): Promise<Findings> {
-  const { shard, signal, say: print } = options;
+  const { shard, signal, say: print, warn = print } = options;
   const wrapper = createWrapper(options, scratchDir);
   const open = async (): Promise<TestEnvironment> => {
     const opened = await options.open();
@@ -58,11 +60,16 @@ async function searchUntil(
     const list = await listTests({ ...options, suite }, dependencies);
     // A command that no runner has adapted writes its reports in every run.
     const guard = <T>(work: () => Promise<T>): Promise<T> => {
-      const typed = [suite ?? options.suite ?? []].flat();
-      const commands = typed.map(({ command, cwd, env }) => ({ words: command, cwd, env }));
+      const typed = suite ?? options.suite;
+      if (typed === undefined) return work();
       const calls = suite === undefined ? (wrapper?.calls ?? []) : [];
-      const restore = guardOutputs([...commands, ...calls], scratchDir);
-      return work().finally(restore);
+      const restore = guardOutputs([{ ...typed, words: typed.command }, ...calls], scratchDir);
+      const startedAt = systemClock.wallTime();
+      return work().finally(() => {
+        restore();
+        const warning = describeChangedOutputs(listChangedOutputs(typed, startedAt), typed.cwd);
+        if (warning !== undefined) warn(warning);
+      });
     };
     if (list === whole || suite?.runner !== undefined) return guard(() => runPool(list));
     const result = await runPool(list);
@@ -76,9 +83,10 @@ async function searchUntil(
     );
     return guard(() => runPool(whole));
   };
-  const result = await (wrapper === undefined
-    ? search(options.suite, wholeCommand)
-    : searchWrapper(options, { wrapper, monitor, deadline, search }));
+  const { suite } = options;
+  const result = await (wrapper === undefined || suite === undefined
+    ? search(suite, wholeCommand)
+    : searchWrapper({ ...options, suite }, { wrapper, monitor, deadline, scratchDir, search }));
   rejectFailingSuite(result.state, options, monitor);
   rejectEmptySearch(result.state, options, monitor, deadline);
   return summarizeSearch(result, {

@@ -20,6 +20,8 @@ import { buildCommandEnv } from './command-env.js';
 import type { EnvironmentOverrides } from './command-env.js';
 
 const defaultTimeoutMs = 600_000;
+/** Corral's values of these variables are only defaults, which a wrapper may change. */
+const defaultVariables = new Set(['ETCDCTL_API', 'PYTHONUNBUFFERED']);
 
 export type TestEnvironmentOptions = {
   readonly boot: () => Promise<Cluster>;
@@ -43,7 +45,8 @@ export async function runUnderTest(
     testId,
     inspector,
     isSetupStep = false,
-    userVariables,
+    userVariables = {},
+    outputDir,
     intercept,
     limitMs: timeoutMs = defaultTimeoutMs,
     signal = context.signal,
@@ -61,11 +64,16 @@ export async function runUnderTest(
   // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
   // because the search chooses the faults.
   const base = {
-    ...withoutOutputs(userEnv, discardedDir),
+    ...withoutOutputs(userEnv, outputDir ?? discardedDir),
+    ...(outputDir !== undefined && userVariables),
     PYTHONUNBUFFERED: '1',
     CORRAL_TRY: '1',
   };
-  const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
+  const overrides = Object.entries(userVariables).filter(([name]) => defaultVariables.has(name));
+  const standardEnv = {
+    ...(await buildCommandEnv(setup.cluster, base, setup)),
+    ...Object.fromEntries(overrides),
+  };
   const result = await guard.watch(testId, async (guardSignal) => {
     const start = (launched: Invocation): Promise<CommandResult> => {
       const cwd = resolve(context.folder, launched.cwd ?? '.');

@@ -22,6 +22,30 @@ it('restores the report of a whole command, and redirects its coverage data', as
   expect(readdirSync(join(cwd, 'coverage'))).toEqual([]);
 });
 
+it.each([
+  ['with --only', ['--only', 'PUT /v2/keys/a#1=refused']],
+  ['that bypasses the shims', ['--jobs', '1']],
+])(
+  'restores the reports of a script %s, and names the others',
+  async (_, options) => {
+    const cwd = mkdtempSync(join(home, 'project-'));
+    const files = {
+      'test.sh': 'REPORT=junit.xml\nsh runner --junitxml $REPORT',
+      runner:
+        'date +%N | tee "$2" >configured.xml; curl -sSf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1',
+      'junit.xml': 'old',
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+    const args = ['try', '--central', '1', '--quiet', ...options, '--', 'sh', 'test.sh'];
+
+    const { stderr } = await runInProcess(args, { home, cwd });
+
+    expect(readFileSync(join(cwd, 'junit.xml'), 'utf8')).toBe('old');
+    expect(stderr).toContain('files that Corral cannot restore: configured.xml. ');
+  },
+  300_000,
+);
+
 it('refuses to update snapshots under the faults of corral run', async () => {
   const args = ['run', '--fault', 'kill leader', '--', 'sh', '-c', 'jest -u'];
 

@@ -1,6 +1,6 @@
 // Tests `corral try` on commands that start their test runner themselves, such as `make test`.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, expect, it } from 'vitest';
@@ -126,12 +126,130 @@ it('shows the output of a wrapper that fails before its runner', async () => {
   expect(stderr).toMatch(/sh exited with 3 before it started a supported .*\n +no compiler/);
 });
 
-it('warns of a step that fails after the search, even with --quiet', async () => {
-  const { search } = createProject('node --test a.test.mjs && cat cover.out && node --test sub');
+const completeSearch = ['--jobs', '1', '-o', 'json'];
+const writeReport = '--test-reporter tap --test-reporter-destination';
+const countRuns = (stderr: string): number => stderr.split('once without faults').length - 1;
+
+it.each([
+  ['stops the wrapper', ''],
+  ['is hidden by a teardown', '; echo teardown'],
+])(
+  'provides the report for a step whose failure %s, and searches the next command',
+  async (_, end) => {
+    const { cwd, search } = createProject(
+      `report=report.$$; node --test ${writeReport} $report a.test.mjs && grep '^ok 1 - a' $report && node --test sub/b.test.mjs${end}`,
+    );
+
+    const { code, stdout, stderr } = await search(completeSearch);
+
+    expect(code, stderr).toBe(0);
+    expect((JSON.parse(stdout) as Report).coverage).toMatchObject({ tests: 2, faulted: 2 });
+    expect(readdirSync(cwd).filter((name) => name.startsWith('report.'))).toHaveLength(1);
+  },
+  300_000,
+);
+
+it('does not run the tests again for a report that no step reads', async () => {
+  const { cwd, search } = createProject(`node --test ${writeReport} report.tap a.test.mjs`);
+  writeFileSync(join(cwd, 'report.tap'), 'old');
+
+  const { code, stderr } = await search(completeSearch);
+
+  expect([code, countRuns(stderr)], stderr).toEqual([0, 0]);
+  expect(readFileSync(join(cwd, 'report.tap'), 'utf8')).toBe('old');
+}, 300_000);
+
+it('exits with 6 if a step fails even with the output of the tests', async () => {
+  const { search } = createProject(
+    'node --test a.test.mjs && cat missing && node --test sub/b.test.mjs',
+  );
+
+  const { code, stderr } = await search(['--jobs', '1', '--quiet']);
+
+  expect(code, stderr).toBe(6);
+  expect(stderr).toMatch(/E_INCOMPLETE.*sh exited with 1, so a later test .*\n.*cat: missing/s);
+}, 300_000);
+
+it('exits with 6 if a command without a passing test makes the wrapper skip another', async () => {
+  const { search } = createProject(
+    'node --test a.test.mjs; BROKEN=1 node --test sub/b.test.mjs && node --test; echo teardown',
+    'assert.ok(!process.env.BROKEN);',
+  );
+
+  const { code, stderr } = await search(['--jobs', '1']);
+
+  expect(code, stderr).toBe(6);
+  expect(stderr).toContain('no test of "node --test sub/b.test.mjs" passed without a fault');
+}, 300_000);
+
+it('exits with 6 if the wrapper has to run as a whole after a search, and fails', async () => {
+  const { search } = createProject(`node --test a.test.mjs; ${put('late')}; false && node --test`);
+
+  const { code, stderr } = await search(['--jobs', '1']);
+
+  expect([code, stderr]).toEqual([6, expect.stringContaining('sh fails as a whole')]);
+}, 300_000);
+
+it('finds the --test behind a step that reads coverage data', async () => {
+  const { search } = createProject(
+    '(cd sub && node --test) && test -s "$COVERAGE_FILE" && node --test a.test.mjs',
+    `appendFileSync(process.env.COVERAGE_FILE, 'data');`,
+  );
+
+  const { code, stderr } = await search(oneFault);
+
+  expect([code, countRuns(stderr)], stderr).toEqual([9, 1]);
+});
+
+it('gives a pipe the output of a run without faults, without restarting the wrapper', async () => {
+  const { search, readLog } = createProject(
+    `echo setup >>log; node --test --test-reporter tap a.test.mjs | grep '^ok' >>log; true`,
+  );
+
+  const { code, stderr } = await search(completeSearch);
+
+  expect([code, readLog()], stderr).toEqual([0, ['setup', 'a', 'ok 1 - a']]);
+}, 300_000);
+
+it('restores the file of a redirection, and names one that it cannot restore', async () => {
+  const { cwd, search } = createProject('node --test a.test.mjs >known 2>"$(echo computed)"');
+  for (const name of ['known', 'computed']) writeFileSync(join(cwd, name), 'old');
 
   const { stderr } = await search([...oneFault, '--quiet']);
 
-  expect(stderr).toMatch(/any later test command was not searched.*\n +cat: cover.out/);
+  expect(readFileSync(join(cwd, 'known'), 'utf8')).toBe('old');
+  expect(stderr).toContain('files that Corral cannot restore: computed. ');
+});
+
+it("keeps the wrapper's ETCDCTL_API, but not its address of etcd", async () => {
+  const { search, readLog } = createProject(
+    'ETCDCTL_API=2 ETCD_ENDPOINTS=unused node --test a.test.mjs',
+    `assert.deepEqual([process.env.ETCDCTL_API, process.env.ETCD_ENDPOINTS === 'unused'], ['2', false]);`,
+  );
+
+  const { code, stderr } = await search(oneFault);
+
+  expect([code, readLog()], stderr).toEqual([9, ['a']]);
+});
+
+it('searches the test commands of parallel jobs one after another', async () => {
+  const { search, readLog } = createProject(
+    'node --test a.test.mjs & node --test sub/b.test.mjs & wait; echo teardown >>log',
+  );
+
+  const { code, stderr } = await search(completeSearch);
+
+  expect([code, readLog().sort()], stderr).toEqual([0, ['a', 'b', 'teardown']]);
+}, 300_000);
+
+it('lets the wrapper run its teardown after Ctrl-C in a run without faults', async () => {
+  const { search, readLog } = createProject(
+    '(cd sub && node --test); code=$?; echo "exit $code" >>log; test $code = 130',
+  );
+
+  const { code } = await search(oneFault, interruptAt(/once without faults/));
+
+  expect([code, readLog().at(-1)]).toEqual([130, 'exit 130']);
 });
 
 it.each([

@@ -23,6 +23,7 @@ export const exitCodes = {
   E_UNSUPPORTED_SYSTEM: 5,
   E_INSTALLATION: 5,
   E_TIMEOUT: 6,
+  E_INCOMPLETE: 6,
   E_NO_QUORUM: 7,
   E_CLOUD_CONFIG: 8,
   E_CONFIG: 8,

@@ -2,7 +2,8 @@
 // code for the shim, or nothing if the shim must run the real program.
 'use strict';
 
-const { readFileSync } = require('fs');
+const { spawnSync } = require('child_process');
+const { fstatSync, readFileSync, readlinkSync } = require('fs');
 const { connect } = require('net');
 const path = require('path');
 
@@ -15,14 +16,54 @@ const env = {
   NODE_V8_COVERAGE: coverageDir || undefined,
 };
 
+// This process's own stdout carries the exit code.
+const [stdoutFd, stderrFd] = [3, 2];
+
+/** Corral reads the wrapper's output through sockets, so a pipe or a file is the wrapper's own redirection. */
+function describeOutput() {
+  const streams = [stdoutFd, stderrFd].map((fd) => ({ fd, stats: fstatSync(fd) }));
+  // `make --output-sync` collects the output in deleted files.
+  const files = streams.filter(({ stats }) => stats.isFile() && stats.nlink > 0);
+  return {
+    isCaptured: files.length > 0 || streams.some(({ stats }) => stats.isFIFO()),
+    isMerged: new Set(streams.map(({ stats }) => `${stats.dev} ${stats.ino}`)).size === 1,
+    files: files.flatMap(({ fd }) => findPath(fd)),
+  };
+}
+
+/** @param {number} fd */
+function findPath(fd) {
+  try {
+    return [readlinkSync(`/proc/self/fd/${fd}`)];
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * `cat` waits for a slow reader, and ends if the reader has gone.
+ * @param {string | undefined} file
+ * @param {number} fd
+ */
+function copyFile(file, fd) {
+  if (file !== undefined) spawnSync('cat', [file], { stdio: ['ignore', fd, 'ignore'] });
+}
+
 // A wrapper's time limit, as in `timeout 60 pytest`, is meant for one run and must not end the search.
 process.on('SIGTERM', () => undefined);
 
 let response = '';
 let isConnected = false;
 const socket = connect(port, '127.0.0.1', () => (isConnected = true));
-socket.write(`${JSON.stringify({ secret, words, cwd: process.cwd(), env })}\n`);
+const call = { secret, words, cwd: process.cwd(), env, output: describeOutput() };
+socket.write(`${JSON.stringify(call)}\n`);
 socket.on('data', (chunk) => (response += String(chunk)));
 socket.on('error', () => undefined);
-// If Corral has died, the wrapper must not continue as if the tests had passed.
-socket.on('close', () => process.stdout.write(isConnected && response === '' ? '1' : response));
+socket.on('close', () => {
+  if (!isConnected) return;
+  // If Corral has died, the wrapper must not continue as if the tests had passed.
+  const { code = '', stdoutFile, stderrFile } = JSON.parse(response || '{"code":1}');
+  copyFile(stdoutFile, stdoutFd);
+  copyFile(stderrFile, stderrFd);
+  process.stdout.write(String(code));
+});

@@ -22,16 +22,41 @@ const snapshotFlag = /^--(test-update-snapshots|snapshot-update)$/;
 /** These flags only update snapshots if they follow the name of jest or vitest. */
 const shortSnapshotFlag = /^(-u|--update|--update-?[sS]napshot)(=true|=all)?$/;
 
-/** Returns the paths of the reports and profiles that the command's flags name. */
+/** Matches the start of a pipeline whose output is a report. Other redirections may write source files. */
+const reportingCommand =
+  /^[^|>]*?(?<![^\s/])((go|cargo|mvn|npm|yarn|pnpm|\$ ?\S+) (run )?test|--test|tool cover|py\.?test|unittest|jest|vitest|mocha|ginkgo|gotestsum)( |$)/;
+
+/** Returns the paths of the reports and profiles that the command's flags name, or that get a runner's output. */
 export function findReportFiles(command: Command): readonly string[] {
   const words = listWords(command);
   const hasRunner = words.some(({ text }) => /(^|\/)(pytest|cargo)$/.test(text));
-  return words.flatMap(({ text, cwd }, i) => {
+  const named = words.flatMap(({ text, cwd }, i) => {
     if (!hasRunner && ambiguousFlag.test(text)) return [];
     const match = reportFlag.exec(text);
     const path = match?.[1] ?? words[i + 1]?.text ?? '';
-    return match === null || /^(-|$)/.test(path) ? [] : resolve(cwd, path);
+    return match === null || !isPath(path) ? [] : resolve(cwd, path);
   });
+  return [...named, ...findRedirections(words)];
+}
+
+export function removeReportFlags(words: readonly string[]): readonly string[] {
+  const isValue = (previous = ''): boolean => reportFlag.test(previous) && !previous.includes('=');
+  return words.filter((word, i) => !reportFlag.test(word) && !isValue(words[i - 1]));
+}
+
+/** A file that is appended to keeps its contents, so it is not returned. */
+function findRedirections(words: readonly Word[]): readonly string[] {
+  let pipeline = '';
+  return words.flatMap(({ text, cwd }, i) => {
+    pipeline = /^(;|&&|\|\|)$/.test(text) ? '' : `${pipeline}${text} `;
+    const path = words[i + 1]?.text ?? '';
+    const isReport = /^(>|tee)$/.test(text) && isPath(path) && reportingCommand.test(pipeline);
+    return isReport ? resolve(cwd, path) : [];
+  });
+}
+
+function isPath(text: string): boolean {
+  return /^[^-;&|>]/.test(text);
 }
 
 /** Returns the flag with which the command would overwrite its snapshots, if it has one. */
@@ -64,7 +89,8 @@ function expand(words: readonly string[], cwd: string, scriptStack: readonly str
 }
 
 /** Splits text roughly as a shell would. It accepts any text, and expands nothing. */
-function splitText(text: string): readonly string[] {
-  const words = text.match(/[;&|]+|(?:'[^']*'|"[^"]*"|[^\s;&|()<>])+/g) ?? [];
-  return words.map((word) => word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+export function splitText(text: string): readonly string[] {
+  const words =
+    text.replaceAll('\\\n', ' ').match(/[;&|]+|>+|\n|(?:'[^']*'|"[^"]*"|[^\s;&|()<>])+/g) ?? [];
+  return words.map((word) => (word === '\n' ? ';' : word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2')));
 }

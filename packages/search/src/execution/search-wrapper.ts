@@ -1,36 +1,23 @@
 // Searches a command that no runner recognizes, such as `make test`. Each test command that it starts is searched
 // as if the user had typed it. If it starts none, or if its other steps use the store, it counts as one test.
-import { basename, join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
-import type { RunOptions, RunResult } from '../runs/test-environment.js';
+import type { RunResult } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
-import type { ShimCall } from '../wrapper/shim-server.js';
-import { formatCall, teardownTimeoutMs, Wrapper } from '../wrapper/wrapper.js';
-import type { Steps } from '../wrapper/wrapper.js';
-import type { ConnectionMonitor } from './connection-monitor.js';
-import type { Deadline } from './deadline.js';
+import { formatCall, Wrapper } from '../wrapper/wrapper.js';
 import { detectRunner } from './detect-runner.js';
 import { wholeCommand } from './list-tests.js';
-import type { TestList } from './list-tests.js';
 import type { SearchOptions, Suite } from './options.js';
-import type { PoolResult } from './worker-pool.js';
+import { saveReports } from './output-guard.js';
+import { describeChangedOutputs, listChangedOutputs, tryStat } from './project-outputs.js';
+import { hasPassingRun, isSettled, runPass } from './wrapper-pass.js';
+import type { CommandSearch, Pass, PassDependencies } from './wrapper-pass.js';
+import { isBuildTool, usesStore } from './wrapper-steps.js';
 
-export type CommandSearch = PoolResult & Pick<TestList, 'runner'>;
-
-type Dependencies = {
-  readonly wrapper: Wrapper;
-  readonly monitor: ConnectionMonitor;
-  readonly deadline: Deadline;
-  /** Searches the tests of `suite`. `whole` is used if they cannot run individually. */
-  readonly search: (suite: Suite | undefined, whole: TestList) => Promise<CommandSearch>;
-};
+type Options = SearchOptions & { readonly suite: Suite };
+type Dependencies = PassDependencies & { readonly scratchDir: string };
 
 /** With one of these flags, a runner runs no tests, and the wrapper may need its output. */
 const queryFlag = /^(-h|--(help|version|collect-only|co|listTests|showConfig|clearCache))$/;
-const buildTool = /^(g?make|just|task|go-task)$/;
-/** After this time, a build tool's steps count against `--time` again, so that a hanging test ends. */
-const buildTimeMaxMs = 15 * 60_000;
-const pollIntervalMs = 100;
 const outputLinesMax = 10;
 const interruptedExitCode = 130;
 
@@ -43,7 +30,7 @@ export function createWrapper(
   if ((suite.runner ?? detectRunner(suite.command, suite)) !== undefined) return undefined;
   return new Wrapper({
     env: suite.env,
-    scratch: join(scratchDir, 'shims'),
+    scratch: scratchDir,
     isTestCommand: (call) =>
       !call.words.some((word) => queryFlag.test(word)) &&
       detectRunner(call.words, call) !== undefined,
@@ -52,139 +39,127 @@ export function createWrapper(
 
 /** Resolves after the wrapper has exited. Throws ClusterError E_USAGE if no test command has the `--test`. */
 export async function searchWrapper(
-  options: SearchOptions,
-  dependencies: Dependencies,
-): Promise<CommandSearch> {
-  let code = 1;
-  try {
-    const result = await searchCalls(options, dependencies);
-    if (result.problems.length === 0) code = 0;
-    return result;
-  } finally {
-    await dependencies.wrapper.close(options.signal.aborted ? interruptedExitCode : code);
-  }
-}
-
-async function searchCalls(
-  options: SearchOptions,
+  options: Options,
   dependencies: Dependencies,
 ): Promise<CommandSearch> {
   const { suite, signal, say: print, warn = print } = options;
-  const { wrapper, deadline, search } = dependencies;
-  const name = suite?.command[0] ?? '';
-  const results: CommandSearch[] = [];
-  const problems: Error[] = [];
-  let selectionError: ClusterError | undefined;
-  if (buildTool.test(basename(name)))
-    print(`running ${name} up to its tests (does not count against --time)\n`);
-  let steps = await advance(options, dependencies, { graceMs: 0, code: 0 });
-  let callCount = 0;
-  while (steps.call !== undefined && !usesStore(steps.run)) {
-    const { call } = steps;
-    callCount += 1;
-    if (deadline.hasPassed) {
-      problems.push(createUnsearchedError(`"${formatCall(call)}"`));
-      break;
-    }
-    print(`${name} runs: ${formatCall(call)}\n`);
-    let code = 0;
-    try {
-      const result = await search(
-        { ...call, command: call.words, test: suite?.test },
-        asOneTest(call),
-      );
-      results.push(result);
-      if (!result.state.log.some(({ run }) => run.code === 0)) code = 1;
-    } catch (error) {
-      // Another test command may have the selected test.
-      const isMissing = error instanceof ClusterError && error.code === 'E_USAGE';
-      if (!isMissing || suite?.test === undefined) throw error;
-      selectionError ??= error;
-    }
-    if (signal.aborted || results.some((result) => result.problems.length > 0)) break;
-    steps = await advance(options, dependencies, { graceMs: teardownTimeoutMs, code });
+  const startedAt = systemClock.wallTime();
+  // A shell empties the file of a redirection before it starts the shim, so the files must be saved now.
+  const restore = saveReports({ ...suite, words: suite.command }, dependencies.scratchDir);
+  let code = 1;
+  let pass: Pass | undefined;
+  try {
+    pass = await runPasses(options, dependencies);
+    const result = await conclude(pass, options, dependencies);
+    if (result.problems.length === 0) code = 0;
+    return result;
+  } finally {
+    await dependencies.wrapper.close(signal.aborted ? interruptedExitCode : code);
+    restore();
+    const paths = pass === undefined ? [] : listIncompleteFiles(pass, suite, startedAt);
+    const warning = describeChangedOutputs(paths, suite.cwd);
+    if (warning !== undefined) warn(warning);
   }
-  const needsWholeCommand = callCount === 0 || usesStore(steps.run);
-  if (results.length === 0 && suite?.test !== undefined && !deadline.hasPassed) {
-    if (selectionError !== undefined && !needsWholeCommand) throw selectionError;
-    const reason = explainWholeCommand(name, steps, callCount);
+}
+
+/** Most wrappers need no output of their tests, and a suite may be slow. So a second pass follows only on demand. */
+async function runPasses(options: Options, dependencies: Dependencies): Promise<Pass> {
+  const { suite, signal, say: print } = options;
+  const [name] = suite.command;
+  if (isBuildTool(options))
+    print(`running ${name} up to its tests (does not count against --time)\n`);
+  const first = await runPass(options, dependencies);
+  const { steps, failedCall, missedReport, results } = first;
+  const hasExited = steps.call === undefined && !steps.isTerminated && !usesStore(steps.run);
+  if (!hasExited || !mayLackOutput(first) || failedCall !== undefined || signal.aborted)
+    return first;
+  if (isSettled(results, options, dependencies)) return first;
+  const reason =
+    steps.run.code === 0
+      ? `a step of ${name} uses ${missedReport}, which a search does not write`
+      : `${name} exited with ${steps.run.code}, perhaps because a search writes no reports`;
+  print(`${reason}. Running ${name} again, with the output and reports of its tests\n`);
+  dependencies.wrapper.reset();
+  return runPass(options, dependencies, first);
+}
+
+function mayLackOutput({ steps, silentCalls, missedReport }: Pass): boolean {
+  return silentCalls.length > 0 && (steps.run.code !== 0 || missedReport !== undefined);
+}
+
+/** Searches the wrapper as a whole if that is necessary, and merges the results. */
+async function conclude(
+  pass: Pass,
+  { suite, signal, say: print }: Options,
+  { wrapper, deadline, search }: Dependencies,
+): Promise<CommandSearch> {
+  const { steps, calls, selectionError } = pass;
+  const [name = ''] = suite.command;
+  const results = [...pass.results];
+  const needsWholeCommand = calls.length === 0 || usesStore(steps.run);
+  if (results.length === 0 && suite.test !== undefined && !deadline.hasPassed) {
+    if (selectionError !== undefined && !needsWholeCommand)
+      throw findGap(pass, name, false) ?? selectionError;
+    const reason = explainWholeCommand(name, pass);
     throw new ClusterError(
       'E_USAGE',
       `cannot list the tests: ${reason}${formatFailure(steps.run)}`,
     );
   }
-  if (results.length === 0 || (needsWholeCommand && suite?.test === undefined)) {
+  let gap: Error | undefined;
+  if (results.length === 0 || (needsWholeCommand && suite.test === undefined)) {
     await wrapper.close(signal.aborted ? interruptedExitCode : Number(deadline.hasPassed));
-    const reason = explainWholeCommand(name, steps, callCount);
+    const reason = explainWholeCommand(name, pass);
     if (!deadline.hasPassed) print(`each run executes the whole command (see --list): ${reason}\n`);
-    else if (results.length > 0) problems.push(createUnsearchedError(`the rest of ${name}`));
-    results.push(await search(undefined, wholeCommand));
-  } else if (steps.run.code !== 0 && !signal.aborted) {
-    warn(
-      `${name} exited with ${steps.run.code} after the search, so any later test command was not searched. The step that failed may need a file or output of the tests, which a search does not produce${formatFailure(steps.run)}\n`,
-    );
+    const whole = await search(undefined, wholeCommand);
+    // The results of the earlier test commands must not outweigh the rest of the wrapper.
+    if (results.length > 0 && !hasPassingRun(whole)) {
+      gap = deadline.hasPassed
+        ? createTimeoutError(`the rest of ${name}`)
+        : createIncompleteError(`${name} fails as a whole`, whole.state.log.at(-1)?.run);
+    }
+    results.push(whole);
+  } else if (suite.test === undefined && results.every(({ problems }) => problems.length === 0)) {
+    gap = findGap(pass, name, deadline.hasPassed);
   }
-  return mergeResults(results, signal.aborted ? [] : problems);
+  return mergeResults(results, signal.aborted || gap === undefined ? [] : [gap]);
 }
 
-/**
- * Lets the wrapper run until its next test command. It is terminated if that takes until `graceMs` after the
- * deadline. The time counts against `--time` only if no test command follows, because the steps may then be the test.
- * A build tool's first steps are presumed to compile, until a request reaches the cluster.
- */
-async function advance(
-  { suite, signal }: SearchOptions,
-  { wrapper, monitor, deadline }: Dependencies,
-  { graceMs, code }: { readonly graceMs: number; readonly code: number },
-): Promise<Steps> {
-  const isBuild = buildTool.test(basename(suite?.command[0] ?? ''));
-  const startedAt = systemClock.now();
-  let refundedAt = startedAt;
-  const refund = (): void => {
-    const now = systemClock.now();
-    if (!deadline.hasPassed) deadline.refund(now - refundedAt);
-    refundedAt = now;
-  };
-  let overdueAt: number | undefined;
-  const timer = systemClock.every(pollIntervalMs, () => {
-    if (isBuild && !monitor.isConnected && systemClock.now() - startedAt < buildTimeMaxMs) refund();
-    if (deadline.hasPassed) overdueAt ??= systemClock.now() + graceMs;
-    if (signal.aborted || systemClock.now() >= (overdueAt ?? Infinity)) wrapper.terminate();
+/** Returns an error if the wrapper has, or may have, a test command that was not searched. */
+function findGap(pass: Pass, name: string, isTimeUp: boolean): ClusterError | undefined {
+  const { steps, failedCall } = pass;
+  if (steps.call !== undefined) return createTimeoutError(`"${formatCall(steps.call)}"`);
+  if (steps.isTerminated || (failedCall !== undefined && isTimeUp))
+    return createTimeoutError(`the rest of ${name}`);
+  if (failedCall === undefined && steps.run.code === 0) return undefined;
+  const cause =
+    failedCall === undefined
+      ? `${name} exited with ${steps.run.code}`
+      : `no test of "${formatCall(failedCall)}" passed without a fault`;
+  return createIncompleteError(cause, steps.run);
+}
+
+function createIncompleteError(cause: string, run: RunResult | undefined): ClusterError {
+  return new ClusterError('E_INCOMPLETE', `${cause}, so a later test command may not have run`, {
+    details: { log: run === undefined ? [] : getOutputLines(run).slice(-outputLinesMax) },
+    remedies: ['fix the step that failed, or pass each test command to corral try separately'],
   });
-  const execute = async (options: RunOptions): Promise<RunResult> => {
-    const run = await monitor.observe(options, { isBuild });
-    // The steps may have failed only because the default port was opened too late for them.
-    return { ...run, isToRepeat: monitor.hasDefaultPort && run.code !== 0 };
-  };
-  const steps = await wrapper.advance(execute, code).finally(() => timer.cancel());
-  if (steps.call !== undefined) refund();
-  return steps;
 }
 
-/**
- * Whether steps of a wrapper did more than check or empty the store. They may then prepare data or start a service
- * for the tests, or be tests themselves.
- */
-function usesStore({ hasOwnServer, store, seen: requests, usesDirect }: RunResult): boolean {
-  if (hasOwnServer === true || (store === undefined ? usesDirect === true : store.length > 0))
-    return true;
-  return requests.some(({ sort: type, text }) => type !== 'read' && !/^delete /i.test(text));
+/** Lists the files that the wrapper may have derived from an output that it did not get. */
+function listIncompleteFiles(pass: Pass, suite: Suite, sinceMs: number): readonly string[] {
+  const outputs = pass.silentCalls.map(({ output }) => output);
+  const emptied = outputs.flatMap(({ files }) => files).filter((path) => tryStat(path)?.size === 0);
+  const isPiped = outputs.some(({ isCaptured, files }) => isCaptured && files.length === 0);
+  return isPiped || mayLackOutput(pass)
+    ? [...emptied, ...listChangedOutputs(suite, sinceMs)]
+    : emptied;
 }
 
-function asOneTest(call: ShimCall): TestList {
-  const id = formatCall(call);
-  const start = () => ({
-    invocation: { words: call.words },
-    read: ({ code }: { readonly code: number }) =>
-      ({ status: code === 0 ? 'passed' : 'failed' }) as const,
-  });
-  return { runner: undefined, tests: [{ id, group: id, start }] };
-}
-
-function explainWholeCommand(name: string, { run, call }: Steps, callCount: number): string {
+function explainWholeCommand(name: string, { steps: { run, call }, calls }: Pass): string {
   if (call !== undefined)
     return `${name} uses the store before it runs "${formatCall(call)}", but each test would start with an empty store`;
-  if (callCount > 0) return `${name} also uses the store after its last supported test runner`;
+  if (calls.length > 0) return `${name} also uses the store after its last supported test runner`;
   return run.code === 0
     ? `${name} is not a supported test runner, and did not start one from PATH`
     : `${name} exited with ${run.code} before it started a supported test runner from PATH`;
@@ -195,7 +170,7 @@ function formatFailure(run: RunResult): string {
   return lines.length === 0 ? '' : `:${lines.map((line) => `\n  ${line}`).join('')}`;
 }
 
-function createUnsearchedError(subject: string): ClusterError {
+function createTimeoutError(subject: string): ClusterError {
   return new ClusterError('E_TIMEOUT', `--time ran out before ${subject} was searched`, {
     remedies: ['use a longer --time, or pass each test command to corral try separately'],
   });

@@ -43,9 +43,14 @@ export type RunOptions = {
   readonly isSetupStep?: boolean;
   /**
    * Changes to the user's environment, such as those of a Makefile's recipe. Unlike `invocation.env`, they do not
-   * override the variables that Corral sets.
+   * override the variables that lead to the cluster, or that protect the user's files.
    */
   readonly userVariables?: RunnerContext['env'] | undefined;
+  /**
+   * Keeps the coverage data of a run without faults in this directory, for a wrapper's later steps. Such a run also
+   * follows the output variables in `userVariables`. By default, coverage data is discarded.
+   */
+  readonly outputDir?: string | undefined;
   /** Called instead of starting the command. The run ends when it resolves, even if a process lives on. */
   readonly intercept?: ((launch: Launch) => Promise<CommandResult>) | undefined;
   /** Whether a test that starts a server must get a new one, instead of one from an earlier run. */

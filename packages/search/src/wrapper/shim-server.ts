@@ -7,18 +7,36 @@ import { createInterface } from 'node:readline';
 import type { RunnerContext } from '../runners/runner.js';
 import { writeShims } from './shims.js';
 
-export type ShimCall = Pick<RunnerContext, 'cwd' | 'env'> & { readonly words: readonly string[] };
+export type ShimCall = Pick<RunnerContext, 'cwd' | 'env'> & {
+  readonly words: readonly string[];
+  /** Where the wrapper sends the command's stdout and stderr. */
+  readonly output: {
+    /** Whether one of them goes to a file or a pipe. */
+    readonly isCaptured: boolean;
+    /** Whether both go to the same place. */
+    readonly isMerged: boolean;
+    /** The paths of the files. They are only known on Linux. */
+    readonly files: readonly string[];
+  };
+};
+
+/** The shim prints the contents of the files, and exits with the code. */
+export type ShimResponse = {
+  readonly code: number;
+  readonly stdoutFile?: string;
+  readonly stderrFile?: string;
+};
 
 export type WaitingShim = {
   readonly call: ShimCall;
   /** False once the shim has been released or killed. */
   isWaiting(): boolean;
-  /** Makes the shim exit with this code. */
-  release(code: number): void;
+  /** Has no effect on a shim that no longer waits. */
+  release(response: ShimResponse): void;
 };
 
 /** The response that makes a shim run the real program. */
-const passThrough = '\n';
+const passThrough = '{}';
 
 export class ShimServer {
   readonly #isTestCommand: (call: ShimCall) => boolean;
@@ -26,6 +44,7 @@ export class ShimServer {
   readonly #server = createServer((socket) => void this.#serve(socket));
   readonly #sockets = new Set<Socket>();
   readonly #queue: WaitingShim[] = [];
+  readonly #shims: WaitingShim[] = [];
   readonly #events = new EventEmitter();
   #finalCode: number | undefined;
 
@@ -49,10 +68,11 @@ export class ShimServer {
     }
   }
 
-  /** Makes all queued and future test commands exit with this code. */
+  /** Makes all waiting and future test commands exit with this code. */
   releaseAll(code: number): void {
     this.#finalCode = code;
-    for (const shim of this.#queue.splice(0)) shim.release(code);
+    this.#queue.length = 0;
+    for (const shim of this.#shims.splice(0)) shim.release({ code });
   }
 
   close(): void {
@@ -70,9 +90,16 @@ export class ShimServer {
       const { secret, ...call } = JSON.parse(line) as ShimCall & { readonly secret: string };
       if (secret !== this.#secret) throw new Error('the request is not from a shim');
       if (!this.#isTestCommand(call)) return void socket.end(passThrough);
-      const release = (code: number): void => void socket.end(String(code));
-      if (this.#finalCode !== undefined) return void socket.end(String(this.#finalCode));
-      this.#queue.push({ call, isWaiting: () => socket.writable, release });
+      const release = (response: ShimResponse): void => {
+        if (socket.writable) socket.end(JSON.stringify(response));
+      };
+      if (this.#finalCode !== undefined) {
+        release({ code: this.#finalCode });
+        return;
+      }
+      const shim = { call, isWaiting: () => socket.writable, release };
+      this.#shims.push(shim);
+      this.#queue.push(shim);
       this.#events.emit('call');
     } catch {
       socket.destroy();

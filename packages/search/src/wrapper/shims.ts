@@ -37,7 +37,7 @@ export function writeShims(dir: string, { env, port, secret }: ShimOptions): str
 
 /**
  * The shim first removes its directory from PATH. Otherwise a version manager such as pyenv, which also looks for
- * the next program on PATH, would call the shim again.
+ * the next program on PATH, would call the shim again. The client gets the shim's stdout as descriptor 3.
  */
 function renderShim(name: string, argsPattern: string, binDir: string, client: string): string {
   const entry = shellQuote(`:${binDir}:`);
@@ -52,7 +52,7 @@ PATH=\${PATH#:}
 PATH=\${PATH%:}
 case " $* " in ${argsPattern})
   trap '' TERM
-  corral_code=$(set -- "$NODE_OPTIONS" "$NODE_V8_COVERAGE" ${name} "$@"; unset NODE_OPTIONS NODE_V8_COVERAGE; exec ${node} "$@") || exit
+  { corral_code=$(set -- "$NODE_OPTIONS" "$NODE_V8_COVERAGE" ${name} "$@"; unset NODE_OPTIONS NODE_V8_COVERAGE; exec ${node} "$@"); } 3>&1 || exit
   [ -z "$corral_code" ] || exit "$corral_code"
   trap - TERM
 esac

@@ -1,5 +1,7 @@
-// Runs a wrapper: a command such as `make test` that starts the real test commands. The wrapper runs once, with
+// Runs a wrapper: a command such as `make test` that starts the real test commands. The wrapper runs with
 // shims on PATH. It waits in a shim while that test command is searched, and then continues with its next steps.
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import { ClusterError, shellQuote, systemClock } from '@corral/kit';
 import type { RunnerContext } from '../runners/runner.js';
 import type {
@@ -10,7 +12,7 @@ import type {
   TestEnvironment,
 } from '../runs/test-environment.js';
 import { ShimServer } from './shim-server.js';
-import type { ShimCall, WaitingShim } from './shim-server.js';
+import type { ShimCall, ShimResponse, WaitingShim } from './shim-server.js';
 import { diffVariables } from './variables.js';
 import type { WrapperVariables } from './variables.js';
 
@@ -23,6 +25,24 @@ export type Steps = {
   readonly run: RunResult;
   /** The test command that now waits. Undefined if the wrapper has exited. */
   readonly call: ShimCall | undefined;
+  /** Whether Corral has ended the wrapper. Its exit code may still be 0. */
+  readonly isTerminated: boolean;
+};
+
+type Execute = (options: RunOptions) => Promise<RunResult>;
+
+/** One start of the wrapper. */
+type Session = {
+  readonly dir: string;
+  readonly server: ShimServer;
+  readonly termination: AbortController;
+  process?: { readonly env: Launch['env']; readonly exit: Promise<CommandResult> };
+};
+
+type WaitingCommand = {
+  readonly shim: WaitingShim;
+  readonly variables: WrapperVariables;
+  output?: Omit<ShimResponse, 'code'>;
 };
 
 /** How long a wrapper may take for its remaining steps, once the search is over. */
@@ -32,56 +52,72 @@ export class Wrapper {
   /** The test commands that the wrapper has started so far. */
   readonly calls: ShimCall[] = [];
   readonly #options: WrapperOptions;
-  readonly #server: ShimServer;
-  readonly #termination = new AbortController();
-  #process: { readonly env: Launch['env']; readonly exit: Promise<CommandResult> } | undefined;
-  #current: { readonly shim: WaitingShim; readonly variables: WrapperVariables } | undefined;
+  #session: Session;
+  #current: WaitingCommand | undefined;
   /** A run of the wrapper in which no shim waited. It serves as the first baseline run of the whole command. */
   #completeRun: RunResult | undefined;
 
   constructor(options: WrapperOptions) {
     this.#options = options;
-    this.#server = new ShimServer((call) => {
-      const isTestCommand = options.isTestCommand(call);
-      if (isTestCommand) this.calls.push(call);
-      return isTestCommand;
-    });
+    this.#session = this.#createSession();
   }
 
   /**
    * Starts the wrapper, or lets it continue as if the waiting test command had exited with `code`. Its steps form one run in a
    * test environment, so that their requests are served and recorded.
    */
-  async advance(
-    execute: (options: RunOptions) => Promise<RunResult>,
-    code: number,
-  ): Promise<Steps> {
-    const previous = this.#current?.shim;
+  async advance(execute: Execute, code: number): Promise<Steps> {
+    const [session, previous] = [this.#session, this.#current];
+    const { dir, server, termination } = session;
     this.#current = undefined;
     const next: { shim?: WaitingShim } = {};
     const intercept = async (launch: Launch): Promise<CommandResult> => {
       const [from, startedAt] = [systemClock.wallTime(), systemClock.now()];
-      if (this.#process === undefined) {
-        const PATH = await this.#server.start(this.#options.scratch, this.#options.env);
+      if (session.process === undefined) {
+        const PATH = await server.start(dir, this.#options.env);
         const exit = launch.start({ ...launch.invocation, prepend: { PATH } });
-        this.#process = { env: launch.env, exit };
+        session.process = { env: launch.env, exit };
       }
-      previous?.release(code);
-      const event = await Promise.race([this.#server.next(), this.#process.exit]);
+      previous?.shim.release({ ...previous.output, code });
+      const event = await Promise.race([server.next(), session.process.exit]);
       if (!('call' in event)) return event;
       next.shim = event;
       return { from, code: 0, isHung: false, lengthMs: systemClock.now() - startedAt, output: [] };
     };
-    const run = await execute({ intercept, limitMs: Infinity, signal: this.#termination.signal });
+    const { signal } = termination;
+    const run = await execute({ intercept, outputDir: this.#outputDir, limitMs: Infinity, signal });
     const { shim } = next;
+    const isTerminated = signal.aborted;
     if (shim === undefined) {
-      if (previous === undefined && run.isToRepeat !== true) this.#completeRun = run;
-      return { run, call: undefined };
+      if (this.calls.length === 0 && run.isToRepeat !== true) this.#completeRun = run;
+      return { run, call: undefined, isTerminated };
     }
     const { env } = this.#options;
-    const variables = diffVariables(env, this.#process?.env ?? env, shim.call.env);
+    const variables = diffVariables(env, session.process?.env ?? env, shim.call.env);
     this.#current = { shim, variables };
-    return { run, call: { ...shim.call, env: { ...env, ...variables.fixed } } };
+    return { run, call: { ...shim.call, env: { ...env, ...variables.fixed } }, isTerminated };
+  }
+
+  /**
+   * Runs the waiting test command with its own arguments. Its shim prints the output when the wrapper continues.
+   * `execute` must use an environment from `adapt`.
+   */
+  async runUnchanged(execute: Execute): Promise<void> {
+    const current = this.#current;
+    if (current === undefined) return;
+    const { words, output } = current.shim.call;
+    const dir = mkdtempSync(join(this.#session.dir, 'run-'));
+    const [stdoutFile, stderrFile] = [join(dir, 'stdout'), join(dir, 'stderr')];
+    const script = `exec "$@" 2>${output.isMerged ? '&1' : shellQuote(stderrFile)}`;
+    const invocation = { words: ['sh', '-c', script, 'sh', ...words], stdoutFile };
+    await execute({ invocation, outputDir: this.#outputDir });
+    current.output = output.isMerged ? { stdoutFile } : { stdoutFile, stderrFile };
+  }
+
+  /** Makes the next `advance` start the wrapper again. It must have exited. */
+  reset(): void {
+    this.#session.server.close();
+    this.#session = this.#createSession();
   }
 
   /**
@@ -97,19 +133,35 @@ export class Wrapper {
   }
 
   terminate(): void {
-    this.#termination.abort();
+    this.#session.termination.abort();
   }
 
   /** Makes all remaining test commands exit with this code, and waits for the wrapper's teardown. */
   async close(code: number): Promise<void> {
-    this.#server.releaseAll(code);
-    this.#current?.shim.release(code);
+    const { server, process: child } = this.#session;
+    server.releaseAll(code);
     this.#current = undefined;
     const timer = systemClock.setTimer(teardownTimeoutMs, () => this.terminate());
     // `advance` has already reported a wrapper that could not start.
-    await this.#process?.exit.catch(() => undefined);
+    await child?.exit.catch(() => undefined);
     timer.cancel();
-    this.#server.close();
+    server.close();
+  }
+
+  get #outputDir(): string {
+    return join(this.#session.dir, 'outputs');
+  }
+
+  #createSession(): Session {
+    const { scratch, isTestCommand } = this.#options;
+    const dir = mkdtempSync(join(scratch, 'wrapper-'));
+    mkdirSync(join(dir, 'outputs'));
+    const server = new ShimServer((call) => {
+      if (!isTestCommand(call)) return false;
+      this.calls.push(call);
+      return true;
+    });
+    return { dir, server, termination: new AbortController() };
   }
 
   async #run(environment: TestEnvironment, options: RunOptions): Promise<RunResult> {

@@ -27,6 +27,38 @@ it.each([
   expect(existsSync(join(cwd, 'new'))).toBe(false);
 });
 
+const projectFiles = {
+  Makefile: [
+    'OUT ?= $(CURDIR)/out',
+    'test:',
+    '\t@bin/ginkgo \\',
+    '\t  --junit-report=$(OUT)/junit.xml 2>&1 | tee test.log',
+    '\tcd sub && $(GO) test ./... >unit.txt',
+    '\tpip freeze | grep pytest >requirements.txt',
+    '\t./hack/e2e',
+    '\t# go test -coverprofile unused.out',
+  ].join('\n'),
+  'hack/e2e': '#!/usr/bin/env bash\n./hack/e2e\nnode_modules/.bin/jest -u >>history.log\n',
+};
+
+it.each([
+  ['out/junit.xml', 'old'],
+  ['test.log', 'old'],
+  ['sub/unit.txt', 'old'],
+  ['src/__snapshots__/a.js.snap', 'old'],
+  ['requirements.txt', 'changed'],
+  ['history.log', 'changed'],
+  ['unused.out', 'changed'],
+])('after a run of make, %s has its %s contents', (name, expected) => {
+  const { cwd, scratch } = createRunnerContext({ ...projectFiles, [name]: 'old' });
+  const restore = guardOutputs([{ words: ['make', 'test'], cwd, env: {} }], scratch);
+  writeFileSync(join(cwd, name), 'changed');
+
+  restore();
+
+  expect(readFileSync(join(cwd, name), 'utf8')).toBe(expected);
+});
+
 it.each([
   [['pytest', '--html', 'old report'], 'old'],
   [['cargo', 'test', '--', '--logfile=old report'], 'old'],

@@ -261,6 +261,15 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
       'corral status  # show lagging members and active faults',
     ],
   },
+  E_INCOMPLETE: {
+    exitCode: 6,
+    meaning: 'corral try may not have searched all test commands of a wrapper such as make.',
+    causes: [
+      'A step of the wrapper failed after a test command. The log lines below the message are its last output.',
+      'No test of one test command passed without a fault, so the wrapper may have skipped the others.',
+    ],
+    remedies: ['fix the step that failed', 'pass each test command to corral try separately'],
+  },
   E_NO_QUORUM: {
     exitCode: 7,
     meaning:

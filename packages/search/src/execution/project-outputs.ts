@@ -1,0 +1,69 @@
+// Finds the reports and snapshots in the user's project by their file names. This serves outputs that no command names.
+import { fstatSync, readdirSync, statSync } from 'node:fs';
+import type { Dirent, Stats } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import type { RunnerContext } from '../runners/runner.js';
+
+type Project = Pick<RunnerContext, 'cwd' | 'env'>;
+
+const snapshotName = /\.(snap|snapshot|ambr)$/;
+const reportName = /\.(xml|out|json|html|txt|log|tap|trx|info|lcov|cov|prof|coverprofile|golden)$/;
+const skippedDirectory = /^(\..*|node_modules|vendor|venv|__pycache__|corral-work\..*)$/;
+/** Keeps the walk below a second, even in a home directory. */
+const entriesMax = 50_000;
+const listedFilesMax = 5;
+
+export function listSnapshotFiles(project: Project): readonly string[] {
+  return listFiles(project).filter((path) => snapshotName.test(path));
+}
+
+/** Lists the reports and snapshots that were modified after the wall-clock time `sinceMs`. */
+export function listChangedOutputs(project: Project, sinceMs: number): readonly string[] {
+  // The user may have redirected Corral's own output into the project.
+  const ownOutputs = [1, 2].map((fd) => fstatSync(fd));
+  return listFiles(project).filter((path) => {
+    const stats = reportName.test(path) || snapshotName.test(path) ? tryStat(path) : undefined;
+    if (stats === undefined || stats.mtimeMs <= sinceMs) return false;
+    return !ownOutputs.some(({ dev, ino }) => dev === stats.dev && ino === stats.ino);
+  });
+}
+
+export function tryStat(path: string): Stats | undefined {
+  try {
+    return statSync(path, { throwIfNoEntry: false });
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the warning about files that were not restored, or undefined if there are none. */
+export function describeChangedOutputs(paths: readonly string[], cwd: string): string | undefined {
+  const names = [...new Set(paths)].map((path) => relative(cwd, path)).sort();
+  if (names.length === 0) return undefined;
+  const rest = names.length > listedFilesMax ? ` and ${names.length - listedFilesMax} more` : '';
+  return `the search may have left wrong results in files that Corral cannot restore: ${names.slice(0, listedFilesMax).join(', ')}${rest}. If your tests write them, run the tests again before you use them\n`;
+}
+
+/** Walks breadth first, so that the limit only cuts off the deepest files. */
+function listFiles({ cwd, env }: Project): readonly string[] {
+  const ownDirs = [env['CORRAL_HOME'], env['TMPDIR']].map((dir = '.') => resolve(cwd, dir));
+  const [dirs, files] = [[cwd], [] as string[]];
+  for (const dir of dirs) {
+    if (dirs.length + files.length > entriesMax) break;
+    for (const entry of readEntries(dir)) {
+      const path = join(dir, entry.name);
+      if (entry.isFile()) files.push(path);
+      else if (entry.isDirectory() && !skippedDirectory.test(entry.name) && !ownDirs.includes(path))
+        dirs.push(path);
+    }
+  }
+  return files;
+}
+
+function readEntries(dir: string): readonly Dirent[] {
+  try {
+    return readdirSync(dir, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}

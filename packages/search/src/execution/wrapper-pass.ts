@@ -1,0 +1,161 @@
+// Runs a wrapper from its start to its end, and searches each test command that it starts. In the first pass, a test
+// command writes no reports. If the wrapper's steps turn out to need them, a second pass provides them.
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { ClusterError, systemClock } from '@corral/kit';
+import { getVerdict } from '../findings/verdict.js';
+import type { ShimCall } from '../wrapper/shim-server.js';
+import { formatCall, teardownTimeoutMs } from '../wrapper/wrapper.js';
+import type { Steps } from '../wrapper/wrapper.js';
+import { findReportFiles, findSnapshotFlag, removeReportFlags } from './command-outputs.js';
+import type { TestList } from './list-tests.js';
+import type { SearchOptions, Suite } from './options.js';
+import { summarizeSearch } from './results.js';
+import type { PoolResult } from './worker-pool.js';
+import { advance, runWithoutFaults, usesStore } from './wrapper-steps.js';
+import type { StepDependencies } from './wrapper-steps.js';
+
+export type CommandSearch = PoolResult & Pick<TestList, 'runner'>;
+
+export type PassDependencies = StepDependencies & {
+  /** Searches the tests of `suite`. `whole` is used if they cannot run individually. */
+  readonly search: (suite: Suite | undefined, whole: TestList) => Promise<CommandSearch>;
+};
+
+export type Pass = {
+  /** The wrapper's last steps. They have a `call` if the pass has stopped at that test command. */
+  readonly steps: Steps;
+  /** The duration of all steps, without the test commands. */
+  readonly stepsMs: number;
+  /** The test commands that have been searched. A second pass includes those of the first, as it does in `results`. */
+  readonly calls: readonly ShimCall[];
+  readonly results: readonly CommandSearch[];
+  /** The error of the first test command that does not have the `--test`. */
+  readonly selectionError: ClusterError | undefined;
+  /** The first test command that exited with 1, because none of its tests had passed. */
+  readonly failedCall: ShimCall | undefined;
+  /** The test commands that exited without having printed or written anything. */
+  readonly silentCalls: readonly ShimCall[];
+  /** A report that a later step has mentioned, although it was not written. */
+  readonly missedReport: string | undefined;
+};
+
+type MissingReport = { readonly name: string; readonly since: number };
+
+/** If `first` is given, each test command also runs without faults, and only the new ones are searched. */
+export async function runPass(
+  options: SearchOptions,
+  dependencies: PassDependencies,
+  first?: Pass,
+): Promise<Pass> {
+  const { suite, signal } = options;
+  const { deadline } = dependencies;
+  const [calls, results] = [[...(first?.calls ?? [])], [...(first?.results ?? [])]];
+  const alreadySearched = calls.map(identifyCall);
+  const silentCalls: ShimCall[] = [];
+  const missingReports: MissingReport[] = [];
+  let selectionError = first?.selectionError;
+  let failedCall: ShimCall | undefined;
+  const graceMs = teardownTimeoutMs + (first?.stepsMs ?? 0);
+  let steps = await advance(options, dependencies, { graceMs: first ? graceMs : 0, code: 0 });
+  let stepsMs = 0;
+  while (steps.call !== undefined && !steps.isTerminated && !usesStore(steps.run)) {
+    const { call, run } = steps;
+    stepsMs += run.lengthMs;
+    const index = alreadySearched.indexOf(identifyCall(call));
+    if (index === -1 && deadline.hasPassed) break;
+    let result: CommandSearch | undefined;
+    if (index === -1) {
+      calls.push(call);
+      const outcome = await searchCall(call, options, dependencies);
+      if (outcome instanceof ClusterError) selectionError ??= outcome;
+      else results.push((result = outcome));
+    } else alreadySearched.splice(index, 1);
+    if (signal.aborted || results.some(({ problems }) => problems.length > 0)) break;
+    const hasFailed = result !== undefined && !hasPassingRun(result);
+    if (hasFailed) failedCall ??= call;
+    const wantsOutput =
+      first === undefined
+        ? call.output.isCaptured && suite?.test === undefined && isCheap(call, result, dependencies)
+        : !isSettled(results, options, dependencies);
+    if (wantsOutput && !hasFailed) await runWithoutFaults(call, options, dependencies);
+    else {
+      silentCalls.push(call);
+      missingReports.push(...listMissingReports(call));
+    }
+    if (options.signal.aborted) break;
+    steps = await advance(options, dependencies, { graceMs, code: Number(hasFailed) });
+  }
+  const missedReport = missingReports.find(({ name, since }) =>
+    steps.run.output.some(({ at, text }) => at >= since && text.includes(name)),
+  )?.name;
+  return { steps, stepsMs, calls, results, selectionError, failedCall, silentCalls, missedReport };
+}
+
+export function hasPassingRun({ state }: CommandSearch): boolean {
+  return state.log.some(({ run }) => run.code === 0);
+}
+
+/** Whether the wrapper's remaining test commands cannot change the exit code of the search. */
+export function isSettled(
+  results: readonly CommandSearch[],
+  { suite }: SearchOptions,
+  { deadline }: StepDependencies,
+): boolean {
+  if (suite?.test !== undefined) return results.length > 0;
+  const circumstances = { runner: undefined, isShard: false, isInterrupted: false, spentMs: 0 };
+  const hasFinding = (result: CommandSearch): boolean =>
+    getVerdict(summarizeSearch(result, circumstances)) === 'broken';
+  return deadline.hasPassed && results.some(hasFinding);
+}
+
+/** Returns the error if the command does not have the `--test`, because another test command may have it. */
+async function searchCall(
+  call: ShimCall,
+  { suite, say: print }: SearchOptions,
+  { search }: PassDependencies,
+): Promise<CommandSearch | ClusterError> {
+  const { words: command, cwd, env } = call;
+  print(`${suite?.command[0]} runs: ${formatCall(call)}\n`);
+  try {
+    return await search({ command, cwd, env, test: suite?.test }, asOneTest(call));
+  } catch (error) {
+    const isMissing = error instanceof ClusterError && error.code === 'E_USAGE';
+    if (!isMissing || suite?.test === undefined) throw error;
+    return error;
+  }
+}
+
+/**
+ * Whether a run without faults is worth it before any step has failed. A search that has finished in time has run
+ * every test repeatedly, so one more run adds little.
+ */
+function isCheap(
+  call: ShimCall,
+  result: CommandSearch | undefined,
+  { deadline }: StepDependencies,
+): boolean {
+  const hasHung = result?.state.log.some(({ run }) => run.isHung && run.failure === undefined);
+  return !deadline.hasPassed && hasHung === false && findSnapshotFlag(call) === undefined;
+}
+
+/** Leaves out what differs between two passes: the paths of reports, and the names from `mktemp`. */
+function identifyCall(call: ShimCall): string {
+  const words = removeReportFlags(call.words);
+  return JSON.stringify([call.cwd, ...words]).replace(/\btmp\.\w{10}\b/g, '');
+}
+
+function listMissingReports(call: ShimCall): readonly MissingReport[] {
+  const paths = findReportFiles(call).filter((path) => !existsSync(path));
+  return paths.map((path) => ({ name: basename(path), since: systemClock.wallTime() }));
+}
+
+function asOneTest(call: ShimCall): TestList {
+  const id = formatCall(call);
+  const start = () => ({
+    invocation: { words: call.words },
+    read: ({ code }: { readonly code: number }) =>
+      ({ status: code === 0 ? 'passed' : 'failed' }) as const,
+  });
+  return { runner: undefined, tests: [{ id, group: id, start }] };
+}

@@ -1,0 +1,87 @@
+// Runs the parts of a wrapper that get no faults, each within its time limit: the steps between its test commands,
+// and a test command whose output those steps need.
+import { basename } from 'node:path';
+import { systemClock } from '@corral/kit';
+import type { RunOptions, RunResult } from '../runs/test-environment.js';
+import type { ShimCall } from '../wrapper/shim-server.js';
+import { formatCall } from '../wrapper/wrapper.js';
+import type { Steps, Wrapper } from '../wrapper/wrapper.js';
+import { findSnapshotFlag } from './command-outputs.js';
+import type { ConnectionMonitor } from './connection-monitor.js';
+import type { Deadline } from './deadline.js';
+import type { SearchOptions } from './options.js';
+
+export type StepDependencies = {
+  readonly wrapper: Wrapper;
+  readonly monitor: ConnectionMonitor;
+  readonly deadline: Deadline;
+};
+
+/** The limit for work that does not count against `--time`, so that a hanging test ends. */
+const uncountedTimeMaxMs = 15 * 60_000;
+const pollIntervalMs = 100;
+
+export function isBuildTool({ suite }: SearchOptions): boolean {
+  return /^(g?make|just|task|go-task)$/.test(basename(suite?.command[0] ?? ''));
+}
+
+/**
+ * Lets the wrapper run until its next test command. It is terminated if that takes until `graceMs` after the
+ * deadline. The time counts against `--time` only if no test command follows, because the steps may then be the test.
+ * A build tool's first steps are presumed to compile, until a request reaches the cluster.
+ */
+export async function advance(
+  options: SearchOptions,
+  { wrapper, monitor, deadline }: StepDependencies,
+  { graceMs, code }: { readonly graceMs: number; readonly code: number },
+): Promise<Steps> {
+  const isBuild = isBuildTool(options);
+  const startedAt = systemClock.now();
+  let refundedAt = startedAt;
+  const refund = (): void => {
+    const now = systemClock.now();
+    if (!deadline.hasPassed) deadline.refund(now - refundedAt);
+    refundedAt = now;
+  };
+  let overdueAt: number | undefined;
+  const timer = systemClock.every(pollIntervalMs, () => {
+    const now = systemClock.now();
+    if (isBuild && !monitor.isConnected && now - startedAt < uncountedTimeMaxMs) refund();
+    if (deadline.hasPassed) overdueAt ??= now + graceMs;
+    if (options.signal.aborted || now >= (overdueAt ?? Infinity)) wrapper.terminate();
+  });
+  const execute = async (runOptions: RunOptions): Promise<RunResult> => {
+    const run = await monitor.observe(runOptions, { isBuild });
+    // The steps may have failed only because the default port was opened too late for them.
+    return { ...run, isToRepeat: monitor.hasDefaultPort && run.code !== 0 };
+  };
+  const steps = await wrapper.advance(execute, code).finally(() => timer.cancel());
+  if (steps.call !== undefined) refund();
+  return steps;
+}
+
+/** Runs the waiting test command as the wrapper wrote it, so that the next steps get its output and its reports. */
+export async function runWithoutFaults(
+  call: ShimCall,
+  { signal, say: print, warn = print }: SearchOptions,
+  { wrapper, monitor, deadline }: StepDependencies,
+): Promise<void> {
+  print(`running once without faults (does not count against --time): ${formatCall(call)}\n`);
+  const flag = findSnapshotFlag(call);
+  if (flag !== undefined) warn(`with ${flag}, the run without faults updates your snapshots\n`);
+  await deadline.suspendDuring(() =>
+    wrapper.runUnchanged((options) =>
+      monitor.observe({ ...options, limitMs: uncountedTimeMaxMs, signal }),
+    ),
+  );
+}
+
+/**
+ * Whether steps of a wrapper did more than check or empty the store. They may then prepare data or start a service
+ * for the tests, or be tests themselves.
+ */
+export function usesStore({ hasOwnServer, store, seen: requests, usesDirect }: RunResult): boolean {
+  if (hasOwnServer === true || (store === undefined ? usesDirect === true : store.length > 0))
+    return true;
+  return requests.some(({ sort: type, text }) => type !== 'read' && !/^delete /i.test(text));
+}
