@@ -102,6 +102,9 @@ function missingHeaderFinding(text: string): Finding {
 /** Returns a hint if the text looks like an intended cloud-config with a missing or malformed header. */
 function headerHint(text: string): string | undefined {
   const lines = splitLinesCached(text);
+  const format = findCloudInitFormat(lines);
+  if (format !== undefined)
+    return `CoreOS does not support ${format}, which is a format of cloud-init: use a single #cloud-config document`;
   const line = lines.findIndex((sourceLine) => /^\W*cloud-config\b/i.test(sourceLine)) + 1;
   if (line > 1) return `the header is on line ${line}: move it to the first line`;
   if (line === 1) {
@@ -111,6 +114,19 @@ function headerHint(text: string): string | undefined {
   }
   const isConfig = /^(coreos|hostname|users|write[_-]files|ssh[_-]authorized[_-]keys):/m.test(text);
   return isConfig ? 'add #cloud-config as the first line' : undefined;
+}
+
+/** Names the format of user-data that is meant for cloud-init, which other distributions use. */
+function findCloudInitFormat(lines: readonly string[]): string | undefined {
+  const directivePattern =
+    /^#(?:include(?:-once)?|cloud-boothook|cloud-config-(?:archive|jsonp)|part-handler)\b/;
+  const directive = directivePattern.exec(lines[0] ?? '')?.[0];
+  if (directive !== undefined) return directive;
+  // MIME headers end at the first empty line.
+  const headers = lines.slice(0, Math.max(0, lines.indexOf(''))).join('\n');
+  const mediaType = /^content-type:\s*(\w+)\//im.exec(headers)?.[1];
+  if (mediaType === undefined) return undefined;
+  return mediaType.toLowerCase() === 'multipart' ? 'multipart MIME user-data' : 'MIME user-data';
 }
 
 function errorFinding(rule: RuleId, message: string, position: Position): Finding {

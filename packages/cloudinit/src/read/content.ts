@@ -1,5 +1,5 @@
 // Decodes the content encodings of write_files: base64, gzip, or both.
-import { gunzipSync, constants } from 'node:zlib';
+import { gunzipSync } from 'node:zlib';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { formatMebibytes, limits } from './limits.js';
 
@@ -57,7 +57,10 @@ function decodeBase64(text: string): ContentResult {
   return { ok: true, bytes: Buffer.from(base64, 'base64') };
 }
 
-/** Decompresses gzip data. If the data is truncated after the header, returns as much as could be decompressed. */
+/**
+ * Decompresses gzip data. Truncated data is an error, whereas the original coreos-cloudinit uses the
+ * part that it could decompress.
+ */
 export function gunzip(
   bytes: Buffer,
   { bytesMax, tooLargeMessage }: { readonly bytesMax: number; readonly tooLargeMessage: string },
@@ -67,12 +70,13 @@ export function gunzip(
     return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(headerProblem)}` };
   }
   try {
-    const options = { finishFlush: constants.Z_SYNC_FLUSH, maxOutputLength: Math.max(1, bytesMax) };
-    return { ok: true, bytes: gunzipSync(bytes, options) };
+    return { ok: true, bytes: gunzipSync(bytes, { maxOutputLength: Math.max(1, bytesMax) }) };
   } catch (error) {
     if (systemErrorCode(error) === 'ERR_BUFFER_TOO_LARGE')
       return { ok: false, reason: tooLargeMessage };
-    return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(errorMessage(error))}` };
+    const problem =
+      systemErrorCode(error) === 'Z_BUF_ERROR' ? 'unexpected EOF' : errorMessage(error);
+    return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(problem)}` };
   }
 }
 

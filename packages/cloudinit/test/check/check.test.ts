@@ -34,6 +34,32 @@ describe('checkUserData', () => {
     expect([check.kind, check.isValid]).toEqual([kind, isValid]);
     expect(check.findings).toHaveLength(1);
   });
+
+  const mimeBody = '\n--B\nContent-Type: text/cloud-config\n\n#cloud-config\nhostname: a\n--B--\n';
+
+  it.each([
+    ['multipart MIME user-data', `Content-Type: multipart/mixed; boundary="B"\n${mimeBody}`],
+    [
+      'multipart MIME user-data',
+      `From nobody Mon Jan  1\r\nMIME-Version: 1.0\r\ncontent-type:\r\n Multipart/Mixed\r\n${mimeBody}`,
+    ],
+    ['MIME user-data', 'Content-Type: text/cloud-config\n\n#cloud-config\nhostname: a\n'],
+    ['#cloud-config-archive', '#cloud-config-archive\n- content: |\n    #cloud-config\n'],
+    ['#cloud-boothook', '#cloud-boothook\necho a\n'],
+    ['#include', '#include\nhttp://127.0.0.1/user-data\n'],
+  ])('says that CoreOS does not support %s', (format, input) => {
+    const { findings } = checkUserData(input);
+
+    expect(findings.map(({ hint }) => hint)).toEqual([
+      expect.stringContaining(`CoreOS does not support ${format}`),
+    ]);
+  });
+
+  it('does not mistake a MIME header inside a file for the format of the user-data', () => {
+    const input = 'write_files:\n  - content: |\n      Content-Type: multipart/mixed\n';
+
+    expect(checkUserData(input).findings[0]?.hint).toBe('add #cloud-config as the first line');
+  });
 });
 
 describe('buildCheckReport', () => {

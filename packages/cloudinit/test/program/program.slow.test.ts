@@ -159,6 +159,34 @@ describe('-validate', () => {
   });
 });
 
+describe('truncated gzip data', () => {
+  const numbers = Array.from({ length: 3_000 }, (_, i) => i).join('\n');
+  const truncate = (text: string): Buffer => gzipSync(text).subarray(0, 2_000);
+
+  it('writes the other files, but no part of the truncated one', async () => {
+    const truncatedFile = `{path: /cut, encoding: gz+b64, content: ${truncate(numbers).toString('base64')}}`;
+    const text = `#cloud-config\nwrite_files:\n  - ${truncatedFile}\n  - {path: /whole, content: a}\n`;
+
+    const { code, stderr, tree } = await runWithUserData(text, applyArgs);
+
+    expect(stderr).toContain('Unable to decode /cut (Unable to decode gzip: "unexpected EOF")');
+    expect(tree).toContain('/root/whole');
+    expect(tree).not.toContain('/root/cut');
+    expect(code).toBe(1);
+  });
+
+  it('applies no part of truncated user-data', async () => {
+    const content = numbers.replaceAll('\n', ' ');
+    const text = `#cloud-config\nwrite_files:\n  - path: /cut\n    content: ${content}\n`;
+
+    const { code, stderr, tree } = await runWithUserData(truncate(text), applyArgs);
+
+    expect(stderr).toContain('Unable to decode gzip: "unexpected EOF"');
+    expect(tree).not.toContain('/root/cut');
+    expect(code).toBe(1);
+  });
+});
+
 describe('file encodings', () => {
   const text = '#cloud-config\nhostname: a1\nwrite_files:\n  - path: /m\n    content: "Grüße\\n"\n';
 

@@ -27,14 +27,27 @@ describe('decodeContent', () => {
     expect(decodeContent(gzipped, encoding)).toEqual({ ok: true, bytes: Buffer.from('hello\n') });
   });
 
-  it('returns the partial content of a truncated gzip stream', () => {
-    const content = Buffer.from('abcdefgh'.repeat(10_000));
-    const truncated = gzipSync(content, { level: 0 }).subarray(0, 70_000);
+  it('rejects a gzip stream that is truncated at any byte', () => {
+    for (let length = 0; length < gzipped.length; length += 1) {
+      expect(decodeContent(gzipped.subarray(0, length), 'gzip'), `${length} bytes`).toEqual({
+        ok: false,
+        reason: 'Unable to decode gzip: "unexpected EOF"',
+      });
+    }
+  });
 
-    const result = decodeContent(truncated, 'gzip');
+  it('rejects concatenated gzip streams if the last one is truncated', () => {
+    const bytes = Buffer.concat([gzipped, gzipped.subarray(0, -4)]);
 
-    expect(result.ok && result.bytes.length > 60_000).toBe(true);
-    expect(result.ok && content.subarray(0, result.bytes.length).equals(result.bytes)).toBe(true);
+    expect(decodeContent(bytes, 'gzip').ok).toBe(false);
+  });
+
+  it('rejects a gzip stream with a corrupt byte anywhere after its header', () => {
+    for (let offset = 10; offset < gzipped.length; offset += 1) {
+      const corrupt = Buffer.from(gzipped.map((byte, i) => (i === offset ? byte ^ 0xff : byte)));
+
+      expect(decodeContent(corrupt, 'gzip').ok, `byte ${offset}`).toBe(false);
+    }
   });
 
   it.each([
