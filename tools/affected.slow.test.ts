@@ -84,6 +84,22 @@ type Graph = {
   readonly dependencies: Record<string, readonly { readonly target: string }[]>;
 };
 
+it('nx shows the tests of a successful task when its output is not a terminal', () => {
+  // run-many and affected hide more output than a single target does.
+  const args = ['run-many', '-t', 'test', '-p', 'proxy', '--', '-t', 'no test has this title'];
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !/^(NX_|VITEST|CORRAL_)/.test(name)),
+  );
+
+  const output = execFileSync(join(root, 'node_modules/.bin/nx'), args, {
+    cwd: root,
+    env,
+    encoding: 'utf8',
+  });
+
+  expect(output).toMatch(/0 passed, 0 failed, \d+ skipped/);
+});
+
 describe('the nx project graph', () => {
   let graph: Graph;
 
