@@ -54,6 +54,7 @@ export { PeriodicTask } from './work/periodic-task.js';
 export type { Step } from './work/step.js';
 // files
 export { extendCrc32c } from './files/crc32c.js';
+export { openInput } from './files/interruptible.js';
 export {
   TooLargeError,
   collectLimited,
@@ -64,6 +65,7 @@ export {
 export { listDirOrEmpty } from './files/list-dir.js';
 export { replaceFile } from './files/replace-file.js';
 // the host machine, its programs and the current process
+export { checkSearchPathEntry, prependToSearchPath } from './machine/search-path.js';
 export {
   defaultInterface,
   homeDirectory,
@@ -167,8 +169,8 @@ export {
   checkKeyPair,
   readPemFile,
 } from './tls/pem.js';
-export { readClientTls } from './tls/client-tls.js';
-export type { ClientTls } from './tls/client-tls.js';
+export { readClientTls, readLazyClientTls } from './tls/client-tls.js';
+export type { ClientTls, LazyClientTls } from './tls/client-tls.js';
 export { TlsFiles, TlsFilesError, tlsReloadMs } from './tls/tls-files.js';
 export type { TlsFileNames, TlsProtocolOptions, TlsFilesOptions } from './tls/tls-files.js';
 // flags and value formats that are compatible with Go programs

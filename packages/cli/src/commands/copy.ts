@@ -6,6 +6,7 @@ import { copyFiles, createFileAccess, packFiles, unpackFiles } from '@corral/clu
 import type { Cluster } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
+import { consumeStdin } from '../context/stdin.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
@@ -39,7 +40,7 @@ export async function runCopy(
     const { stdin } = context.ends;
     if (stdin === undefined)
       throw new UsageError('cp -: stdin is not available; pipe a tar archive into the command');
-    await unpackFiles(stdin, destination);
+    await consumeStdin(stdin, context.signal, (archive) => unpackFiles(archive, destination));
   } else await copyFiles(await locate(from), destination);
   if (flags.quiet !== true) printErr(context, `copied ${source} to ${target}\n`);
 }

@@ -1,6 +1,6 @@
 // Implements `corral image build`, `load`, `ls` and `rm`. They use the same Docker daemon as the
 // `docker` command, and need no cluster.
-import { createReadStream, fstatSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import {
   buildImages,
@@ -12,7 +12,7 @@ import {
 } from '@corral/cluster/images';
 import type { BuiltImage, ImageTarget, StoredImage } from '@corral/cluster/images';
 import { formatAge } from '@corral/cluster';
-import { ClusterError, errorMessage, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, openInput, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
@@ -70,10 +70,14 @@ export async function runImageLoad(
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
-  const archive = await openArchive(file);
-  const engine = await connectEngine(context.environment);
-  const progress = createProgress(flags, context, 'corral image load');
-  const loaded = await progress.during('loading', loadImage(engine, archive));
+  const archive = openArchive(file, context);
+  const load = async (): ReturnType<typeof loadImage> => {
+    const engine = await connectEngine(context.environment);
+    context.signal.throwIfAborted();
+    const progress = createProgress(flags, context, 'corral image load');
+    return progress.during('loading', loadImage(engine, archive));
+  };
+  const loaded = await load().finally(() => archive.destroy());
   if (format !== 'table') return printObject(context, format, loaded);
   for (const { reference, current } of loaded) {
     printOut(context, `loaded ${reference}${current ? ' (matches this version of Corral)' : ''}\n`);
@@ -142,18 +146,14 @@ function parseImageTarget(arg: string): ImageTarget {
 }
 
 /** Call this before contacting the Docker daemon, so that a bad path is reported as a file error. */
-async function openArchive(file: string): Promise<Readable> {
-  const archive = createReadStream(file === '-' ? '/dev/stdin' : file);
+function openArchive(file: string, { signal }: Context): Readable {
+  const path = file === '-' ? '/dev/stdin' : file;
   try {
-    const descriptor = await new Promise<number>((resolve, reject) => {
-      archive.once('open', resolve);
-      archive.once('error', reject);
-    });
     // Opening a directory succeeds; only reading it fails.
-    if (fstatSync(descriptor).isDirectory()) throw new Error('it is a directory');
-    return archive;
+    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
+      throw new Error('it is a directory');
+    return openInput(path, { signal });
   } catch (error) {
-    archive.destroy();
     throw new ClusterError('E_FAILED', `cannot read ${file}: ${errorMessage(error)}`, {
       cause: error,
       remedies: ['docker save -o FILE.tar corral/node:latest  # create an image archive'],

@@ -2,7 +2,7 @@
 // runs.
 import { randomBytes } from 'node:crypto';
 import { Cluster, homeAllowsPrograms } from '@corral/cluster';
-import { ClusterError, findTool, shellQuote } from '@corral/kit';
+import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { withUserPath } from '../context/user-path.js';
@@ -134,6 +134,8 @@ export async function bootTemporaryCluster(
     cloudConfigs: {},
     ignoreUnknown: false,
   };
+  // The cluster's directory holds entries of PATH and KUBECONFIG.
+  checkSearchPathEntry(home);
   if (!homeAllowsPrograms(home)) {
     printErr(
       context,

@@ -4,8 +4,8 @@
 // member for `snapshot save`, which rejects multiple endpoints.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
-import { findTool, shellQuote } from '@corral/kit';
+import { join, resolve } from 'node:path';
+import { findTool, prependToSearchPath, shellQuote } from '@corral/kit';
 import type { Environment } from '../context/no-proxy.js';
 
 const conflictingFlags = ['endpoints', 'cacert', 'cert', 'key'];
@@ -26,7 +26,7 @@ export function installEtcdctlWrapper(environment: Environment, dir: string): { 
       { mode: 0o755 },
     );
   }
-  return { PATH: `${dir}${delimiter}${environment['PATH'] ?? ''}` };
+  return { PATH: prependToSearchPath([dir], environment['PATH']) };
 }
 
 /**

@@ -5,12 +5,13 @@
 import { basename, dirname } from 'node:path';
 import {
   ClusterError,
+  RunProcesses,
   errorMessage,
   isAlive,
   isRunning,
   jsonLogger,
+  prependToSearchPath,
   randomPrng,
-  RunProcesses,
   systemClock,
 } from '@corral/kit';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
@@ -97,7 +98,7 @@ async function createProcessRuntime(): Promise<NodeRuntime> {
     state,
     pid: process.pid,
     nodeBinary: process.execPath,
-    hostPath: commands === undefined ? path : `${commands}:${path}`,
+    hostPath: prependToSearchPath([commands ?? ''], path),
     programs,
     programsFingerprint: () => installationFingerprint(installation),
     storeBuildId: () => hashStoreCode(installation),

@@ -29,7 +29,7 @@ export async function runImport(context: CommandContext): Promise<number> {
   const { parsed, client, stdout, stderr } = context;
   const path = parsed.flags.get('snap')?.[0] ?? '';
   const clients = Math.max(1, readNumber(parsed, 'c', 10));
-  const root = await readSnapshot(path);
+  const root = await readSnapshot(path, context.signal);
   await context.sync();
   stdout(`starting to import snapshot ${path} with ${clients} clients\n`);
   const keys = [...walkKeys(root, '/', stderr)];
@@ -46,7 +46,10 @@ export async function runImport(context: CommandContext): Promise<number> {
       const isTtlShort = ttl !== undefined && ttl < ttlSecondsMin;
       if (isTtlShort) stderr(`extending key ${key}'s ttl to ${ttlSecondsMin} seconds\n`);
       try {
-        await client.keys.set(key, value, { ttl: isTtlShort ? ttlSecondsMin : ttl });
+        await client.keys.set(key, value, {
+          ttl: isTtlShort ? ttlSecondsMin : ttl,
+          signal: context.signal,
+        });
       } catch (error) {
         throw new EtcdctlExitError(1, `failed to copy key: ${errorMessage(error)}\n`);
       }
@@ -57,12 +60,16 @@ export async function runImport(context: CommandContext): Promise<number> {
   return 0;
 }
 
-async function readSnapshot(path: string): Promise<SnapshotNode> {
+async function readSnapshot(path: string, signal: AbortSignal): Promise<SnapshotNode> {
   if (path === '') throw importError('no snapshot file provided (use --snap)');
-  const text = await readLimited(path, snapshotBytesMax).then(decodeText, (error: unknown) => {
-    const detail = error instanceof TooLargeError ? `: ${error.message}` : '';
-    throw importError(`cannot read snapshot file ${path}${detail}`);
-  });
+  const text = await readLimited(path, snapshotBytesMax, { signal }).then(
+    decodeText,
+    (error: unknown) => {
+      signal.throwIfAborted();
+      const detail = error instanceof TooLargeError ? `: ${error.message}` : '';
+      throw importError(`cannot read snapshot file ${path}${detail}`);
+    },
+  );
   const root = parseJson(text)?.['Root'];
   if (typeof root !== 'object' || root === null) {
     throw importError('cannot recover the snapshot file: it is not a JSON object with a "Root"');

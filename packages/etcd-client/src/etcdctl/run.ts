@@ -87,7 +87,7 @@ async function run(args: readonly string[], io: Io): Promise<number> {
   try {
     const outputFormat = global.get('output')?.[0] ?? 'simple';
     const syncEndpoints = async (): Promise<void> => {
-      if (!global.has('no-sync')) await sync(client, trace);
+      if (!global.has('no-sync')) await sync(client, trace, io.signal);
       trace(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`);
     };
     const context = {
@@ -150,12 +150,17 @@ function formatCurlCommand(endpoint: string, { method, path, body }: HttpRequest
 }
 
 /** Switches to the client URLs that the members advertise, and keeps the configured endpoints as a fallback. */
-async function sync(client: EtcdClient, trace: (text: string) => void): Promise<void> {
+async function sync(
+  client: EtcdClient,
+  trace: (text: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
   const configuredEndpoints = client.endpoints;
   trace(`start to sync cluster using endpoints(${configuredEndpoints.join(',')})\n`);
   try {
-    await client.sync();
+    await client.sync({ signal });
   } catch (error) {
+    signal.throwIfAborted();
     if (!isUnavailable(error)) return;
     const text = unavailableText(error);
     throw lacksV2(error) ? new MissingV2Error(2, text) : new EtcdctlExitError(2, text);

@@ -1,7 +1,7 @@
 // Reads an etcd database: a snapshot from `etcdctl snapshot save`, or the `db` file of a data
 // directory.
 import { createHash } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import type { AuthData } from '@corral/mvcc';
 import { alarmMember } from '../messages/maintenance.js';
 import type { AlarmMember } from '../messages/maintenance.js';
@@ -59,7 +59,8 @@ export class DatabaseReader implements Disposable {
   /** Throws a `DatabaseError` if the file is not a database or its checksum is wrong. */
   constructor(path: string, { skipsHash = false }: DatabaseReaderOptions = {}) {
     this.#path = path;
-    this.#descriptor = openSync(path, 'r');
+    // Without O_NONBLOCK, opening a named pipe would wait for a writer.
+    this.#descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = fstatSync(this.#descriptor);
       if (stats.isDirectory()) throw this.#damagedError('it is a directory');

@@ -1,8 +1,11 @@
 // Reads user-supplied input up to a size limit. The limit is enforced while reading. The size from
 // `stat` only allows an early rejection, because pipes, devices and /proc files report none, and a
 // file may grow.
-import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { CodedError } from '../errors/errors.js';
+import { openInput, readInterruptibly } from './interruptible.js';
+import type { OpenInputOptions } from './interruptible.js';
 
 const chunkBytes = 64 * 1024;
 
@@ -26,11 +29,14 @@ export function describeLimit(bytes: number): string {
   return `${bytes / 1024 ** power} ${units[power]}`;
 }
 
-/** Reads a file, consuming at most `bytesMax` + 1 bytes. Throws `TooLargeError` or a system error. */
-export async function readLimited(path: string, bytesMax: number): Promise<Buffer> {
-  rejectLargeFile(path, bytesMax);
-  // `end` is inclusive.
-  return collectLimited(createReadStream(path, { end: bytesMax }), bytesMax);
+/** Reads a file. Throws `TooLargeError`, a system error, or an AbortError if the signal aborts. */
+export async function readLimited(
+  path: string,
+  bytesMax: number,
+  options: OpenInputOptions = {},
+): Promise<Buffer> {
+  statWithinLimit(path, bytesMax);
+  return collectLimited(openInput(path, options), bytesMax);
 }
 
 /**
@@ -38,7 +44,11 @@ export async function readLimited(path: string, bytesMax: number): Promise<Buffe
  * system error. If `file` is a file descriptor, it is left open.
  */
 export function readLimitedSync(file: string | number, bytesMax: number): Buffer {
-  if (typeof file === 'string') rejectLargeFile(file, bytesMax);
+  const stats = typeof file === 'string' ? statWithinLimit(file, bytesMax) : fstatSync(file);
+  return readInterruptibly(stats, () => readChunksSync(file, bytesMax));
+}
+
+function readChunksSync(file: string | number, bytesMax: number): Buffer {
   const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
   try {
     const chunks: Buffer[] = [];
@@ -56,10 +66,11 @@ export function readLimitedSync(file: string | number, bytesMax: number): Buffer
   }
 }
 
-function rejectLargeFile(path: string, bytesMax: number): void {
+function statWithinLimit(path: string, bytesMax: number): Stats | undefined {
   // A missing file is reported by the attempt to open it.
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isFile() === true && stats.size > bytesMax) throw new TooLargeError(bytesMax);
+  return stats;
 }
 
 /**

@@ -51,7 +51,12 @@ function listMountsUnder(dir: string): readonly string[] {
   // Only Linux tools mount anything in these directories.
   const mountTablePath = '/proc/self/mounts';
   const mounts = existsSync(mountTablePath) ? readFileSync(mountTablePath, 'utf8').split('\n') : [];
-  const mountPoints = mounts.map((line) => line.split(' ')[1] ?? '');
+  const mountPoints = mounts.map((line) =>
+    // The table writes spaces and backslashes as octal escapes.
+    (line.split(' ')[1] ?? '').replace(/\\([0-7]{3})/g, (_, octal: string) =>
+      String.fromCharCode(parseInt(octal, 8)),
+    ),
+  );
   return mountPoints.filter((mountPoint) => mountPoint.startsWith(`${dir}/`)).reverse();
 }
 

@@ -13,15 +13,22 @@ export type ClientTls = {
   readonly ciphers?: string;
 };
 
+export type LazyClientTls = Omit<ClientTls, 'ca'> & { readonly ca: () => readonly string[] };
+
+type ClientTlsFiles = Readonly<Record<'certFile' | 'keyFile' | 'caFile', string | undefined>>;
+type Environment = Readonly<Record<string, string | undefined>>;
+
 /** Reads and validates the client's TLS files. Throws `TlsFilesError`, worded as in Go, if one is unusable. */
-export function readClientTls(
-  {
-    certFile,
-    keyFile,
-    caFile,
-  }: Readonly<Record<'certFile' | 'keyFile' | 'caFile', string | undefined>>,
-  environment: Readonly<Record<string, string | undefined>>,
-): ClientTls {
+export function readClientTls(files: ClientTlsFiles, environment: Environment): ClientTls {
+  const tls = readLazyClientTls(files, environment);
+  return { ...tls, ca: tls.ca() };
+}
+
+/** Like `readClientTls`, but reads the system's CAs only when `ca` is called. Plain HTTP does not need them. */
+export function readLazyClientTls(
+  { certFile, keyFile, caFile }: ClientTlsFiles,
+  environment: Environment,
+): LazyClientTls {
   if ((certFile === undefined) !== (keyFile === undefined)) {
     const fileNames = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
     throw tlsFilesError(`KeyFile and CertFile must both be present[${fileNames}]`);
@@ -33,13 +40,13 @@ export function readClientTls(
     return {
       cert,
       key,
-      ca: trustedCertificates(environment),
+      ca: () => trustedCertificates(environment),
       ...legacyCipherOptions([cert ?? '']),
     };
   }
   const ca = readPem(caFile);
   if (certificateBlocks(ca).length === 0) throw tlsFilesError(`no PEM certificate in ${caFile}`);
-  return { cert, key, ca: [ca], ...legacyCipherOptions([cert ?? '', ca]) };
+  return { cert, key, ca: () => [ca], ...legacyCipherOptions([cert ?? '', ca]) };
 }
 
 function readPem(file: string): string {

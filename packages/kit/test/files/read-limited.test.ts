@@ -1,5 +1,7 @@
 // Tests of size-limited reads: files at and over the limit, input of unknown size, and endless streams.
+import { execFileSync } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -40,6 +42,34 @@ describe.each([
 
   it('propagates system errors', async () => {
     await expect(read(tmpdir(), 1024)).rejects.toMatchObject({ code: 'EISDIR' });
+  });
+});
+
+describe('readLimited on a named pipe', () => {
+  function createPipe(): string {
+    const path = `${createTempFile('')}.pipe`;
+    execFileSync('mkfifo', [path]);
+    return path;
+  }
+
+  it('waits for a writer that connects later', async () => {
+    const pipe = createPipe();
+
+    const [bytes] = await Promise.all([
+      readLimited(pipe, 1024),
+      new Promise((resolve) => setImmediate(resolve)).then(() => writeFile(pipe, 'late')),
+    ]);
+
+    expect(String(bytes)).toBe('late');
+  });
+
+  it('stops waiting for a writer when the signal aborts', async () => {
+    const controller = new AbortController();
+    const reading = readLimited(createPipe(), 1024, { signal: controller.signal });
+
+    controller.abort();
+
+    await expect(reading).rejects.toMatchObject({ name: 'AbortError' });
   });
 });
 

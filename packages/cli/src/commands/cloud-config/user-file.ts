@@ -20,6 +20,7 @@ import {
   systemErrorCode,
 } from '@corral/kit';
 import type { Context } from '../../context/context.js';
+import { consumeStdin } from '../../context/stdin.js';
 import { UsageError } from '../../render/error.js';
 import { rejectUncopiedExample } from '../../options/shipped-examples.js';
 
@@ -54,7 +55,7 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
   try {
     return { file, ...readUserData(await readBytes(name, context)) };
   } catch (error) {
-    if (error instanceof UsageError) throw error;
+    if (error instanceof UsageError || context.signal.aborted) throw error;
     if (systemErrorCode(error) === 'EISDIR') {
       throw new ClusterError('E_CLOUD_CONFIG', `${file} is a directory: specify files`, {
         remedies: [`corral cloud-config check ${shellQuote(name.replace(/\/+$/, ''))}/*.yaml`],
@@ -65,16 +66,14 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
   }
 }
 
-async function readBytes(name: string, { ends: stdio, folder: cwd }: Context): Promise<Buffer> {
+async function readBytes(
+  name: string,
+  { ends: stdio, folder: cwd, signal }: Context,
+): Promise<Buffer> {
   if (name === '') throw new UsageError('the file name is empty');
-  if (name !== '-') return readLimited(resolve(cwd, name), userDataBytesMax);
+  if (name !== '-') return readLimited(resolve(cwd, name), userDataBytesMax, { signal });
   if (stdio.stdin === undefined) throw new UsageError('-: stdin is not available');
-  try {
-    // Keep the iterator from destroying stdin with an error, which would crash the process.
-    return await collectLimited(stdio.stdin.iterator({ destroyOnReturn: false }), userDataBytesMax);
-  } finally {
-    stdio.stdin.destroy();
-  }
+  return consumeStdin(stdio.stdin, signal, (input) => collectLimited(input, userDataBytesMax));
 }
 
 /** Throws UsageError if `--address` is not an IPv4 address. */

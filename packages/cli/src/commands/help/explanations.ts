@@ -120,6 +120,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     causes: [
       'The path belongs to another user, is read-only, or is not a directory. A command that was run with sudo may have created it.',
       "A node cannot start, because its member's disk is read-only, stalled or failing. The error names the directory.",
+      'The path of CORRAL_HOME, of the installation or of an npm project contains ":", so its programs cannot be on PATH.',
       'Clusters are stored in ~/.local/state/corral, unless CORRAL_HOME or XDG_STATE_HOME is set. Temporary files go to /tmp, unless TMPDIR is set.',
     ],
     remedies: [

@@ -5,7 +5,9 @@ import { dirname, join, resolve } from 'node:path';
 import {
   ClusterError,
   builtinPrograms,
+  checkSearchPathEntry,
   packageNames,
+  prependToSearchPath,
   programNamesIn,
   shellQuote,
 } from '@corral/kit';
@@ -58,9 +60,13 @@ export function findInstallation(from: string = import.meta.dirname): Installati
   return findPackage(from) ?? findClone(from);
 }
 
-/** Throws ClusterError E_INSTALLATION if a program that nodes need is missing or not built. */
+/**
+ * Throws ClusterError E_INSTALLATION if a program that nodes need is missing or not built, and
+ * E_FOLDER_UNFIT if the programs cannot be on the nodes' PATH.
+ */
 export function requirePrograms(from: string = import.meta.dirname): void {
-  const { programs } = findInstallation(from);
+  const { programs, commands = '' } = findInstallation(from);
+  checkSearchPathEntry(commands);
   const missing = commandNames.filter((name) => !isBuilt(programs[name]));
   if (missing.length === 0) return;
   const root = findAncestorDirWith(from, 'package-lock.json');
@@ -71,11 +77,13 @@ export function requirePrograms(from: string = import.meta.dirname): void {
   });
 }
 
-/** The PATH starts with `firstDir`, followed by Corral's programs. */
-export function hostEnvironment(base: Environment, firstDir?: string): Environment {
-  const { commands } = findInstallation();
-  const path = [firstDir, commands, base['PATH']].filter((dir) => dir !== undefined).join(':');
-  return { ...base, PATH: path };
+/**
+ * The PATH starts with `firstDirs`, followed by Corral's programs. Throws ClusterError
+ * E_FOLDER_UNFIT if one of these directories cannot be on a PATH.
+ */
+export function hostEnvironment(base: Environment, ...firstDirs: readonly string[]): Environment {
+  const { commands = '' } = findInstallation();
+  return { ...base, PATH: prependToSearchPath([...firstDirs, commands], base['PATH']) };
 }
 
 /** The npm package, which `npm run package` creates, has one file for each program. */

@@ -112,7 +112,8 @@ export class ProcessAccess implements NodeAccess {
     const env = {
       ...hostEnvironment(
         withoutFleetctlVariables(environment),
-        `${codeBinDir(nodeDevDir(this.#root))}:${binDir}`,
+        codeBinDir(nodeDevDir(this.#root)),
+        binDir,
       ),
       ...this.#nodeEnvironment(),
       ...extraEnv,

@@ -1,7 +1,7 @@
 // Submits a command's units to the cluster if they are not there yet. All units are validated
 // before the first is sent, so a bad file changes nothing.
 import { dirname, join } from 'node:path';
-import { decodeText, errorMessage, systemErrorCode } from '@corral/kit';
+import { decodeText, errorMessage, readLimited, systemErrorCode } from '@corral/kit';
 import { unknownRequirements } from '../../model/requirements.js';
 import type { TargetState } from '../../model/snapshot.js';
 import { splitUnitName, validateUnitName, withUnitType } from '../../model/unit-name.js';
@@ -10,8 +10,9 @@ import type { UnitFile } from '../../model/unit-text.js';
 import { validateUnit } from '../../model/validation.js';
 import type { UnitView } from '../../model/views.js';
 import type { CommandContext } from '../cli/context.js';
-import { readUnitBytes } from './read-unit-file.js';
 import { toUnitName } from './unit-args.js';
+
+const unitBytesMax = 1024 * 1024;
 
 /**
  * The target states in which each command's --replace may change a unit. `submit` replaces only
@@ -177,7 +178,7 @@ async function readUnitFile(
   signal: AbortSignal,
 ): Promise<LocalFile | string | undefined> {
   try {
-    const text = decodeText(await readUnitBytes(path, signal));
+    const text = decodeText(await readLimited(path, unitBytesMax, { signal }));
     return { path, file: unitFile(parseUnitText(text)), isTemplate };
   } catch (error) {
     signal.throwIfAborted();

@@ -52,7 +52,9 @@ function sshCommand(
  */
 export function tunnelCommand(flags: Flags, socketPath: string, target: string): readonly string[] {
   const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(flags.text('tunnel')) ?? [];
-  const forward = ['-N', '-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${target}`];
+  // ssh splits the argument of -L at each unescaped colon.
+  const localEnd = socketPath.replace(/[\\:]/g, '\\$&');
+  const forward = ['-N', '-o', 'ExitOnForwardFailure=yes', '-L', `${localEnd}:${target}`];
   return [
     'ssh',
     ...commonOptions(flags),
@@ -68,7 +70,7 @@ function commonOptions(flags: Flags): readonly string[] {
   return [
     '-o',
     `ConnectTimeout=${Math.ceil(flags.number('ssh-timeout'))}`,
-    ...(knownHosts === '' ? [] : ['-o', `UserKnownHostsFile=${knownHosts}`]),
+    ...(knownHosts === '' ? [] : ['-o', `UserKnownHostsFile=${quoteOptionValue(knownHosts)}`]),
     ...(flags.isOn('strict-host-key-checking') ? [] : ['-o', 'StrictHostKeyChecking=no']),
     '-l',
     flags.text('ssh-username'),
@@ -77,4 +79,9 @@ function commonOptions(flags: Flags): readonly string[] {
 
 export function shellQuote(arg: string): string {
   return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** ssh splits an unquoted value at spaces, into a list of files. */
+function quoteOptionValue(value: string): string {
+  return /[\s"']/.test(value) ? `"${value.replaceAll('"', '\\"')}"` : value;
 }

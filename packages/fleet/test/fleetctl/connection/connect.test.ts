@@ -10,6 +10,8 @@ import { text } from 'node:stream/consumers';
 import { ClientError } from '@corral/etcd-client';
 import { createTestAuthority, hasOpenssl, connectionRefusedUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { readCommandLine } from '../../../src/fleetctl/cli/command-line.js';
+import { tunnelCommand } from '../../../src/fleetctl/connection/ssh-program.js';
 import { FleetApiClient } from '../../../src/api/api-client.js';
 import { FleetctlFixture } from '../../support/fleetctl-fixture.js';
 import { fleetctl } from '../../support/fleetctl.js';
@@ -144,6 +146,17 @@ describe('--tunnel', () => {
       `ssh -o ConnectTimeout=10 -l core -p 2222 -N -o ExitOnForwardFailure=yes ${forward}`,
     ]);
     expect(existsSync(socket)).toBe(false);
+  });
+
+  it('protects a colon and a space in paths from the splitting that ssh does', () => {
+    const { flags } = readCommandLine(
+      ['--tunnel=a', '--known-hosts-file=/a b/hosts', 'list-units'],
+      {},
+    );
+
+    expect(tunnelCommand(flags, '/tmp/a:b/socket', '/fleet.sock')).toEqual(
+      expect.arrayContaining(['UserKnownHostsFile="/a b/hosts"', '/tmp/a\\:b/socket:/fleet.sock']),
+    );
   });
 
   it('fails when ssh exits', async () => {

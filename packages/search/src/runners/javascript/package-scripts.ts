@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { shellQuote } from '@corral/kit';
+import { prependToSearchPath, shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, Runner, Test, RunnerContext } from '../runner.js';
@@ -123,7 +123,7 @@ function createStepContext(step: Step, context: RunnerContext): RunnerContext {
     env: {
       ...context.env,
       ...createStepEnv(step),
-      PATH: [...step.binDirs, context.env['PATH']].join(delimiter),
+      PATH: prependToSearchPath(step.binDirs, context.env['PATH']),
     },
     scratch: context.scratch,
     exec: (invocation) => context.exec(applyStep(step, invocation)),
@@ -168,7 +168,10 @@ function applyStep(step: Step, invocation: Invocation): Invocation {
     ...deferredAssignments.map((assignment) => `${assignment}; export ${assignment.split('=')[0]}`),
     'exec "$@"',
   ].join('; ');
-  const path = [invocation.prepend?.['PATH'] ?? [], ...new Set(step.binDirs)]
+  const path = [
+    invocation.prepend?.['PATH'] ?? [],
+    prependToSearchPath([...new Set(step.binDirs)]) || [],
+  ]
     .flat()
     .join(delimiter);
   return {

@@ -6,11 +6,17 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { Listener, errorMessage, etcdShimDirectory, findTool } from '@corral/kit';
+import {
+  Listener,
+  errorMessage,
+  etcdShimDirectory,
+  findTool,
+  prependToSearchPath,
+} from '@corral/kit';
 import { findFreePort } from '@corral/witness';
 import type { FaultProxy } from '@corral/witness';
 import { printErr } from '../../../context/context.js';
@@ -89,7 +95,7 @@ export class EtcdShim {
     // npm prepends `node_modules/.bin` to PATH, so Corral's own `etcd` binary may shadow the shim.
     // That binary reads this variable and runs the shim.
     const CORRAL_ETCD_SHIM = join(this.#dir, 'etcd');
-    return { ...environment, PATH: `${this.#dir}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
+    return { ...environment, PATH: prependToSearchPath([this.#dir], PATH), CORRAL_ETCD_SHIM };
   }
 
   /** Resolves when the ports of the killed servers are free. */
