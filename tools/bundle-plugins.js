@@ -1,7 +1,7 @@
 // Rolldown plugins and code transforms that the bundling scripts share.
 import { readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 
 /** @import { Plugin } from 'rolldown' */
 /** @import { ESTree } from 'rolldown/utils' */
@@ -89,17 +89,17 @@ export const inlineDockerClient = {
  * Rewrites `import.meta` and computed `import()` calls, which do not work in code from a V8 code
  * cache. They become calls to functions that kit/src/programs/bundled.ts provides. Modules use them
  * to find files relative to their own path, or to import a module that is known only at run time.
- * `bundleDir` is the directory that will hold the bundle.
+ * `locateModule` returns the path that a module sees as its own, relative to the bundle's directory.
  *
- * @param {string} bundleDir
+ * @param {(id: string) => string} locateModule
  * @returns {Plugin}
  */
-export const preserveModulePaths = (bundleDir) => ({
+export const preserveModulePaths = (locateModule) => ({
   name: 'preserve-module-paths',
   transform: {
     filter: { code: /\bimport(\.meta\b|\((?!['"]))/ },
     handler(code, id) {
-      const meta = `metaOfBundled(${JSON.stringify(relative(bundleDir, id))})`;
+      const meta = `metaOfBundled(${JSON.stringify(locateModule(id))})`;
       const edits = [...walkAst(this.parse(code))].flatMap((node) => {
         if (node.type === 'MetaProperty' && node.meta.name === 'import') {
           return { start: node.start, end: node.end, text: meta };

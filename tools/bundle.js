@@ -49,10 +49,10 @@ const bundlerFiles = [
   'current-bundle.js',
 ].map((name) => join(import.meta.dirname, name));
 /**
- * These programs load their modules lazily, because they usually exit before they need sockets,
- * child processes or the YAML library.
+ * These programs load their modules lazily, because they usually exit before they need TLS, child
+ * processes or the YAML library.
  */
-const shortLivedPrograms = new Set(['coreos-cloudinit']);
+const shortLivedPrograms = new Set(['coreos-cloudinit', 'etcdctl']);
 
 const { values, positionals } = parseArgs({
   options: { out: { type: 'string' } },
@@ -63,7 +63,11 @@ if (values.out === undefined) {
   await bundleIntoDist('etcd', 'kv-raft', 'etcd-main.js', 'etcd/bundle');
   await bundleIntoDist('corral', 'cli', 'main.js');
   await bundleIntoDist('coreos-cloudinit', 'cloudinit', 'main.js');
+  await bundleIntoDist('etcdctl', 'etcd-client', 'etcdctl/main.js');
   await bundleIntoDist('daemon', 'cluster', 'daemon/main.js');
+  // etcdutl needs no bundle, but shares etcdctl's directory of CommonJS bin scripts.
+  const etcdutlLauncher = join(packagesDir, 'etcd-client/dist/etcdutl/launch-main');
+  await bundleModule(`${etcdutlLauncher}.js`, `${etcdutlLauncher}.cjs`, { external: './main.js' });
   await writeEntryPoints();
 } else for (const name of positionals) await bundleProgram(name, values.out);
 
@@ -77,9 +81,12 @@ async function bundleProgram(name, outDir) {
   }
   const file = join(outDir, `${name}.mjs`);
   if (!programsWithCodeCache.includes(name)) return bundleModule(join(packagesDir, entry), file);
-  // The empty list of inputs turns off the staleness check, because the source modules are not
-  // shipped with this bundle.
-  await bundleWithCodeCache(name, join(outDir, name), join(packagesDir, entry), () => []);
+  // The source modules are not shipped with this bundle. So it has no staleness check, and its
+  // modules see the launcher as their own path, as in a single-file bundle.
+  await bundleWithCodeCache(name, join(outDir, name), join(packagesDir, entry), {
+    listInputs: () => [],
+    locateModule: () => `../${name}.mjs`,
+  });
   await bundleModule('launcher', file, { plugins: [launcherPlugin(`${name}/`)] });
   await bundleModule('launcher', join(outDir, name, 'start.cjs'), {
     plugins: [launcherPlugin('./')],
@@ -121,12 +128,12 @@ async function bundleIntoDist(name, packageName, main, subdir = 'bundle') {
   const launcher = join(dir, `launch-${base}`);
   const launcherBundle = launcher.replace(/js$/, 'cjs');
   if (isCurrent(pathToFileURL(`${bundleDir}/`), launcherBundle, bundlerFiles)) return;
+  const npmLockfile = join(packagesDir, '../node_modules/.package-lock.json');
   const tempPath = `${bundleDir}.${process.pid}`;
-  await bundleWithCodeCache(name, tempPath, join(dist, main), (modules) => {
-    const npmLockfile = join(packagesDir, '../node_modules/.package-lock.json');
-    return [...listStampFiles(modules), npmLockfile]
-      .map((path) => relative(bundleDir, path))
-      .sort();
+  await bundleWithCodeCache(name, tempPath, join(dist, main), {
+    listInputs: (modules) =>
+      [...listStampFiles(modules), npmLockfile].map((path) => relative(bundleDir, path)).sort(),
+    locateModule: (id) => relative(tempPath, id),
   });
   // Node starts a CommonJS file faster than an ES module.
   await bundleModule(launcher, launcherBundle, { external: `./${base}` });
@@ -144,9 +151,9 @@ async function bundleIntoDist(name, packageName, main, subdir = 'bundle') {
  * @param {string} name
  * @param {string} bundleDir
  * @param {string} input
- * @param {(modules: string[]) => string[]} listInputs
+ * @param {{ listInputs: (modules: string[]) => string[], locateModule: (id: string) => string }} options
  */
-async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
+async function bundleWithCodeCache(name, bundleDir, input, { listInputs, locateModule }) {
   const file = join(bundleDir, 'main.cjs');
   const startTime = new Date();
   const plugins = [
@@ -154,7 +161,7 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
     inlineDockerClient,
     stubUnusedDockerModules,
     stubSchemaCompilers,
-    preserveModulePaths(bundleDir),
+    preserveModulePaths(locateModule),
   ];
   const bundle = await rolldown({ input, platform: 'node', plugins });
   const { output } = await bundle.write({

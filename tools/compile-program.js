@@ -6,11 +6,13 @@
 //
 // DATA_DIR is an empty directory for the program's files. tools/bundle.js runs this script.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { request } from 'node:http';
+import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
+import { poll, systemClock } from '../packages/kit/dist/index.js';
 import { freePorts } from '../packages/kit/dist/testing/free-port.js';
 import { ClusterState } from '../packages/cluster/dist/model/state/cluster-state.js';
 import { makePlan } from '../packages/cluster/dist/model/planner/plan.js';
@@ -27,6 +29,7 @@ const workloads = {
   etcd: () => runMember(sendV3Requests),
   'coreos-cloudinit': applyConfig,
   'discovery-service': runDiscoveryService,
+  etcdctl: runKeyCommands,
   corral: listClusters,
   daemon: runDaemon,
 };
@@ -127,6 +130,31 @@ async function applyConfig() {
     });
   }
   exit();
+}
+
+/** Runs the most common commands of both APIs against a stub, which sends one response to all of them. */
+async function runKeyCommands() {
+  const body = JSON.stringify({
+    members: [],
+    action: 'get',
+    node: { key: '/a', value: 'b', modifiedIndex: 1, createdIndex: 1 },
+    header: { cluster_id: '1', member_id: '1', revision: '1', raft_term: '1' },
+    kvs: [{ key: 'YQ==', value: 'Yg==', create_revision: '1', mod_revision: '1', version: '1' }],
+    count: '1',
+  });
+  const server = createServer((_, response) => {
+    response.setHeader('Content-Type', 'application/json').end(body);
+  });
+  const [port] = await freePorts(1);
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  process.env['ETCDCTL_ENDPOINTS'] = `http://127.0.0.1:${port}`;
+  for (const line of ['put a b', 'get --prefix a', 'del a', 'set a b', 'get a']) {
+    process.exitCode = undefined;
+    run(line.split(' '));
+    await poll(() => process.exitCode, { clock: systemClock, what: line, timeoutMs: 10_000 });
+    assert.equal(process.exitCode, 0, `etcdctl ${line} failed`);
+  }
+  process.exit();
 }
 
 /** An empty CORRAL_HOME and an unreachable Docker socket keep the host's clusters untouched. */

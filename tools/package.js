@@ -110,14 +110,14 @@ function writeCommands() {
     const hasCodeCache = existsSync(join(bin, cjsLauncher));
     if (!hasCodeCache)
       writeFileSync(join(bin, `${name}.js`), renderLauncher(`../programs/${name}.mjs`));
-    const file = `$(dirname "$(readlink -f "$0")")/${hasCodeCache ? cjsLauncher : `${name}.js`}`;
+    const file = `\${corral_script%/*}/${hasCodeCache ? cjsLauncher : `${name}.js`}`;
     // `corral try` sets CORRAL_ETCD_SHIM to intercept tests that start etcd. Forward to the shim,
     // in case this script comes before it on the tests' PATH.
     const shimRedirect =
       name === 'etcd' ? '[ -z "$CORRAL_ETCD_SHIM" ] || exec "$CORRAL_ETCD_SHIM" "$@"\n' : '';
     writeFileSync(
       join(bin, name),
-      `#!/bin/sh\n${shimRedirect}${nodeCheckLine}exec node "${file}" "$@"\n`,
+      `#!/bin/sh\n${shimRedirect}${nodeCheckLine}corral_script=$(readlink -f "$0")\nexec node "${file}" "$@"\n`,
     );
   }
   for (const name of ['corral', ...programs]) chmodSync(join(bin, name), 0o755);

@@ -109,7 +109,7 @@ describe('repository files', () => {
       const isCommonJs = trackedFiles.includes(join(dirname(path), 'package.json'));
       expect(text, path).toMatch(
         isCommonJs
-          ? /^require\('..\/dist\/launch-[\w-]+.cjs'\);$/
+          ? /^require\('..\/dist\/(\w+\/)?launch-[\w-]+.cjs'\);$/
           : /^import \{ requireNode \} from '@corral\/kit\/needed-node';\nrequireNode\(\);\nawait import\('.*'\);$/,
       );
     }

@@ -1,4 +1,2 @@
 #!/usr/bin/env node
-import { requireNode } from '@corral/kit/needed-node';
-requireNode();
-await import('../dist/etcdctl/main.js');
+require('../dist/etcdctl/launch-main.cjs');

@@ -5,7 +5,6 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
-import { TLSSocket } from 'node:tls';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import type { DialMap, Timer } from '@corral/kit';
@@ -47,8 +46,8 @@ export type HttpResult =
 export type ConnectionOptions = {
   readonly dialMap?: DialMap | undefined;
   readonly dialTimeoutMs?: number | undefined;
-  /** PEM certificates of the CAs to trust for HTTPS, in place of Node's built-in list. */
-  readonly ca?: readonly string[] | undefined;
+  /** PEM certificates of the CAs to trust for HTTPS, in place of Node's built-in list. A function is called only if HTTPS is used. */
+  readonly ca?: readonly string[] | (() => readonly string[]) | undefined;
   /** The client certificate in PEM format. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -102,8 +101,9 @@ export interface Transport {
 /** The HTTP transport, which pools keep-alive connections for each endpoint. */
 export class HttpTransport implements Transport {
   readonly #httpAgent = new Agent({ keepAlive: true, maxFreeSockets: 256 });
-  readonly #httpsAgent: TlsAgent;
-  readonly #tlsOptions: SecureContextOptions;
+  /** Created on first use, because loading Node's TLS modules slows down the start of etcdctl. */
+  #httpsAgent: TlsAgent | undefined;
+  readonly #getTlsOptions: () => SecureContextOptions;
   readonly #secureContext: (() => SecureContext) | undefined;
   readonly #skipsCertificateCheck: boolean | undefined;
   readonly #dialMap: DialMap;
@@ -117,17 +117,10 @@ export class HttpTransport implements Transport {
     this.#dialMap = options.dialMap ?? ((host) => host);
     this.#dialTimeoutMs = options.dialTimeoutMs ?? 1_000;
     this.#authorization = basicAuthHeader(options);
-    const { ca, cert, key, ciphers } = options;
-    this.#tlsOptions = {
-      minVersion: 'TLSv1.2',
-      ...(ca === undefined ? {} : { ca: [...ca] }),
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
-      ...(ciphers === undefined ? {} : { ciphers }),
-    };
+    let tlsOptions: SecureContextOptions | undefined;
+    this.#getTlsOptions = () => (tlsOptions ??= toTlsOptions(options));
     this.#secureContext = options.secureContext;
     this.#skipsCertificateCheck = options.takesAnyCertificate;
-    this.#httpsAgent = new TlsAgent({ keepAlive: true, ...this.#tlsOptions });
     this.#onRequest = options.onRequest;
     this.#onConnect = options.onConnect;
   }
@@ -215,7 +208,7 @@ export class HttpTransport implements Transport {
           onConnected();
           return;
         }
-        socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => {
+        socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
           onConnected();
           this.#onConnect?.(endpoint);
         });
@@ -234,7 +227,7 @@ export class HttpTransport implements Transport {
 
   close(): void {
     this.#httpAgent.destroy();
-    this.#httpsAgent.destroy();
+    this.#httpsAgent?.destroy();
   }
 
   #recordWriteAndCheckIdle(endpoint: string): boolean {
@@ -258,7 +251,9 @@ export class HttpTransport implements Transport {
     }
     const isHttps = url.protocol === 'https:';
     const hostname = unbracketHost(url.hostname);
-    const pooledAgent = isHttps ? this.#httpsAgent : this.#httpAgent;
+    const pooledAgent = isHttps
+      ? (this.#httpsAgent ??= new TlsAgent({ keepAlive: true, ...this.#getTlsOptions() }))
+      : this.#httpAgent;
     const options: RequestOptions = {
       host: this.#dialMap(hostname),
       port: url.port === '' ? (isHttps ? 443 : 80) : Number(url.port),
@@ -269,10 +264,20 @@ export class HttpTransport implements Transport {
     };
     if (!isHttps) return httpRequest(options);
     const secureContext = this.#secureContext?.();
-    const tlsOptions = secureContext === undefined ? this.#tlsOptions : { secureContext };
+    const tlsOptions = secureContext === undefined ? this.#getTlsOptions() : { secureContext };
     const identity = serverIdentityOptions(hostname, this.#skipsCertificateCheck);
     return httpsRequest({ ...options, ...tlsOptions, ...identity });
   }
+}
+
+export function toTlsOptions({ ca, cert, key, ciphers }: ConnectionOptions): SecureContextOptions {
+  return {
+    minVersion: 'TLSv1.2',
+    ...(ca === undefined ? {} : { ca: [...(typeof ca === 'function' ? ca() : ca)] }),
+    ...(cert === undefined ? {} : { cert }),
+    ...(key === undefined ? {} : { key }),
+    ...(ciphers === undefined ? {} : { ciphers }),
+  };
 }
 
 function basicAuthHeader({ username, password = '' }: ConnectionOptions): string | undefined {

@@ -1,8 +1,8 @@
 // Resolves the connection settings of the v2 etcdctl: the endpoints (from flags, environment
 // variables or SRV records) and the TLS files. Precedence and messages match the original (etcdctl
 // 2.3, command/util.go and client/srv.go).
-import { errorMessage, isSetByCorral, readClientTls } from '@corral/kit';
-import type { ClientTls } from '@corral/kit';
+import { errorMessage, isSetByCorral, readLazyClientTls } from '@corral/kit';
+import type { LazyClientTls } from '@corral/kit';
 import { discoverEndpoints } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
 import { defaultEndpoints, parseEndpointList } from '../endpoints.js';
@@ -32,12 +32,12 @@ export async function readEndpoints(parsed: ParsedCommandLine, io: Io): Promise<
 }
 
 /** Reads the CA bundle and the client's key pair. Throws `EtcdctlExitError` with Go's message for a bad file. */
-export function readTls(parsed: ParsedCommandLine, environment: Environment): ClientTls {
+export function readTls(parsed: ParsedCommandLine, environment: Environment): LazyClientTls {
   const file = (name: string): string | undefined =>
     readSetting(parsed, environment, `${name}-file`);
   const files = { certFile: file('cert'), keyFile: file('key'), caFile: file('ca') };
   try {
-    return readClientTls(files, environment);
+    return readLazyClientTls(files, environment);
   } catch (error) {
     throw exitError(errorMessage(error));
   }

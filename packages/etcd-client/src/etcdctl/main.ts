@@ -41,17 +41,22 @@ const args =
     'Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value',
   ) ?? process.exit(1);
 
-// Each API has its own client and commands, which are loaded only when needed.
-const apiSelection = selectedApi === undefined ? await import('./select-api.js') : undefined;
-if ((selectedApi ?? apiSelection?.selectApi(args)) === '3') {
-  process.exitCode = await runV3();
-} else {
+// Do not use top-level await here. The bundle runs from V8's code cache as a plain script, which
+// does not allow it.
+void runSelectedApi().then((code) => {
+  process.exitCode = code;
+  input.close();
+});
+
+/** Each API has its own client and commands, which are loaded only when needed. */
+async function runSelectedApi(): Promise<number> {
+  const apiSelection = selectedApi === undefined ? await import('./select-api.js') : undefined;
+  if ((selectedApi ?? apiSelection?.selectApi(args)) === '3') return runV3();
   const { runEtcdctl } = await import('./run.js');
   const v3Fallback =
     apiSelection?.canFallBackToV3(args, io.environment) === true ? runV3 : undefined;
-  process.exitCode = await runEtcdctl(args, io, v3Fallback);
+  return runEtcdctl(args, io, v3Fallback);
 }
-input.close();
 
 async function runV3(): Promise<number> {
   process.once('SIGTERM', interrupt);

@@ -17,7 +17,7 @@ import {
 import type { Failure, Rpc } from '@corral/etcd3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { HttpTransport } from '../http-transport.js';
+import { HttpTransport, toTlsOptions } from '../http-transport.js';
 import type {
   ConnectionOptions,
   Transport,
@@ -174,7 +174,7 @@ export class GrpcTransport implements Transport {
   }
 
   #connect(endpoint: string): Promise<ConnectResult> {
-    const { ca, cert, key, ciphers, dialMap, dialTimeoutMs = 1_000 } = this.#options;
+    const { dialMap, dialTimeoutMs = 1_000 } = this.#options;
     const { hostname, port } = new URL(endpoint);
     const name = unbracketHost(hostname);
     return new Promise((resolve) => {
@@ -182,11 +182,7 @@ export class GrpcTransport implements Transport {
         host: dialMap?.(name) ?? name,
         port: port === '' ? 443 : Number(port),
         ALPNProtocols: ['h2', 'http/1.1'],
-        minVersion: 'TLSv1.2',
-        ca: ca && [...ca],
-        cert,
-        key,
-        ciphers,
+        ...toTlsOptions(this.#options),
         ...serverIdentityOptions(name, this.#options.takesAnyCertificate),
       });
       const dialTimer = systemClock.setTimer(dialTimeoutMs, () => {

@@ -35,10 +35,13 @@ export class MessageType<T extends object> implements MessageTable {
   ) {
     this.name = name;
     this.fields = fields;
-    const zeros = Object.fromEntries(
-      Object.entries<Field>(fields).map(([field, { zero }]) => [field, zero]),
-    );
-    this.blank = (blank as (() => Record<string, unknown>) | undefined) ?? (() => ({ ...zeros }));
+    // Computed on first use, because a short-lived client needs only a few of the many types.
+    let zeros: Record<string, unknown> | undefined;
+    const computeZeros = (): Record<string, unknown> =>
+      Object.fromEntries(Object.entries<Field>(fields).map(([field, { zero }]) => [field, zero]));
+    this.blank =
+      (blank as (() => Record<string, unknown>) | undefined) ??
+      (() => ({ ...(zeros ??= computeZeros()) }));
   }
 
   /** Decodes a message, with absent fields set to zero. Throws `WireError`. */

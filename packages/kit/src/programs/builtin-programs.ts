@@ -131,6 +131,7 @@ export const builtinPrograms = [
     package: 'etcd-client',
     main: 'etcdctl/main',
     place: 'everywhere',
+    isCompiled: true,
     image: 'etcd2',
     dev: { name: 'etcd-client', renewal: { by: 'nothing' } },
   },

@@ -1,6 +1,6 @@
 // Builds the connection settings of a v3 command (endpoints, TLS and credentials) from flags and
 // environment variables.
-import { createDialMap, dialVariable, errorMessage, readClientTls } from '@corral/kit';
+import { createDialMap, dialVariable, errorMessage, readLazyClientTls } from '@corral/kit';
 import { discoverEndpoints, splitUserPassword } from '../../command-line/connection.js';
 import type { EtcdClientOptions } from '../../sender.js';
 import { ExitError, badArguments } from './exit-error.js';
@@ -77,7 +77,7 @@ export function readTlsOptions(
   };
   const files = { certFile: file('cert'), keyFile: file('key'), caFile: file('cacert') };
   try {
-    return readClientTls(files, io.environment);
+    return readLazyClientTls(files, io.environment);
   } catch (error) {
     throw badArguments(errorMessage(error));
   }
