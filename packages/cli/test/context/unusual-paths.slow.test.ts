@@ -66,7 +66,8 @@ describe('a space and a comma in all directories', () => {
 
     const result = await corral('run', '--central', '1', '--', 'sh', '-c', script);
 
-    expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining(home) });
+    expect(result.code, result.stderr).toBe(0);
+    expect(result.stdout).toContain(home);
   });
 
   it('runs an npm script in corral try', async () => {
