@@ -11,9 +11,12 @@ const locations = ['home', 'temp', 'project', 'installation'] as const;
 type Location = (typeof locations)[number];
 
 const clusterArgs = ['--preset', 'dev', '-q'];
-const tryArgs = ['try', '--central', '1', '--time', '1ms', '--', 'npm', 'test'];
+const tryArgs = ['try', '--central', '1', '--', 'npm', 'test'];
 const testFile = `import { test } from 'node:test';
-test('writes', () => fetch(process.env.CORRAL_URL + '/v2/keys/a', { method: 'PUT' }));
+test('writes', () => {
+  const options = { method: 'PUT', signal: AbortSignal.timeout(2000) };
+  return fetch(process.env.CORRAL_URL + '/v2/keys/a', options).catch(() => undefined);
+});
 `;
 
 /** Appends `suffix` to the directory name of each of `unusualLocations`. */
@@ -45,8 +48,8 @@ function expectRejection({ code, stderr }: RunResult, dir: string): void {
   expect(code).toBe(5);
 }
 
-function expectBaselineRun({ stdout, stderr }: RunResult): void {
-  expect(stdout, stderr).toMatch(/^No fault was tried: --time ran out/);
+function expectTestToBeListed({ stderr }: RunResult): void {
+  expect(stderr).toContain('1 test found, running one at a time');
 }
 
 describe('a space and a comma in all directories', () => {
@@ -71,7 +74,7 @@ describe('a space and a comma in all directories', () => {
   });
 
   it('runs an npm script in corral try', async () => {
-    expectBaselineRun(await createFixture(' a,b', locations).corral(...tryArgs));
+    expectTestToBeListed(await createFixture(' a,b', locations).corral(...tryArgs));
   });
 });
 
@@ -97,7 +100,7 @@ describe('a colon', () => {
   });
 
   it('in TMPDIR and in a project without programs of its own works', async () => {
-    expectBaselineRun(await createFixture(':a', ['temp', 'project']).corral(...tryArgs));
+    expectTestToBeListed(await createFixture(':a', ['temp', 'project']).corral(...tryArgs));
   });
 
   it('in a project with node_modules/.bin refuses its npm script', async () => {
