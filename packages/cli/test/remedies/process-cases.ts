@@ -404,11 +404,12 @@ export function processCases(dir: string, repository: string) {
       cleanup: ['corral down three'],
     },
     {
-      remedy: 'corral down *',
+      remedy: 'corral ls',
       trigger: `${check} --fresh -n three --central 1`,
       cancelWith: /running the workload/,
       isSubprocess: true,
-      verify: 'corral down three --if-exists',
+      // The temporary cluster removes itself once its command has exited.
+      verify: 'until ! corral ls -o name | grep -x three; do :; done',
     },
     {
       remedy: 'corral fault heal --all%',
