@@ -29,13 +29,33 @@ export function findControlPlaneBinaries(
 }
 
 /**
+ * Finds the binaries that a test command has downloaded or chosen. Throws ClusterError E_PROGRAM_MISSING. `programs`
+ * are those of the server in KUBECONFIG, which is the only one that gets controllers. If it has them, bin/k8s is
+ * ignored here too, so that all servers have the same version unless the command sets KUBEBUILDER_ASSETS.
+ */
+export function findCommandBinaries(
+  { cwd = '.', assets }: Readonly<Partial<Record<'cwd' | 'assets', string | undefined>>>,
+  programs: KubernetesBinaries | undefined,
+  { environment, folder }: Pick<Context, 'environment' | 'folder'>,
+): KubernetesBinaries {
+  const usesProject = programs?.controllers === undefined;
+  return findBinaries(
+    {
+      ...withUserPath(environment),
+      KUBEBUILDER_ASSETS: assets ?? environment['KUBEBUILDER_ASSETS'],
+    },
+    { hasControllers: false, ...(usesProject && { cwd: resolve(folder, cwd) }) },
+  );
+}
+
+/**
  * The API server connects through the cluster's client endpoints, so faults on the `client` link
  * affect it. Throws ClusterError.
  */
 export async function startTestbed(
   cluster: Cluster,
   programs: KubernetesBinaries | undefined,
-  { signal, environment, folder }: Context,
+  context: Context,
   options: {
     readonly isForSearch?: boolean;
     readonly onMissingBinary?: (error: ClusterError) => void;
@@ -44,15 +64,11 @@ export async function startTestbed(
   return Testbed.start({
     ...options,
     programs,
-    findPrograms: ({ cwd = folder, assets = environment['KUBEBUILDER_ASSETS'] }) =>
-      findBinaries(
-        { ...withUserPath(environment), KUBEBUILDER_ASSETS: assets },
-        { hasControllers: false, cwd: resolve(folder, cwd) },
-      ),
+    findPrograms: (location) => findCommandBinaries(location, programs, context),
     files: findInstallation(),
     etcdServers: await cluster.endpoints(),
     members: await directMemberUrls(cluster),
     folder: join(cluster.folder, 'kubernetes'),
-    signal,
+    signal: context.signal,
   });
 }
