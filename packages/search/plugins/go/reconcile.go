@@ -1,8 +1,8 @@
 // Corral adds this file to a package whose tests call Reconcile directly, and wraps each of those calls in
 // corralReconcile. It does so with `go test -overlay`, so the user's files do not change.
 //
-// Each call opens a connection to Corral, and reports the outcome of every attempt. Corral responds whether a manager
-// would call Reconcile again. All names start with "corral", so that they cannot collide with those of the package.
+// Each call opens a connection to Corral, and reports its kind and the outcome of every attempt. Corral responds whether
+// a manager would call Reconcile again. All names start with "corral", so that they cannot collide with the package's.
 package corral
 
 // The directive hides that this is a test file. Otherwise, a panic in Reconcile would be located here.
@@ -45,7 +45,9 @@ func corralIsReconciler(function corralReflect.Type) bool {
 
 func corralCall(reconcile corralReflect.Value, args []corralReflect.Value) (results []corralReflect.Value) {
 	address := corralOS.Getenv("CORRAL_RECONCILE_ADDRESS")
-	if address == "" || !corralIsTestGoroutine() {
+	kind := corralClassifyCall()
+	// A manager would only repeat the outermost call.
+	if address == "" || kind == "nested" {
 		return reconcile.Call(args)
 	}
 	connection, err := corralNet.Dial("tcp", address)
@@ -53,6 +55,7 @@ func corralCall(reconcile corralReflect.Value, args []corralReflect.Value) (resu
 		return reconcile.Call(args)
 	}
 	defer connection.Close()
+	corralFmt.Fprintln(connection, kind)
 	// Each response is a verb, and whether Corral injected a fault into the attempt.
 	var verb string
 	var wasFaulted bool
@@ -78,18 +81,23 @@ func corralCall(reconcile corralReflect.Value, args []corralReflect.Value) (resu
 	}
 }
 
-// corralIsTestGoroutine reports whether the test waits for this call. On any other goroutine, the caller is a manager,
-// or the test goes on to send requests that would be mistaken for the reconciler's.
-func corralIsTestGoroutine() bool {
+// corralClassifyCall returns "nested" inside another call, and otherwise "foreground" if the test waits for this call.
+// On any other goroutine, the caller is a manager, or the test goes on to send requests that would be mistaken for the
+// reconciler's. Corral only needs to know of such a "background" call because it may overlap with a foreground call.
+func corralClassifyCall() string {
 	var callers [1024]uintptr
-	frames := corralRuntime.CallersFrames(callers[:corralRuntime.Callers(0, callers[:])])
+	// Skip runtime.Callers, this function and corralCall.
+	frames := corralRuntime.CallersFrames(callers[:corralRuntime.Callers(3, callers[:])])
 	for {
 		frame, hasMore := frames.Next()
+		if corralStrings.HasSuffix(frame.Function, ".corralCall") {
+			return "nested"
+		}
 		if frame.Function == "testing.tRunner" || corralStrings.Contains(frame.Function, "/ginkgo/v2/internal.(*Suite).runNode") {
-			return true
+			return "foreground"
 		}
 		if !hasMore {
-			return false
+			return "background"
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // Tests how the direct calls of `Reconcile` in a Go test file are rewritten.
 import { expect, it } from 'vitest';
-import { wrapCalls } from '../../src/runners/go/direct-calls.js';
+import { removeParallelism, wrapCalls } from '../../src/runners/go/direct-calls.js';
 
 it.each([
   ['_, err := «r.Reconcile»(ctx, req)'],
@@ -11,5 +11,13 @@ it.each([
 ])('wraps only the marked calls, and adds no line: %j', (marked) => {
   expect(wrapCalls(marked.replace(/[«»]/g, ''))).toBe(
     marked.replaceAll('«', 'corralReconcile(').replaceAll('»', ')'),
+  );
+});
+
+it("removes only the statements that call a test's Parallel", () => {
+  const kept = '// t.Parallel()\nplan.Parallel()\nif x := s.t.Parallel(); x {}';
+
+  expect(removeParallelism(`func(t *testing.T) {\n\tt.Parallel()\n${kept}`)).toBe(
+    `func(t *testing.T) {\n\t_ = t.Parallel\n${kept}`,
   );
 });

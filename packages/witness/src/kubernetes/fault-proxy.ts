@@ -5,6 +5,7 @@ import type { PendingFault } from '../injection/pending-faults.js';
 import { ProxyPort } from './connections/proxy-port.js';
 import type { ProxyPortOptions } from './connections/proxy-port.js';
 import { ReconcileServer } from './connections/reconcile-server.js';
+import type { CallKind } from './injection/direct-calls.js';
 import { KubernetesRun } from './injection/kubernetes-run.js';
 import type { KubernetesRunOptions, TestOptions } from './injection/kubernetes-run.js';
 
@@ -45,7 +46,7 @@ export class KubernetesFaultProxy {
    * at the end of each call.
    */
   serveDirectCalls(beforeReturn: () => Promise<unknown>): Promise<string> {
-    const startCall = () => this.#run.directCalls.start();
+    const startCall = (kind: CallKind) => this.#run.directCalls.start(kind);
     this.#reconcileServer = new ReconcileServer({ clock: this.#clock, startCall, beforeReturn });
     return this.#reconcileServer.listen();
   }

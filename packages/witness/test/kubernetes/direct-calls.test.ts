@@ -13,7 +13,7 @@ const applied = { wrote: [{ from: 'a', to: 'b' }] };
 function countAttempts(attempts: readonly Attempt[], callToSettle?: number): number {
   const requests: KubernetesRequestRecord[] = [];
   const calls = new DirectCalls({ requests, getCallToSettle: () => callToSettle });
-  using call = calls.start();
+  using call = calls.start('foreground');
   for (;;) {
     const [outcome, fields] = attempts[requests.length] ?? attempts.at(-1)!;
     requests.push({ ...calls.attribute(update), ...fields } as KubernetesRequestRecord);
@@ -39,9 +39,43 @@ it('repeats the call of a paused run until it neither writes nor requeues, up to
 it('attributes requests to the operator only during a call, and never a watch', () => {
   const calls = new DirectCalls({ requests: [], getCallToSettle: () => undefined });
   {
-    using _ = calls.start();
+    using _ = calls.start('foreground');
     expect(calls.attribute(update)).toEqual({ sender: 'operator', reconcileCall: 1 });
     expect(calls.attribute({ ...update, verb: 'watch' })).toBeUndefined();
   }
   expect(calls.attribute(update)).toBeUndefined();
+});
+
+it.each(['foreground', 'background'] as const)(
+  'exempts requests from faults while a %s call overlaps with a call',
+  (kind) => {
+    const calls = new DirectCalls({ requests: [], getCallToSettle: () => undefined });
+    const other = calls.start(kind);
+    using _ = calls.start('foreground');
+    expect(calls.attribute(update)).toEqual({ sender: 'test' });
+
+    other[Symbol.dispose]();
+    expect(calls.attribute(update)).toEqual({ sender: 'operator', reconcileCall: 1 });
+  },
+);
+
+it("leaves the requests of a lone background call alone, because it may be a manager's", () => {
+  const calls = new DirectCalls({ requests: [], getCallToSettle: () => 1 });
+  using call = calls.start('background');
+
+  expect(calls.attribute(update)).toBeUndefined();
+  expect(call.finishAttempt('requeue').retryAfterMs).toBeUndefined();
+});
+
+it('repeats the call of a paused run if it may have written during an overlap', () => {
+  const calls = new DirectCalls({ requests: [], getCallToSettle: () => 1 });
+  using call = calls.start('foreground');
+  calls.attribute({ ...update, verb: 'get' });
+  {
+    using _ = calls.start('background');
+    calls.attribute(update);
+  }
+
+  expect(call.finishAttempt('done').retryAfterMs).toBeDefined();
+  expect(call.finishAttempt('done').retryAfterMs).toBeUndefined();
 });

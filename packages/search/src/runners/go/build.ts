@@ -8,7 +8,7 @@ import { readOutput, readProjectFile } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
-import { callsReconcile, readOverlay, writeOverlay } from './direct-calls.js';
+import { callsReconcile, listPackageDirs, readOverlay, writeOverlay } from './direct-calls.js';
 import { overrideOutputFlags, removeOutputFlags } from './output-flags.js';
 import { listTestFiles } from './source.js';
 
@@ -47,17 +47,17 @@ export async function buildBinaries(
 ): Promise<TestBinary[]> {
   const parts = splitCommand(command);
   if (parts === undefined) throw new TestListingError('the command is not `go test`');
-  const binaries = await build(parts, context);
-  if (context.isOperatorSuite !== true) return binaries;
-  const callers = binaries
-    .flatMap(({ directory }) => listTestFiles(directory))
-    .filter(callsReconcile);
-  if (callers.length === 0) return binaries;
-  const optionalContext: RunnerContext = {
-    ...context,
-    compile: (invocation) => context.compile(invocation, { isOptional: true }),
-  };
-  return buildWithOverlay(parts, callers, optionalContext).catch((error: unknown) => {
+  if (context.isOperatorSuite !== true) return build(parts, context);
+  // Only a build tells which packages the command names. Guessing them from the directory usually saves a second one.
+  const guessedDirs = listPackageDirs(resolveGoDir(parts, context)).filter(callsReconcile);
+  const wrapped =
+    guessedDirs.length === 0
+      ? undefined
+      : await buildWithOverlay(parts, guessedDirs, context).catch(() => undefined);
+  const binaries = wrapped ?? (await build(parts, context));
+  const dirs = binaries.map(({ directory }) => directory).filter(callsReconcile);
+  if (dirs.every((dir) => wrapped !== undefined && guessedDirs.includes(dir))) return binaries;
+  return buildWithOverlay(parts, dirs, context).catch((error: unknown) => {
     context.warn?.(
       `direct calls of Reconcile get no faults, because the tests do not compile with Corral's wrapper around them: ${errorMessage(error)}`,
     );
@@ -65,12 +65,16 @@ export async function buildBinaries(
   });
 }
 
-/** Builds the tests again, with a wrapper around the direct calls of `Reconcile` in `testFiles`. */
+/** Builds the tests with a wrapper around the direct calls of `Reconcile` in `directories`. */
 async function buildWithOverlay(
   parts: CommandParts,
-  testFiles: readonly string[],
-  context: RunnerContext,
+  directories: readonly string[],
+  baseContext: RunnerContext,
 ): Promise<TestBinary[]> {
+  const context: RunnerContext = {
+    ...baseContext,
+    compile: (invocation) => baseContext.compile(invocation, { isOptional: true }),
+  };
   // Go accepts only one overlay, so Corral's must include the user's. GOFLAGS may be set with `go env -w`.
   const stdoutFile = join(mkdtempSync(join(context.scratch, 'go-')), 'flags');
   const words = [parts.head[0] ?? 'go', 'env', 'GOFLAGS'];
@@ -80,15 +84,15 @@ async function buildWithOverlay(
   );
   const defaultFile = takeFlag(defaultFlags, 'overlay').value;
   const { value: userFile = defaultFile, rest } = takeFlag(parts.goArgs, 'overlay');
-  const cwd = resolve(context.cwd, takeFlag(parts.head, 'C').value ?? '.');
-  const overlay = writeOverlay(
-    testFiles,
-    userFile ? readOverlay(userFile, cwd) : {},
-    context.scratch,
-  );
-  // The first build has already vetted the code, and some versions of vet cannot read an overlay's new files.
+  const userOverlay = userFile ? readOverlay(userFile, resolveGoDir(parts, context)) : {};
+  const overlay = writeOverlay(directories, userOverlay, context.scratch);
+  // Some versions of vet cannot read an overlay's new files.
   const goArgs = [`-overlay=${overlay}`, '-vet=off', ...takeFlag(rest, 'vet').rest];
   return build({ ...parts, goArgs }, context);
+}
+
+function resolveGoDir({ head }: CommandParts, { cwd }: RunnerContext): string {
+  return resolve(cwd, takeFlag(head, 'C').value ?? '.');
 }
 
 /** Returns the last value of a flag, and the arguments without that flag. */

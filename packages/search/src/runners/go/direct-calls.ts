@@ -1,20 +1,35 @@
 // Rewrites test files that call `Reconcile` directly, so that Corral can call it again after a fault, as a manager
 // would. The rewritten files go into an overlay for `go test`, and keep their line numbers.
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
 import { readProjectFile } from '../files.js';
 import { readPlugin } from '../plugins.js';
-import { blankCommentsAndLiterals } from './source.js';
+import { blankCommentsAndLiterals, listTestFiles } from './source.js';
 
 /** Maps each file that Go sees to the file that has its content. An empty path hides the file. */
 export type Overlay = Readonly<Record<string, string>>;
 
 const callPattern = /\.\s*Reconcile\(/g;
 const identifierCharacter = /[\p{L}\p{N}_]/u;
+/** Go's `./...` skips these directories, except for `node_modules`, which is only large. */
+const skippedDirPattern = /^([._]|(vendor|node_modules|testdata)$)/;
 
-export function callsReconcile(testFile: string): boolean {
-  const source = readProjectFile(testFile).toString();
-  return source.includes('Reconcile(') && wrapCalls(source) !== source;
+/** Whether a test file in the directory calls `Reconcile`. */
+export function callsReconcile(directory: string): boolean {
+  return (tryOrUndefined(() => listTestFiles(directory)) ?? []).some((file) => {
+    const source = tryOrUndefined(() => readProjectFile(file).toString()) ?? '';
+    return source.includes('Reconcile(') && wrapCalls(source) !== source;
+  });
+}
+
+/** Lists `root` and the directories below it that may hold a package. */
+export function listPackageDirs(root: string): readonly string[] {
+  const entries = tryOrUndefined(() => readdirSync(root, { withFileTypes: true })) ?? [];
+  const subdirs = entries.filter(
+    (entry) => entry.isDirectory() && !skippedDirPattern.test(entry.name),
+  );
+  return [root, ...subdirs.flatMap(({ name }) => listPackageDirs(join(root, name)))];
 }
 
 /** Reads the file of an `-overlay` flag. Its paths are relative to `cwd`, the directory in which Go runs. */
@@ -30,7 +45,7 @@ export function readOverlay(file: string, cwd: string): Overlay {
 
 /** Writes an overlay that extends the user's, and returns the path for the `-overlay` flag. */
 export function writeOverlay(
-  testFiles: readonly string[],
+  directories: readonly string[],
   userOverlay: Overlay,
   scratch: string,
 ): string {
@@ -41,11 +56,15 @@ export function writeOverlay(
     overlay[path] = join(dir, `${count++}.go`);
     writeFileSync(overlay[path], source);
   };
-  for (const path of testFiles.filter((file) => userOverlay[file] !== '')) {
+  for (const path of directories
+    .flatMap(listTestFiles)
+    .filter((file) => userOverlay[file] !== '')) {
     const source = readProjectFile(userOverlay[path] ?? path).toString();
+    const rewritten = wrapCalls(removeParallelism(source));
+    if (rewritten === source) continue;
     const [clause = '', name] =
       /\bpackage\s+([^\s;]+)/.exec(blankCommentsAndLiterals(source)) ?? [];
-    replace(path, wrapCalls(source));
+    replace(path, rewritten);
     // A directory can have two test packages, `x` and `x_test`, and each needs its own copy.
     replace(
       join(dirname(path), `corral_${name}_reconcile_test.go`),
@@ -70,6 +89,20 @@ export function wrapCalls(source: string): string {
       (result, { offset, text }) => result.slice(0, offset) + text + result.slice(offset),
       source,
     );
+}
+
+/**
+ * Turns each statement `t.Parallel()` into `_ = t.Parallel`. The requests of a parallel test would be mistaken for
+ * those of another test's call, and the calls would have no fixed order.
+ */
+export function removeParallelism(source: string): string {
+  const code = blankCommentsAndLiterals(source);
+  const names = new Set([...code.matchAll(/(\w+) \*testing\.T\b/g)].map(([, name]) => name));
+  return source.replace(/\b(\w+)\.Parallel\(\)/g, (call, name: string, offset: number) => {
+    const isStatement =
+      code.startsWith(call, offset) && /[\n;{][ \t]*$/.test(code.slice(0, offset));
+    return isStatement && names.has(name) ? `_ = ${name}.Parallel` : call;
+  });
 }
 
 /** Returns the start of the expression that ends at `end`, such as `(&R{c})` or `suite.reconcilers[0]`. */

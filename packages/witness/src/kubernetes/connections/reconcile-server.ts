@@ -5,12 +5,12 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Clock } from '@corral/kit';
-import type { DirectCall } from '../injection/direct-calls.js';
+import type { CallKind, DirectCall } from '../injection/direct-calls.js';
 
 export type ReconcileServerOptions = {
   readonly clock: Clock;
-  readonly startCall: () => DirectCall;
-  /** Awaited before a call returns to the test. */
+  readonly startCall: (kind: CallKind) => DirectCall;
+  /** Awaited before a foreground call returns to the test. */
   readonly beforeReturn: () => Promise<unknown>;
 };
 
@@ -49,13 +49,15 @@ export class ReconcileServer {
   /** Returns the last response. The call ends before it is sent, so that it cannot get the test's next request. */
   async #runAttempts(socket: Socket): Promise<string> {
     const { clock, startCall, beforeReturn } = this.#options;
-    using call = startCall();
+    const lines = createInterface(socket)[Symbol.asyncIterator]();
+    const kind = (await lines.next()).value === 'foreground' ? 'foreground' : 'background';
+    using call = startCall(kind);
     socket.write('call false\n');
-    for await (const line of createInterface(socket)) {
+    for await (const line of lines) {
       const outcome = line === 'requeue' ? line : 'done';
       const { wasFaulted, retryAfterMs } = call.finishAttempt(outcome);
       if (retryAfterMs === undefined) {
-        await beforeReturn();
+        if (kind === 'foreground') await beforeReturn();
         return `return ${wasFaulted}\n`;
       }
       await clock.sleep(retryAfterMs);

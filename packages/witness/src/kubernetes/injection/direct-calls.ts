@@ -6,6 +6,9 @@ import type { KubernetesRequestRecord, RequestInfo } from '../requests/request-r
 /** `requeue` stands for an error that is not terminal, or a result that asks for another call. */
 export type AttemptOutcome = 'done' | 'requeue';
 
+/** The test waits for a `foreground` call. A `background` call runs on another goroutine, and is never repeated. */
+export type CallKind = 'foreground' | 'background';
+
 export type AttemptDecision = {
   readonly wasFaulted: boolean;
   /** How long to wait before the next attempt. Undefined if the call returns to the test. */
@@ -24,11 +27,14 @@ type RunView = {
 };
 
 type CallState = {
+  readonly kind: CallKind;
   /** Assigned at the call's first request. */
   number?: number;
   attempts: number;
   /** How many requests the finished attempts have sent. */
   requestCount: number;
+  /** Whether the current attempt may have sent a request that could not be attributed to it. */
+  mayHaveMoreRequests: boolean;
 };
 
 /** Some reconcilers always requeue, or always write. */
@@ -44,8 +50,8 @@ export class DirectCalls {
     this.#run = run;
   }
 
-  start(): DirectCall {
-    const call: CallState = { attempts: 0, requestCount: 0 };
+  start(kind: CallKind): DirectCall {
+    const call: CallState = { kind, attempts: 0, requestCount: 0, mayHaveMoreRequests: false };
     this.#openCalls.add(call);
     return {
       finishAttempt: (outcome) => this.#finishAttempt(call, outcome),
@@ -54,16 +60,21 @@ export class DirectCalls {
   }
 
   /**
-   * Returns the fields for a request from the test's process, or undefined if it belongs to no call. If calls are
-   * nested, the outermost one gets the request, as only that one would be repeated by a manager.
+   * Returns the fields for a request from the test's process, or undefined if it belongs to no foreground call. While
+   * calls overlap, a fault could make Corral retry the wrong one. So their requests count as the test's, and get none.
    */
   attribute(
     request: Pick<RequestInfo, 'verb' | 'resource'>,
   ): Pick<RequestInfo, 'sender' | 'reconcileCall'> | undefined {
-    const [call] = this.#openCalls;
+    const calls = [...this.#openCalls];
+    const call = calls.find(({ kind }) => kind === 'foreground');
     // Watches and background writes come from other goroutines, and outlive the call.
     if (call === undefined || request.verb === 'watch' || isBackgroundResource(request))
       return undefined;
+    if (calls.length > 1) {
+      for (const candidate of calls) candidate.mayHaveMoreRequests = true;
+      return { sender: 'test' };
+    }
     call.number ??= 1 + (this.#run.requests.findLast(isFromDirectCall)?.reconcileCall ?? 0);
     return { sender: 'operator', reconcileCall: call.number };
   }
@@ -82,7 +93,9 @@ export class DirectCalls {
       outcome === 'requeue' || requests.some(({ failure: fault }) => fault === 'conflict');
     // A manager also reconciles after the operator's own writes. Doing so in every run would break tests that check
     // one step at a time.
-    const hasWritten = requests.some(({ wrote = [] }) => wrote.length > 0);
+    const hasWritten =
+      call.mayHaveMoreRequests || requests.some(({ wrote = [] }) => wrote.length > 0);
+    call.mayHaveMoreRequests = false;
     const needsAttempt =
       number === this.#run.getCallToSettle() ? isRequeued || hasWritten : isRequeued && wasFaulted;
     const delayMs = firstDelayMs * 2 ** (call.attempts - 1);
