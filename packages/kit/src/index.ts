@@ -84,11 +84,13 @@ export {
   identifyProcess,
   isAlive,
   isRunning,
+  listProcessesSince,
   readProcessArgs,
 } from './processes/process-table.js';
-export type { ProcessIdentity, ProcessSummary } from './processes/process-table.js';
+export type { ProcessEntry, ProcessIdentity, ProcessSummary } from './processes/process-table.js';
 export { hasProcFs, listPids, readProcFile, readProcStat } from './processes/procfs.js';
 export type { ProcStat } from './processes/procfs.js';
+export { isBuildDaemon } from './processes/shared-daemons.js';
 export { isWildcardHost, normalizeHost } from './sockets/addresses.js';
 export type { SocketAddress } from './sockets/addresses.js';
 export { listSocketIds, listTcpSockets } from './sockets/socket-table.js';

@@ -52,6 +52,22 @@ describe('at the end of a run', () => {
     expect((await runScript(script)).map(isAlive)).toEqual([true]);
   });
 
+  it.each([
+    ["spares the user's browser", 'report.html', true],
+    ['kills a headless browser', '--headless', false],
+  ])('%s, with its child', async (_, argument, survives) => {
+    const browser = join(createTempHome(onTestFinished), 'firefox');
+    writeFileSync(
+      browser,
+      '#!/bin/sh\nsleep 600 >/dev/null &\necho $$; echo $!; exec >/dev/null; wait\n',
+      { mode: 0o755 },
+    );
+
+    const pids = await runScript(`echo "$('${browser}' ${argument} 2>/dev/null &)"`);
+
+    expect(pids.map(isAlive)).toEqual([survives, survives]);
+  });
+
   it('spares the helper of a run in progress, even if it has inherited the environment of that run', async () => {
     const dir = createTempHome(onTestFinished);
     const file = join(dir, 'wrapper');
@@ -85,10 +101,12 @@ describe('at the end of a run', () => {
     ).rejects.toMatchObject({ code: 'E_PROGRAM_MISSING' });
   });
 
-  it('ends the helpers of corral run', async () => {
+  it('ends the helpers of corral run, and names them', async () => {
     const args = ['run', '--central', '1', '--', 'sh', '-c', detach()];
-    const { stdout } = await runInProcess(args, { home: createTempHome(onTestFinished) });
-    expect(parsePids(stdout).map(isAlive)).toEqual([false]);
+    const { stdout, stderr } = await runInProcess(args, { home: createTempHome(onTestFinished) });
+    const pids = parsePids(stdout);
+    expect(pids.map(isAlive)).toEqual([false]);
+    expect(stderr).toMatch(new RegExp(`left running: (sleep|bash) \\(PID ${pids.join()}\\)\n`));
   });
 });
 

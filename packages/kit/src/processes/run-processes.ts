@@ -11,6 +11,7 @@ import { systemClock } from '../seams/clock.js';
 import { identifyProcess, isRunning, listProcessesSince, signalProcess } from './process-table.js';
 import type { ProcessEntry, ProcessIdentity } from './process-table.js';
 import { hasProcFs } from './procfs.js';
+import { isSessionProgram } from './session-programs.js';
 import { isSharedDaemon } from './shared-daemons.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -69,7 +70,7 @@ export class RunProcesses {
     this.#sessionLeader = identifyProcess(pid);
   }
 
-  list(): readonly ProcessIdentity[] {
+  list(): readonly ProcessEntry[] {
     return this.#select((entry) => this.#isInSession(entry) || this.#isMarked(entry));
   }
 
@@ -89,15 +90,16 @@ export class RunProcesses {
     this.#sessionLeader = undefined;
   }
 
-  /** Sends SIGTERM, and kills what is still running after the grace period. */
-  async stop(): Promise<void> {
+  /** Sends SIGTERM, and kills what is still running after the grace period. Returns the processes that got SIGTERM. */
+  async stop(): Promise<readonly ProcessEntry[]> {
     const signaled = this.#signal(this.list(), 'SIGTERM');
-    if (signaled.length === 0) return;
+    if (signaled.length === 0) return [];
     await waitForExit(signaled, systemClock.now() + terminationGraceMs);
     await this.kill();
+    return signaled;
   }
 
-  async #killAll(list: () => readonly ProcessIdentity[]): Promise<void> {
+  async #killAll(list: () => readonly ProcessEntry[]): Promise<void> {
     const deadline = systemClock.now() + killTimeoutMs;
     // Repeat, because a process may fork just before it is killed.
     while (systemClock.now() < deadline) {
@@ -108,7 +110,7 @@ export class RunProcesses {
   }
 
   /** Returns the processes that received the signal. */
-  #signal(targets: readonly ProcessIdentity[], signal: NodeJS.Signals): readonly ProcessIdentity[] {
+  #signal(targets: readonly ProcessEntry[], signal: NodeJS.Signals): readonly ProcessEntry[] {
     try {
       // Without a process table, only the command's process group can be reached.
       if (this.#sessionLeader && !hasProcFs()) process.kill(-this.#sessionLeader.pid, signal);
@@ -118,7 +120,7 @@ export class RunProcesses {
     return targets.filter((target) => signalProcess(target, signal));
   }
 
-  /** Selects the matching processes and their descendants, except for shared daemons and theirs. */
+  /** Selects the matching processes and their descendants, except for shared programs and theirs. */
   #select(matches: (entry: ProcessEntry) => boolean): readonly ProcessEntry[] {
     const entries = listProcessesSince(this.#owner.startTime).filter(
       ({ pid }) => pid !== process.pid && pid !== this.#owner.pid,
@@ -133,8 +135,9 @@ export class RunProcesses {
       const chain = [...lineage];
       // The search for a daemon ends at the oldest match, because an owner may itself run under one.
       const runChain = chain.slice(0, chain.findLastIndex(matches) + 1);
-      const isShared = ({ pid, args }: ProcessEntry): boolean =>
-        pid !== this.#sessionLeader?.pid && isSharedDaemon(args);
+      const isShared = (member: ProcessEntry): boolean =>
+        member.pid !== this.#sessionLeader?.pid &&
+        (isSharedDaemon(member) || isSessionProgram(member));
       return runChain.length > 0 && !runChain.some(isShared);
     });
   }

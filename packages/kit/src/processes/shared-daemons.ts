@@ -1,18 +1,23 @@
 // Recognizes the daemons that tools start on first use and then share with later builds and other
 // terminals. Such a daemon does not belong to the run that happened to start it.
 import { basename } from 'node:path';
+import type { ProcessEntry } from './process-table.js';
 
 /**
- * Each pattern matches a command line whose program has no directory. All are anchored at the
- * program, so that a shell command that only mentions a daemon does not match.
+ * The daemons that run tests on a command's behalf. Each pattern in this file matches a command line whose program
+ * has no directory. All are anchored at the program, so that a shell command that only mentions a daemon does not match.
  */
-const daemonPatterns = [
+const buildDaemonPatterns = [
   /^java .* org\.gradle\.launcher\.daemon\.bootstrap\.GradleDaemon\b/,
-  /^java .* org\.jetbrains\.kotlin\.daemon\.KotlinCompileDaemon\b/,
   /^java .* org\.mvndaemon\.mvnd\.(common\.MavenDaemon|daemon\.Server)\b/,
   /^java .* (bloop\.(Bloop)?Server|mill\.\S*(Server|Daemon)Main|--detach-stdio)\b/,
   /^(bazel|blaze)\(.*\)/,
   /^(buck2d\[|pantsd )/,
+];
+
+const daemonPatterns = [
+  ...buildDaemonPatterns,
+  /^java .* org\.jetbrains\.kotlin\.daemon\.KotlinCompileDaemon\b/,
   /^sccache$/,
   /^node .*\/nx\/(dist\/)?src\/daemon\/server\/start\.js\b/,
   /^turbo (\S+ )*daemon\b/,
@@ -28,9 +33,20 @@ const daemonPatterns = [
   /^(conmon|rootlessport|slirp4netns|pasta|aardvark-dns|fuse-overlayfs|catatonit -P)\b/,
 ];
 
-export function isSharedDaemon([program = '', ...args]: readonly string[]): boolean {
+export function isSharedDaemon({ args }: Pick<ProcessEntry, 'args'>): boolean {
+  return matchesAny(daemonPatterns, args);
+}
+
+export function isBuildDaemon({ args }: Pick<ProcessEntry, 'args'>): boolean {
+  return matchesAny(buildDaemonPatterns, args);
+}
+
+function matchesAny(
+  patterns: readonly RegExp[],
+  [program = '', ...args]: readonly string[],
+): boolean {
   // A process that has set its title has the whole text in its first argument.
   const name = /^[^/]* /.test(program) ? program : basename(program);
   const commandLine = [name, ...args].join(' ').trimEnd();
-  return daemonPatterns.some((pattern) => pattern.test(commandLine));
+  return patterns.some((pattern) => pattern.test(commandLine));
 }

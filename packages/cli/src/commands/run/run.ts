@@ -4,7 +4,15 @@ import { randomInt } from 'node:crypto';
 import { runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { eventEndTime, highestEventId } from '@corral/cluster/words';
-import { ClusterError, RunProcesses, seededPrng, shellQuote, systemClock } from '@corral/kit';
+import {
+  ClusterError,
+  RunProcesses,
+  seededPrng,
+  shellQuote,
+  systemClock,
+  escapeControls,
+} from '@corral/kit';
+import type { ProcessEntry } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { withUserPath } from '../../context/user-path.js';
@@ -58,6 +66,7 @@ const outputLinesMax = 2_000;
  * Each one improves the estimate of how long a run takes.
  */
 const extraRandomRuns = 3;
+const namedProcessesMax = 5;
 
 /** Returns the exit code of the first run that failed, or 0 if all passed. */
 export async function runWithCluster(
@@ -270,7 +279,7 @@ async function runWithFaults(
   const code = await (warning?.monitor(running) ?? running).finally(() => finished.abort());
   const durationMs = systemClock.now() - startedAt;
   recorded.finish();
-  await processes.stop();
+  reportEndedProcesses(session, await processes.stop());
   const { missedFaults, faultExitCode } = await injecting;
   await warning?.check();
   const { events } = await cluster.events(lastEventId);
@@ -284,6 +293,19 @@ async function runWithFaults(
     missedFaults,
     faultExitCode,
   };
+}
+
+function reportEndedProcesses(
+  { context, flags }: RunSession,
+  ended: readonly ProcessEntry[],
+): void {
+  if (ended.length === 0 || flags.quiet === true) return;
+  // Arguments are left out, because they may contain secrets.
+  const names = ended
+    .slice(0, namedProcessesMax)
+    .map(({ name, pid }) => `${escapeControls(name)} (PID ${pid})`);
+  const rest = ended.length > names.length ? ` and ${ended.length - names.length} more` : '';
+  printErr(context, `corral: ended what the command left running: ${names.join(', ')}${rest}\n`);
 }
 
 async function injectOnSchedule(

@@ -1,0 +1,34 @@
+// Recognizes the user's own browser and terminal multiplexer. A run may start one, for example to show a report, but
+// it then also holds the windows that the user opens. An instance that a test has made for itself does not count.
+import type { ProcessEntry } from './process-table.js';
+
+/** Process names, which Linux cuts to 15 bytes. */
+const browserPattern =
+  /^(chrome|chromium(-browse.*)?|google-chrome.*|msedge|brave(-browser)?|opera|vivaldi-bin|firefox(-bin|-esr)?|librewolf|epiphany)$/;
+/** The flags of a headless or automated browser, and of one with a profile of its own. */
+const testBrowserPattern =
+  / --?(headless|remote-debugging-\w+|enable-automation|automation-mode|marionette|juggler-pipe|user-data-dir|profile)([ =]|$)/;
+/** A browser's helper lacks those flags. It is spared only as a descendant of the user's browser. */
+const browserHelperPattern = / (--type=|-contentproc )/;
+/** Chrome detaches this process. It exits with its browser. */
+const crashHandlerName = 'chrome_crashpad';
+
+export function isSessionProgram({
+  name,
+  args,
+  environment,
+}: Pick<ProcessEntry, 'name' | 'args' | 'environment'>): boolean {
+  // Chrome sets its title, which puts the whole command line into the first argument.
+  const commandLine = args.join(' ');
+  if (browserPattern.test(name)) {
+    // The command line is empty during an exec.
+    if (commandLine === '' || environment.some((entry) => /^MOZ_HEADLESS=./.test(entry)))
+      return false;
+    return !testBrowserPattern.test(commandLine) && !browserHelperPattern.test(commandLine);
+  }
+  // With -L or -S, tmux starts a private server.
+  if (name === 'tmux: server')
+    return !/^\S+( -[2CDlNuv]+| -[cfT] ?\S+)* -[2CDlNuv]*[LS]/.test(commandLine);
+  // The server of GNU Screen has its name in capitals.
+  return name === crashHandlerName || /^SCREEN( |$)/.test(commandLine);
+}
