@@ -3,8 +3,15 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { findTool, isExecutable, normalizeHost } from '@corral/kit';
-import type { SocketAddress } from '@corral/kit';
+import {
+  findTool,
+  isExecutable,
+  normalizeHost,
+  isRunning,
+  readProcFile,
+  readProcessArgs,
+} from '@corral/kit';
+import type { ProcessIdentity, SocketAddress } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import type { Environment } from '../context/no-proxy.js';
 
@@ -37,6 +44,7 @@ const connectPattern =
 export class ConnectTracer {
   readonly #prefix: readonly string[];
   readonly #fd: number;
+  readonly #logPath: string;
   #offset = 0;
 
   private constructor(strace: string) {
@@ -44,8 +52,8 @@ export class ConnectTracer {
     const dir = makeTempDir();
     this.#fd = openSync(join(dir, 'connections'), 'w+', 0o600);
     rmSync(dir, { recursive: true });
-    const logPath = `/proc/${process.pid}/fd/${this.#fd}`;
-    this.#prefix = [strace, ...straceOptions, '-o', logPath, ...launcher];
+    this.#logPath = `/proc/${process.pid}/fd/${this.#fd}`;
+    this.#prefix = [strace, ...straceOptions, '-o', this.#logPath, ...launcher];
   }
 
   /** Returns the reason instead if the command cannot be traced. */
@@ -70,6 +78,17 @@ export class ConnectTracer {
   /** A program that cannot start stays unwrapped, so that the caller gets the system's error. */
   wrap(args: readonly string[], cwd: string, env: Environment): readonly string[] {
     return isExecutable(args[0] ?? '', cwd, env) ? [...this.#prefix, ...args] : args;
+  }
+
+  /** Whether the process is running, and its calls do not reach this tracer's log. */
+  misses(entry: ProcessIdentity): boolean {
+    // A wrapped command is not traced until strace has started it. Its arguments are empty during an exec.
+    const args = readProcessArgs(entry.pid) ?? [];
+    if (args.length === 0 || args.includes(this.#logPath)) return false;
+    // A shared daemon may still be traced on behalf of an earlier search.
+    const [, tracerPid] =
+      /^TracerPid:\s*(\d+)/m.exec(readProcFile(entry.pid, 'status') ?? '') ?? [];
+    return readProcessArgs(Number(tracerPid))?.includes(this.#logPath) !== true && isRunning(entry);
   }
 
   /** Returns the calls since the last read. strace logs a call before the kernel executes it. */

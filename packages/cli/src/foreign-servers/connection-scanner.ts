@@ -23,14 +23,17 @@ export class ConnectionScanner {
     this.#servers = servers;
   }
 
-  /** Returns the connections that are new since the last scan, except for those that other programs hold. */
-  scan(): readonly Connection[] {
+  /**
+   * Returns the connections that are new since the last scan, except for those that other programs hold.
+   * `listHelperPids` names the other processes that work for the runs.
+   */
+  scan(listHelperPids: () => readonly number[]): readonly Connection[] {
     if (this.#servers.list().length === 0) return [];
     const sockets = this.#servers.listSockets();
     const added = this.#selectNew(sockets);
     this.#servers.forgetClosed(sockets);
     if (added.length === 0) return [];
-    const ownSockets = mapOwnSockets();
+    const ownSockets = mapOwnSockets(listHelperPids());
     // A socket belongs to another program only if it was open during the whole lookup.
     const openIds = new Set(this.#servers.listSockets().flatMap(({ id }) => id ?? []));
     return added.flatMap(({ server, id }) => {

@@ -1,16 +1,17 @@
 // Keeps Corral from repeating tests that connect to one of the user's own servers, whose data they may delete. It
 // cannot prevent the first connection, but no run starts after it.
 import { ClusterError, systemClock } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import { printErr } from '../context/context.js';
 import type { Context } from '../context/context.js';
 import type { Environment } from '../context/no-proxy.js';
 import { withUserPath } from '../context/user-path.js';
 import { ConnectTracer } from './connect-tracer.js';
 import { ConnectionScanner } from './connection-scanner.js';
-import type { Connection } from './connection-scanner.js';
 import { ForeignServers } from './foreign-servers.js';
 import type { ForeignServer } from './foreign-servers.js';
 import { formatAddress } from './sockets.js';
+import { UntracedProcesses } from './untraced-processes.js';
 
 export type GuardOptions = {
   readonly command: readonly string[];
@@ -22,11 +23,24 @@ export type GuardOptions = {
 
 type Run = { readonly testId: string | undefined; readonly controller: AbortController };
 
+/** Why strace may have missed a connection of the tests, and how to avoid that. */
+type BlindSpot = { readonly reason: string; readonly remedy: Remedy };
+
 const traceIntervalMs = 20;
-/** A scan takes about 10 ms. It also finds the tests that a daemon runs on the command's behalf, as Gradle's does. */
+/** A scan takes about 10 ms. */
 const scanIntervalMs = 500;
-/** If a tracer is needed but missing, only the scans can find a short connection. */
-const fallbackScanIntervalMs = 100;
+/** In a blind spot, only the scans can find a short connection. */
+const blindScanIntervalMs = 100;
+
+const untracedTests: BlindSpot = {
+  reason:
+    "a process that was already running, such as Gradle's daemon, runs the tests outside strace",
+  remedy: "stop that process before you start Corral, or stop the server's other clients",
+};
+const lateServer: BlindSpot = {
+  reason: 'the server started during that run',
+  remedy: 'start the server before Corral, or stop it',
+};
 
 export class ForeignServerGuard {
   readonly #options: GuardOptions;
@@ -34,8 +48,11 @@ export class ForeignServerGuard {
   readonly #scanner: ConnectionScanner;
   readonly #runs = new Set<Run>();
   #tracer: ConnectTracer | undefined;
-  /** Why there is no tracer, although one is needed. */
-  #tracerProblem: string | undefined;
+  #untraced: UntracedProcesses | undefined;
+  /** Set if there is no tracer, although one is needed. */
+  #missingTracer: BlindSpot | undefined;
+  /** Whether the last run was a test's, and started while there was no server to watch. */
+  #wasTestUnwatched = false;
   #scannedAt = 0;
   #error: ClusterError | undefined;
 
@@ -63,22 +80,23 @@ export class ForeignServerGuard {
     testId: string | undefined,
     start: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
-    this.#servers.refresh();
+    this.#checkBetweenRuns();
+    if (this.#error !== undefined) throw this.#error;
     const run = { testId, controller: new AbortController() };
     const hasServers = this.#servers.list().length > 0;
-    if (hasServers) this.#openTracer();
-    // Connections that were closed before this point are not the run's.
-    this.#check(0);
-    if (this.#error !== undefined) throw this.#error;
+    // Other runs do not count, because a setup step may start a container on the port, and check that it is ready.
+    this.#wasTestUnwatched = !hasServers && testId !== undefined;
     if (!hasServers) return start(run.controller.signal);
+    this.#openTracer();
+    if (this.#runs.size === 0) this.#untraced?.reset();
+    this.#untraced?.findDaemons();
     this.#runs.add(run);
-    const intervalMs = this.#tracerProblem === undefined ? scanIntervalMs : fallbackScanIntervalMs;
-    const timer = systemClock.every(traceIntervalMs, () => this.#check(intervalMs));
+    const timer = systemClock.every(traceIntervalMs, () => this.#poll());
     try {
       return await start(run.controller.signal);
     } finally {
       timer.cancel();
-      this.#check(0);
+      this.#scan();
       this.#runs.delete(run);
     }
   }
@@ -90,17 +108,22 @@ export class ForeignServerGuard {
 
   /** Call this after the last run. It also finds the connections of a wrapper's last steps. */
   close(): void {
-    this.#check(0);
+    this.#checkBetweenRuns();
     this.#tracer?.close();
     this.#tracer = undefined;
   }
 
   #openTracer(): void {
     const { command, mayRepeat, isQuiet, context } = this.#options;
-    if (!mayRepeat || (this.#tracer ?? this.#tracerProblem) !== undefined) return;
+    if (!mayRepeat || (this.#tracer ?? this.#missingTracer) !== undefined) return;
     const tracer = ConnectTracer.open(command, withUserPath(context.environment));
-    if (typeof tracer === 'string') this.#tracerProblem = tracer;
-    else this.#tracer = tracer;
+    if (typeof tracer === 'string') {
+      const remedy = "make strace available, or stop the server's other clients";
+      this.#missingTracer = { reason: tracer, remedy };
+    } else {
+      this.#tracer = tracer;
+      this.#untraced = new UntracedProcesses(tracer);
+    }
     if (isQuiet) return;
     const names = [...new Set(this.#servers.list().map(({ name }) => name))].join(' or ');
     const method =
@@ -110,25 +133,52 @@ export class ForeignServerGuard {
     printErr(context, `corral: will stop if the tests connect to ${names}. ${method}\n`);
   }
 
-  /** Scans the socket table only if the last scan is at least `intervalMs` old. */
-  #check(intervalMs: number): void {
-    if (this.#error !== undefined) return;
-    const connections: Connection[] = (this.#tracer?.read() ?? []).flatMap((call) => {
-      const server = this.#servers.find(call);
-      return server === undefined ? [] : { server, pid: call.pid };
-    });
-    if (systemClock.now() - this.#scannedAt >= intervalMs) {
-      connections.push(...this.#scanner.scan());
-      this.#scannedAt = systemClock.now();
-    }
-    // Without a tracer, a connection of unknown origin may be a test's, and repeating that test could destroy data.
-    const mustDoubt = this.#tracerProblem !== undefined && this.#runs.size > 0;
-    const connection =
-      connections.find(({ pid }) => pid !== undefined) ?? (mustDoubt ? connections[0] : undefined);
-    if (connection !== undefined) this.#stop(connection);
+  /** A connection that was closed while no run was in progress is not a test's, unless the last test was not watched. */
+  #checkBetweenRuns(): void {
+    this.#servers.refresh();
+    this.#scan(this.#wasTestUnwatched ? lateServer : undefined);
   }
 
-  #stop({ server, pid }: Connection): void {
+  #poll(): void {
+    this.#readTrace();
+    const intervalMs = this.#findBlindSpot() === undefined ? scanIntervalMs : blindScanIntervalMs;
+    if (systemClock.now() - this.#scannedAt >= intervalMs) this.#scan();
+  }
+
+  #readTrace(): void {
+    for (const call of this.#tracer?.read() ?? []) {
+      const server = this.#servers.find(call);
+      if (server === undefined) this.#untraced?.recordConnection(call);
+      else this.#stop(server);
+    }
+  }
+
+  #scan(knownBlindSpot?: BlindSpot): void {
+    this.#readTrace();
+    if (this.#error !== undefined) return;
+    const connections = this.#scanner.scan(() => {
+      // A run may have handed its tests to a daemon while the table was being read.
+      this.#readTrace();
+      return this.#untraced?.listDaemonPids() ?? [];
+    });
+    if (this.#runs.size > 0) this.#untraced?.inspectRuns();
+    this.#scannedAt = systemClock.now();
+    const attributed = connections.find(({ pid }) => pid !== undefined);
+    // In a blind spot, a connection of unknown origin may be a test's, and repeating that test could destroy data.
+    const blindSpot = knownBlindSpot ?? this.#findBlindSpot();
+    if (attributed !== undefined) this.#stop(attributed.server);
+    else if (blindSpot !== undefined && connections[0] !== undefined)
+      this.#stop(connections[0].server, blindSpot);
+  }
+
+  #findBlindSpot(): BlindSpot | undefined {
+    if (this.#runs.size === 0) return undefined;
+    return this.#untraced?.wasSeen === true ? untracedTests : this.#missingTracer;
+  }
+
+  /** `blindSpot` is set if it is not certain that a test has connected. */
+  #stop(server: ForeignServer, blindSpot?: BlindSpot): void {
+    if (this.#error !== undefined) return;
     const testIds = [...new Set([...this.#runs].flatMap(({ testId }) => testId ?? []))];
     const subject =
       testIds.length === 0
@@ -136,24 +186,19 @@ export class ForeignServerGuard {
         : `the test ${testIds.map((id) => `"${id}"`).join(' or ')}`;
     const target = `${server.name} at ${formatAddress(server)}`;
     const event =
-      pid === undefined
+      blindSpot !== undefined
         ? `a program briefly connected to ${target} while ${subject} ran`
         : `${subject} connected to ${target}`;
     const reason =
-      pid === undefined
-        ? `Corral cannot tell whether that was a test, because ${this.#tracerProblem}. Tests often delete data`
+      blindSpot !== undefined
+        ? `Corral cannot tell whether that was a test, because ${blindSpot.reason}. Tests often delete data`
         : 'That server is not part of the temporary cluster, and tests often delete data';
     this.#error = new ClusterError(
       'E_FAILED',
       `${event}. ${reason}, so Corral does not run them again`,
       {
         details: { host: server.host, port: server.port },
-        remedies: [
-          ...(pid === undefined
-            ? (["make strace available, or stop the server's other clients"] as const)
-            : []),
-          ...server.remedies,
-        ],
+        remedies: [...(blindSpot === undefined ? [] : [blindSpot.remedy]), ...server.remedies],
       },
     );
     // Print this at once, because no later run may follow to throw the error.

@@ -8,12 +8,18 @@ import {
   normalizeHost,
   tryOrUndefined,
 } from '@corral/kit';
-import type { SocketAddress } from '@corral/kit';
+import type { ProcessIdentity, SocketAddress } from '@corral/kit';
 
-/** Maps the ID of each socket that this process or one of its runs holds to the holder's PID. */
-export function mapOwnSockets(): ReadonlyMap<string | undefined, number> {
-  const self = identifyProcess(process.pid);
-  const pids = [self, ...RunProcesses.ownedBy(self).list()].map(({ pid }) => pid);
+/** Lists the processes of all runs that this process has started. */
+export function listRunProcesses(): readonly ProcessIdentity[] {
+  return RunProcesses.ownedBy(identifyProcess(process.pid)).list();
+}
+
+/** Maps the ID of each socket that this process, one of its runs or one of `extraPids` holds to the holder's PID. */
+export function mapOwnSockets(
+  extraPids: readonly number[] = [],
+): ReadonlyMap<string | undefined, number> {
+  const pids = [process.pid, ...listRunProcesses().map(({ pid }) => pid), ...extraPids];
   return new Map(pids.flatMap((pid) => listSocketIds(pid).map((id) => [id, pid] as const)));
 }
 

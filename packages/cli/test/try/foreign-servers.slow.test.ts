@@ -56,12 +56,12 @@ describe.runIf(canTrace)('with strace', () => {
     },
   );
 
-  it('searches tests that leave the server alone, while another client keeps connecting to it', async () => {
+  it('searches tests that leave the server alone, beside an idle build daemon and a client that keeps connecting', async () => {
     const options = ['--test', 'b', '--only', 'PUT /v2/keys/a#1=refused'];
 
     const { code, stdout, stderr } = await runBesideServer(
       ['try', ...options, ...listed(`${put} || ${put}`)],
-      { OTHER_CLIENT: 'short' },
+      { OTHER_CLIENT: 'short', DAEMON_NAME: 'bazel(shop)' },
     );
 
     expect([code, stdout], stderr).toEqual([
@@ -83,6 +83,77 @@ describe.runIf(canTrace)('with strace', () => {
 
     expect(stderr).toContain('your command connected to your own etcd at 127.0.0.1:2379');
     expect([code, stdout]).toEqual([1, expect.stringContaining('foreign requests: 1\n')]);
+  });
+});
+
+describe.runIf(canTrace)('with a daemon that runs the tests outside strace', () => {
+  const delegate = (command: string, options = ''): string =>
+    `curl -sSf ${options} -d "${command}" 127.0.0.1:9000`;
+  const repeat = (script: string) => ['run', '--repeat', '3', '--', 'sh', '-c', script];
+
+  it("stops after a short connection by a build daemon's worker", async () => {
+    const { code, stdout, stderr } = await runBesideServer(repeat(delegate(wipe('127.0.0.1'))), {
+      DAEMON_NAME: 'bazel(shop)',
+    });
+
+    expect(stderr).toContain('connected to your own etcd at 127.0.0.1:2379');
+    expect([code, stdout]).toEqual([1, expect.stringContaining('foreign requests: 1\n')]);
+  });
+
+  it("ends a run while a build daemon's worker holds a connection", async () => {
+    // The worker holds its connection until the server exits. Only Corral can end the run before that.
+    const script = delegate(`bash -c 'cat </dev/tcp/127.0.0.1/2379'`);
+
+    const { code, stderr } = await runBesideServer(['try', ...listed(script)], {
+      DAEMON_NAME: 'bazel(shop)',
+    });
+
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/the test "[ab]" connected to your own etcd/),
+    ]);
+  });
+
+  it("stops after a short connection by an unknown daemon's worker that has the run's variables", async () => {
+    // The worker lives until Corral ends the run.
+    const script = delegate(`${wipe('127.0.0.1')}; sleep 600`, '-H "X-Run-Ids: $CORRAL_RUN_IDS"');
+
+    const { code, stdout, stderr } = await runBesideServer(['try', ...listed(script)], {
+      DAEMON_NAME: 'unknown',
+    });
+
+    expect(stderr).toContain('connected to your own etcd at 127.0.0.1:2379');
+    expect([code, stdout]).toEqual([1, expect.stringContaining('foreign requests: 1\n')]);
+  });
+});
+
+describe.runIf(canIsolate)('with a server that starts during the search', () => {
+  const startServer = `kill -USR2 $FOREIGN_PID; until grep -q ':094B 0*:0000 0A' /proc/net/tcp; do sleep 0.05; done`;
+
+  it('stops after the run in which a test has connected to it', async () => {
+    const script = `${put} || { ${startServer}; ${wipe('127.0.0.1')}; }`;
+
+    const { code, stdout, stderr } = await runBesideServer(
+      ['try', '--jobs', '1', ...listed(script)],
+      { STARTS_LATE: 'yes' },
+    );
+
+    expect(stderr).toMatch(
+      /connected to your own etcd at 127.0.0.1:2379.*started during that run/s,
+    );
+    expect([code, stdout]).toEqual([1, expect.stringContaining('foreign requests: 1\n')]);
+  });
+
+  it('continues if the tests leave it alone', async () => {
+    const options = ['--test', 'b', '--only', 'PUT /v2/keys/a#1=refused'];
+
+    const { code, stdout, stderr } = await runBesideServer(
+      ['try', ...options, ...listed(`${put} || ${put}; ${startServer}`)],
+      { STARTS_LATE: 'yes' },
+    );
+
+    expect(stderr).toContain('will stop if the tests connect to your own etcd');
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/survived.*foreign requests: 0\n/s)]);
   });
 });
 

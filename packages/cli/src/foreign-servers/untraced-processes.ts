@@ -1,0 +1,77 @@
+// Finds the processes that run tests outside strace, which follows only a command's descendants. Such are the workers
+// of a build daemon that was already running, and any other process that has inherited a run's variables.
+import {
+  identifyProcess,
+  isBuildDaemon,
+  listPids,
+  listProcessesSince,
+  listSocketIds,
+  listTcpSockets,
+  readProcessArgs,
+} from '@corral/kit';
+import type { ProcessIdentity, SocketAddress } from '@corral/kit';
+import type { ConnectTracer } from './connect-tracer.js';
+import { isLocal, listRunProcesses } from './sockets.js';
+
+export class UntracedProcesses {
+  readonly #tracer: ConnectTracer;
+  /** The untraced build daemons, by the ports on which they listen. */
+  #daemonsByPort = new Map<number, ProcessIdentity>();
+  /** The untraced build daemons to which a run has connected, by PID. */
+  readonly #usedDaemons = new Map<number, ProcessIdentity>();
+  #wasSeen = false;
+
+  constructor(tracer: ConnectTracer) {
+    this.#tracer = tracer;
+  }
+
+  /** Whether any test may have run outside strace since the last `reset`. */
+  get wasSeen(): boolean {
+    return this.#wasSeen;
+  }
+
+  /** Call this while no run is in progress. */
+  reset(): void {
+    this.#usedDaemons.clear();
+    this.#wasSeen = false;
+  }
+
+  /** Call this before a run. */
+  findDaemons(): void {
+    const daemons = listPids()
+      .filter((pid) => isBuildDaemon({ args: readProcessArgs(pid) ?? [] }))
+      .map(identifyProcess)
+      .filter((daemon) => this.#tracer.misses(daemon));
+    const listeners = daemons.length === 0 ? [] : [...listTcpSockets({ onlyListening: true })];
+    this.#daemonsByPort = new Map(
+      daemons.flatMap((daemon) => {
+        const ids = new Set<string | undefined>(listSocketIds(daemon.pid));
+        return listeners.filter(({ id }) => ids.has(id)).map(({ local }) => [local.port, daemon]);
+      }),
+    );
+  }
+
+  /** Records that a traced process has connected to this address. An idle daemon has nothing to do with the tests. */
+  recordConnection({ host, port }: SocketAddress): void {
+    const daemon = this.#daemonsByPort.get(port);
+    if (daemon === undefined || !isLocal(host)) return;
+    this.#usedDaemons.set(daemon.pid, daemon);
+    this.#wasSeen = true;
+  }
+
+  /** Looks for processes of a run that an unknown daemon has started, or that are older than the tracer. */
+  inspectRuns(): void {
+    this.#wasSeen ||= listRunProcesses().some((entry) => this.#tracer.misses(entry));
+  }
+
+  /** Lists the daemons that the runs use, and their descendants, which may lack the variables of a run. */
+  listDaemonPids(): readonly number[] {
+    return [...this.#usedDaemons.values()].flatMap(({ pid, startTime }) => {
+      const entries = listProcessesSince(startTime);
+      const family = new Set([pid]);
+      for (const member of family)
+        for (const entry of entries) if (entry.parentPid === member) family.add(entry.pid);
+      return [...family];
+    });
+  }
+}
