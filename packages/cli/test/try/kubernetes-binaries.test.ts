@@ -5,9 +5,9 @@ import { afterAll, expect, it } from 'vitest';
 import { findCommandBinaries } from '../../src/protocols/kubernetes/testbed.js';
 import { createTempHome } from '../run-cli.js';
 
-const folder = createTempHome(afterAll);
+const project = createTempHome(afterAll);
 const [inProject, onPath, inAssets] = ['bin/k8s/1.30.0', 'path', 'assets'].map((dir) => {
-  const path = join(folder, dir, 'kube-apiserver');
+  const path = join(project, dir, 'kube-apiserver');
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, '', { mode: 0o755 });
   return path;
@@ -25,7 +25,7 @@ it.each([
   ],
 ])('%s', (_, mainControllers, assets, expected) => {
   const programs = { apiServer: onPath, kubectl: undefined, controllers: mainControllers };
-  const context = { folder, environment: { PATH: dirname(onPath) } };
+  const context = { folder: project, environment: { PATH: dirname(onPath) } };
 
   expect(findCommandBinaries({ assets }, programs, context).apiServer).toBe(expected);
 });
