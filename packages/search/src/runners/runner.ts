@@ -175,6 +175,8 @@ export type Activity = {
 export type TestResult = {
   /** Whether the run included a setup or teardown hook that runs once for several tests, such as Ginkgo's BeforeAll. */
   readonly hasSharedHook?: boolean;
+  /** When those setup hooks ran, in milliseconds since the epoch. */
+  readonly sharedSetups?: readonly { readonly from: number; readonly to: number }[];
   /**
    * `not-run` means that the runner did not find the test, or exited before reporting its result.
    */

@@ -6,6 +6,7 @@ import type { RecordedRequest } from '@corral/witness';
 import { isReportable } from '../classifier/classify.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { inferVocabulary } from '../runs/request-shapes.js';
+import type { TestRun } from '../runs/test-run.js';
 import type { LogEntry, NamingContext, PlannedFault, RunLog } from './run-log.js';
 import { failedWithoutFault } from './test-history.js';
 import type { TestState } from './test-state.js';
@@ -104,13 +105,18 @@ function planIsolatedRun(
 
 /**
  * Finds the request that a fault from a batch targets, in a baseline run that had its own process. Its name differs
- * if a part of it is chosen once for each process, and its count differs if the suite's setup sends it too.
+ * if a part of it is chosen once for each process, and its count differs if the setup of the suite or of its sequence
+ * sends it too.
  */
 function findSameRequest(
-  { fault, context }: PlannedFault,
+  { fault, request, context }: PlannedFault,
   isolated: NamingContext,
 ): RecordedRequest | undefined {
-  const [from, to] = [listTargets(context), listTargets(isolated)];
+  const isInSharedSetup = request !== undefined && isDuringSharedSetup(request, context.baseline);
+  const [from, to] = [
+    listTargets(context, isInSharedSetup),
+    listTargets(isolated, isInSharedSetup),
+  ];
   const findIndex = (
     requests: readonly RecordedRequest[],
     target: Pick<RecordedRequest, 'name' | 'count'> | undefined,
@@ -122,9 +128,20 @@ function findSameRequest(
 }
 
 /** Returns the application's requests after the suite's setup, with the names and counts that faults use. */
-function listTargets({ baseline, vocabulary, isTestRequest }: NamingContext): RecordedRequest[] {
+function listTargets(
+  { baseline, vocabulary, isTestRequest }: NamingContext,
+  keepsSharedSetup: boolean,
+): RecordedRequest[] {
   const { seen: requests, result, from: runStartedAt, batch } = baseline;
   const setupMs = batch === undefined ? (result?.startedAt ?? runStartedAt) - runStartedAt : 0;
   const targets = requests.filter((request) => !request.isSpared && !isTestRequest?.(request));
-  return applyVocabulary(vocabulary, targets).filter(({ at }) => at > setupMs);
+  return applyVocabulary(vocabulary, targets).filter(
+    (request) =>
+      request.at > setupMs && (keepsSharedSetup || !isDuringSharedSetup(request, baseline)),
+  );
+}
+
+function isDuringSharedSetup({ at }: RecordedRequest, run: TestRun): boolean {
+  const time = run.from + at;
+  return run.result?.sharedSetups?.some(({ from, to }) => from <= time && time <= to) ?? false;
 }

@@ -29,6 +29,7 @@ export class ScriptedRun {
   processNumber = 1;
   isBatched = false;
   hasSharedHook = false;
+  sharedSetups: { from: number; to: number }[] = [];
   /** How many runs the process had before this one. */
   earlierRunCount = 0;
   /** Whether the process can run another test after this one. */
@@ -132,6 +133,7 @@ export class ScriptedRun {
       ...(failure && { failure }),
       startedAt: this.startedAt,
       hasSharedHook: this.hasSharedHook,
+      sharedSetups: this.sharedSetups,
       phases: this.#phases,
     };
   }

@@ -1,5 +1,6 @@
 // Tests whole searches in which the tests form a sequence, as the specs of an Ordered container do.
 import { expect, it } from 'vitest';
+import { formatFaultId } from '../../src/runs/fault-id.js';
 import { runOrderTest } from './order-test.js';
 import type { Script, ScriptedRun } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
@@ -75,6 +76,31 @@ it('continues after a failure in a new process, and confirms the finding in isol
   expect(listPassesWithFaults(passes)).toEqual(['tea! coffee!', 'milk!']);
   expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
   expect(result.findings[0]?.outcome.shown.batch).toBeUndefined();
+});
+
+it('repeats a fault in isolation at the same request, although the shared setup sends it too', async () => {
+  const script: Script = (run) => {
+    if (run.earlierRunCount === 0) {
+      const from = run.now;
+      const update = (): boolean =>
+        run.write('operator', 'update', 'Order coffee', { state: 'new' });
+      if (!update()) update();
+      run.hasSharedHook = true;
+      run.sharedSetups = [{ from, to: run.now }];
+      run.now += 5;
+    }
+    runOrderTest(run, run.testId === 'coffee' ? () => run.fail('not done') : undefined);
+  };
+
+  const { result, runs } = await searchSequence(script);
+
+  expect(result.findings.map(({ outcome }) => formatFaultId(outcome.failure))).toEqual([
+    'update order coffee#2=refused',
+  ]);
+  expect(
+    result.survived.filter(({ shown }) => shown.test === 'coffee'),
+    runs.join('\n'),
+  ).toEqual([]);
 });
 
 it('does not report a failure that the fault of an earlier test has caused', async () => {

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 )
@@ -32,7 +33,11 @@ var _ = Describe("shop", func() {
 	It("waits", func() { DeferCleanup(waitForStdin) })
 	It("is serial", Serial, func() { fmt.Println("ran serial") })
 	Context("order", Ordered, func() {
-		BeforeAll(func() { fmt.Println("ran BeforeAll") })
+		BeforeAll(func() {
+			fmt.Println("ran BeforeAll")
+			// Corral reads times in milliseconds.
+			time.Sleep(2 * time.Millisecond)
+		})
 		It("is placed", func() { fmt.Println("ran placed") })
 		It("is packed", func() { fmt.Println("ran packed") })
 		It("is paid", func() { fmt.Println("ran paid") })
@@ -134,6 +139,9 @@ describe.runIf(ginkgo !== undefined)('a batch', () => {
       true,
       false,
     ]);
+    const [setup, ...others] = results.flatMap(({ sharedSetups = [] }) => sharedSetups);
+    expect(others).toEqual([]);
+    expect(setup?.to).toBeGreaterThan(setup?.from ?? Infinity);
     expect(await finish()).toBe('BeforeSuite BeforeAll placed paid sent AfterAll logs AfterSuite');
   });
 

@@ -50,7 +50,7 @@ export function toSuiteResult(
     SpecEvents?.some(({ NodeType }) => NodeType === 'BeforeAll' || NodeType === 'AfterAll'),
   );
   const details = {
-    ...(hasSharedHook ? { hasSharedHook } : {}),
+    ...(hasSharedHook ? { hasSharedHook, sharedSetups: executed.flatMap(listSharedSetups) } : {}),
     phases: findPhases(report, findPosition),
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(isRetried ? { isRetried } : {}),
@@ -80,6 +80,17 @@ export function toSuiteResult(
   );
   if (reached.size < keys.size && !isSuiteSkipped) return { status: 'not-run' };
   return executed.length === 0 ? { status: 'skipped' } : { status: 'passed', ...details };
+}
+
+function listSharedSetups({
+  SpecEvents = [],
+}: SpecReport): NonNullable<TestResult['sharedSetups']> {
+  const listTimes = (type: string): readonly (number | undefined)[] =>
+    SpecEvents.filter(
+      ({ SpecEventType, NodeType }) => SpecEventType === type && NodeType === 'BeforeAll',
+    ).map(({ TimelineLocation }) => parseTime(TimelineLocation));
+  const ends = listTimes('Node (End)');
+  return listTimes('Node').map((from = 0, i) => ({ from, to: ends[i] ?? from }));
 }
 
 function findPhases(
