@@ -70,10 +70,9 @@ export async function runUnderTest(
     CORRAL_TRY: '1',
   };
   const overrides = Object.entries(userVariables).filter(([name]) => defaultVariables.has(name));
-  const standardEnv = {
-    ...(await buildCommandEnv(setup.cluster, base, setup)),
-    ...Object.fromEntries(overrides),
-  };
+  // `setup.finalize` applies `--env` last, so that it wins over the wrapper.
+  const variables = { ...setup.variables, ...Object.fromEntries(overrides) };
+  const standardEnv = await buildCommandEnv(setup.cluster, base, { ...setup, variables });
   const result = await guard.watch(testId, async (guardSignal) => {
     const start = (launched: Invocation): Promise<CommandResult> => {
       const cwd = resolve(context.folder, launched.cwd ?? '.');
