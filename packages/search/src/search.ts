@@ -66,7 +66,8 @@ async function searchUntil(
       const restore = guardOutputs([{ ...typed, words: typed.command }, ...calls], scratchDir);
       const startedAt = systemClock.wallTime();
       return work().finally(() => {
-        restore();
+        const notice = restore();
+        if (notice !== undefined) warn(notice);
         const warning = describeChangedOutputs(listChangedOutputs(typed, startedAt), typed.cwd);
         if (warning !== undefined) warn(warning);
       });

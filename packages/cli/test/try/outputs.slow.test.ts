@@ -1,4 +1,5 @@
 // Tests that a command that runs as a whole leaves the user's reports and snapshots alone.
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -44,6 +45,27 @@ it.each([
     expect(stderr).toContain('files that Corral cannot restore: configured.xml. ');
   },
   300_000,
+);
+
+it.each(['>test.log 2>&1', '2>&1 | cat | tee test.log'])(
+  "leaves Corral's own log alone with %s",
+  (redirection) => {
+    const cwd = mkdtempSync(join(home, 'project-'));
+    const script = [
+      'if false; then go test | tee test.log; fi',
+      'echo during the search >>test.log',
+      'curl -sSf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1',
+    ];
+    writeFileSync(join(cwd, 'test.sh'), script.join('\n'));
+    const corral = join(import.meta.dirname, '../../bin/corral');
+    const line = `"$0" try --central 1 --only 'PUT /v2/keys/a#1=refused' -- sh test.sh ${redirection}`;
+
+    spawnSync('sh', ['-c', line, corral], { cwd, env: { ...process.env, CORRAL_HOME: home } });
+
+    const log = readFileSync(join(cwd, 'test.log'), 'utf8');
+    expect(log).toContain('PUT /v2/keys/a');
+    expect(log).not.toMatch(/\0|restored:/);
+  },
 );
 
 it('refuses to update snapshots under the faults of corral run', async () => {

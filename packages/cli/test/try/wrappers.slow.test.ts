@@ -22,7 +22,7 @@ function createProject(script: string, testPrelude = '') {
   const log = join(cwd, 'log');
   const createTest = (name: string): string => `
     import assert from 'node:assert';
-    import { appendFileSync } from 'node:fs';
+    import { appendFileSync, writeFileSync } from 'node:fs';
     import { test } from 'node:test';
     test('${name}', async () => {
       ${testPrelude}
@@ -219,6 +219,39 @@ it('restores the file of a redirection, and names one that it cannot restore', a
 
   expect(readFileSync(join(cwd, 'known'), 'utf8')).toBe('old');
   expect(stderr).toContain('files that Corral cannot restore: computed. ');
+});
+
+it('restores what the wrapper has emptied or removed, but not the reports of its other branches', async () => {
+  const { cwd, search } = createProject(
+    [
+      'if false; then go test -coverprofile=cover.out -cpuprofile=cpu.out >unit.txt; fi',
+      'rm report.tap',
+      `node --test ${writeReport} report.tap a.test.mjs | wc -l >piped.txt`,
+    ].join('\n'),
+    // The test stands in for a user who works in another terminal.
+    `for (const name of ['cover.out', 'cpu.out', 'unit.txt']) writeFileSync(name, 'user');`,
+  );
+  const names = ['cover.out', 'unit.txt', 'report.tap', 'piped.txt'];
+  for (const name of names) writeFileSync(join(cwd, name), 'old');
+
+  const { stderr } = await search([...oneFault, '--quiet']);
+
+  const texts = [...names, 'cpu.out'].map((name) => readFileSync(join(cwd, name), 'utf8'));
+  expect(texts).toEqual(['user', 'user', 'old', 'old', 'user']);
+  expect(stderr).toContain('restored: piped.txt, report.tap\n');
+});
+
+it("prefers --env to the wrapper's variables", async () => {
+  const { search, readLog } = createProject(
+    'ETCDCTL_API=2 PYTHONUNBUFFERED=0 node --test a.test.mjs',
+    `assert.deepEqual([process.env.ETCDCTL_API, process.env.PYTHONUNBUFFERED], ['3', 'x']);`,
+  );
+  const variables = ['--env', 'ETCDCTL_API=3', '--env', 'PYTHONUNBUFFERED=x'];
+
+  const { code, stderr } = await search([...oneFault, ...variables]);
+
+  expect(code, stderr).toBe(9);
+  expect(readLog()).toEqual(['a']);
 });
 
 it("keeps the wrapper's ETCDCTL_API, but not its address of etcd", async () => {

@@ -1,14 +1,16 @@
 // Protects the user's reports and snapshots from a wrapper, and from a command that runs as a whole. For individual
 // tests, the runners turn these outputs off instead.
-import { randomUUID } from 'node:crypto';
-import { cpSync, lstatSync, rmSync } from 'node:fs';
-import type { Stats } from 'node:fs';
-import { join } from 'node:path';
 import { ClusterError } from '@corral/kit';
+import type { ShimCall } from '../wrapper/shim-server.js';
 import { findReportFiles, findSnapshotFlag } from './command-outputs.js';
 import type { Command } from './command-outputs.js';
 import { listSnapshotFiles } from './project-outputs.js';
+import { saveFiles } from './saved-files.js';
+import type { Restore } from './saved-files.js';
 import { listScriptLines } from './script-lines.js';
+
+/** Also matches a variable such as `$(CORRAL)`. */
+const corralCall = /\bcorral[)}"']*\s(.*\s)?(try|run)\s/i;
 
 /** Throws ClusterError E_USAGE if the command would store the results of a run with a fault as its snapshots. */
 export function rejectSnapshotUpdate(command: Command): void {
@@ -21,53 +23,60 @@ export function rejectSnapshotUpdate(command: Command): void {
   );
 }
 
-/** Prepares for runs of the commands with faults. Returns a function that puts their outputs back as they were. */
-export function guardOutputs(commands: readonly Command[], scratchDir: string): () => void {
+/** Prepares for runs of the commands with faults. The notice shows paths relative to the first one's directory. */
+export function guardOutputs(
+  commands: readonly [Command, ...Command[]],
+  scratchDir: string,
+): Restore {
   for (const command of commands) rejectSnapshotUpdate(command);
-  const paths = commands.flatMap((command) => {
-    const lines = listScriptLines(command);
+  const guessed = commands.flatMap((command) => {
+    const lines = listTestLines(command);
     // Such a line is no reason to reject the command, because it may belong to another target of a Makefile.
     const mayUpdate = lines.some((line) => findSnapshotFlag(line) !== undefined);
-    const reports = [command, ...lines].flatMap(findReportFiles);
+    const reports = lines.flatMap(findReportFiles);
     return mayUpdate ? [...reports, ...listSnapshotFiles(command)] : reports;
   });
-  return saveFiles(paths, scratchDir);
+  const certain = commands.flatMap(findReportFiles);
+  return saveFiles({ certain, guessed, cwd: commands[0].cwd }, scratchDir);
 }
 
-/** Saves the reports that the command and its scripts name. Returns a function that puts them back as they were. */
-export function saveReports(command: Command, scratchDir: string): () => void {
-  return saveFiles([command, ...listScriptLines(command)].flatMap(findReportFiles), scratchDir);
-}
+export type WrapperReports = {
+  /** For a wrapper that has run as a whole, and may therefore have written any of its reports. */
+  restoreAll(): string | undefined;
+  /**
+   * For a wrapper whose test commands were all searched through shims. No run with a fault has written a report, so
+   * this only restores what the wrapper's own steps may have destroyed.
+   */
+  restoreAround(calls: readonly ShimCall[]): string | undefined;
+};
 
-function saveFiles(paths: readonly string[], scratchDir: string): () => void {
-  const backups = [...new Set(paths)].map((path) => {
-    const copy = join(scratchDir, `report-${randomUUID()}`);
-    const before = inspect(path);
-    if (typeof before === 'object') cpSync(path, copy, { preserveTimestamps: true });
-    return { path, copy, before };
-  });
-  return () => {
-    for (const { path, copy, before } of backups) {
-      const after = inspect(path);
-      if (before === 'other' || after === 'other') continue;
-      if (before === 'missing') rmSync(path, { force: true });
-      else if (
-        after === 'missing' ||
-        after.ctimeMs !== before.ctimeMs ||
-        after.size !== before.size
-      )
-        cpSync(copy, path, { preserveTimestamps: true });
-    }
+/** Saves the reports that a wrapper and its scripts name. */
+export function saveReports(command: Command, scratchDir: string): WrapperReports {
+  const lines = listTestLines(command);
+  const [certain, guessed] = [findReportFiles(command), lines.flatMap(findReportFiles)];
+  const pipelineFiles = lines.filter(hasPipe).flatMap(findReportFiles);
+  const restore = saveFiles({ certain, guessed, cwd: command.cwd }, scratchDir);
+  return {
+    restoreAll: () => restore(),
+    restoreAround(calls) {
+      const reports = calls.flatMap(findReportFiles);
+      const redirected = calls.flatMap(({ output }) => output.files);
+      // A shim cannot tell where its pipe leads.
+      const isPiped = calls.some(({ output }) => output.isCaptured && output.files.length === 0);
+      return restore((path, current) => {
+        if (certain.includes(path) || (isPiped && pipelineFiles.includes(path))) return true;
+        if (current === 'missing') return reports.includes(path) || redirected.includes(path);
+        return current.size === 0 || redirected.includes(path);
+      });
+    },
   };
 }
 
-/** Anything but a regular file, such as /dev/stdout, is left alone. */
-function inspect(path: string): Stats | 'missing' | 'other' {
-  try {
-    const stats = lstatSync(path, { throwIfNoEntry: false });
-    if (stats === undefined) return 'missing';
-    return stats.isFile() ? stats : 'other';
-  } catch {
-    return 'other';
-  }
+/** The output of a line that starts Corral is the log of a search, not a report. */
+function listTestLines(command: Command): readonly Command[] {
+  return listScriptLines(command).filter(({ words }) => !corralCall.test(words.join(' ')));
+}
+
+function hasPipe({ words }: Command): boolean {
+  return words.some((word) => /(?<!\|)\|(?!\|)/.test(word));
 }

@@ -45,17 +45,27 @@ export async function searchWrapper(
   const { suite, signal, say: print, warn = print } = options;
   const startedAt = systemClock.wallTime();
   // A shell empties the file of a redirection before it starts the shim, so the files must be saved now.
-  const restore = saveReports({ ...suite, words: suite.command }, dependencies.scratchDir);
+  const reports = saveReports({ ...suite, words: suite.command }, dependencies.scratchDir);
   let code = 1;
   let pass: Pass | undefined;
+  const progress = { hasRunAsWhole: false };
+  const search: Dependencies['search'] = (testSuite, whole) => {
+    progress.hasRunAsWhole ||= testSuite === undefined;
+    return dependencies.search(testSuite, whole);
+  };
   try {
     pass = await runPasses(options, dependencies);
-    const result = await conclude(pass, options, dependencies);
+    const result = await conclude(pass, options, { ...dependencies, search });
     if (result.problems.length === 0) code = 0;
     return result;
   } finally {
     await dependencies.wrapper.close(signal.aborted ? interruptedExitCode : code);
-    restore();
+    const { calls } = dependencies.wrapper;
+    const notice =
+      progress.hasRunAsWhole || calls.length === 0
+        ? reports.restoreAll()
+        : reports.restoreAround(calls);
+    if (notice !== undefined) warn(notice);
     const paths = pass === undefined ? [] : listIncompleteFiles(pass, suite, startedAt);
     const warning = describeChangedOutputs(paths, suite.cwd);
     if (warning !== undefined) warn(warning);

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { guardOutputs, rejectSnapshotUpdate } from '../../src/execution/output-guard.js';
@@ -37,6 +37,8 @@ const projectFiles = {
     '\tpip freeze | grep pytest >requirements.txt',
     '\t./hack/e2e',
     '\t# go test -coverprofile unused.out',
+    'faults:',
+    '\tbin/corral try -- $(MAKE) test | tee corral.log',
   ].join('\n'),
   'hack/e2e': '#!/usr/bin/env bash\n./hack/e2e\nnode_modules/.bin/jest -u >>history.log\n',
 };
@@ -49,6 +51,7 @@ it.each([
   ['requirements.txt', 'changed'],
   ['history.log', 'changed'],
   ['unused.out', 'changed'],
+  ['corral.log', 'changed'],
 ])('after a run of make, %s has its %s contents', (name, expected) => {
   const { cwd, scratch } = createRunnerContext({ ...projectFiles, [name]: 'old' });
   const restore = guardOutputs([{ words: ['make', 'test'], cwd, env: {} }], scratch);
@@ -57,6 +60,33 @@ it.each([
   restore();
 
   expect(readFileSync(join(cwd, name), 'utf8')).toBe(expected);
+});
+
+it('restores a file in place', () => {
+  const { cwd, scratch } = createRunnerContext({ ...projectFiles, 'test.log': 'old' });
+  linkSync(join(cwd, 'test.log'), join(cwd, 'link'));
+  const restore = guardOutputs([{ words: ['make', 'test'], cwd, env: {} }], scratch);
+  writeFileSync(join(cwd, 'test.log'), 'changed');
+
+  restore();
+
+  expect(readFileSync(join(cwd, 'link'), 'utf8')).toBe('old');
+});
+
+it('names the files that only a script has led to, and keeps their displaced versions', () => {
+  const old = { 'src/a.snap': 'old', 'src/same.snap': 'new', 'typed.out': 'old' };
+  const { cwd, scratch } = createRunnerContext({ ...projectFiles, ...old });
+  const env = { GOFLAGS: '-coverprofile=typed.out' };
+  const restore = guardOutputs([{ words: ['make', 'test'], cwd, env }], scratch);
+  for (const name of [...Object.keys(old), 'test.log']) writeFileSync(join(cwd, name), 'new');
+
+  const notice = restore() ?? '';
+
+  expect(notice).toContain('\n  restored: src/a.snap\n  removed: test.log\n');
+  const [, dir = ''] = /displaced versions: (.*)/.exec(notice) ?? [];
+  rmSync(scratch, { recursive: true });
+  for (const name of ['src/a.snap', 'test.log'])
+    expect(readFileSync(join(dir, name), 'utf8')).toBe('new');
 });
 
 it.each([
