@@ -32,7 +32,8 @@ export type BootContext = {
 };
 
 /** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
-export async function bootCluster(context: BootContext): Promise<number> {
+export async function bootCluster(bootContext: BootContext): Promise<number> {
+  const context = withLastingRemovals(bootContext);
   const { plan, runtime, clock, signal } = context;
   const startedAt = clock.now();
   const isMember = ({ name, role }: NodePlan): boolean =>
@@ -80,6 +81,22 @@ export async function bootCluster(context: BootContext): Promise<number> {
   }
   await runStep(context, 'proof', () => verifyCluster(context));
   return Math.round(clock.now() - startedAt);
+}
+
+/**
+ * A node that the boot has skipped stays down, so it must count as removed until the boot ends. The
+ * member list may say otherwise once it can be read, if a member was added with the same peer URL.
+ */
+function withLastingRemovals(context: BootContext): BootContext {
+  const skipped = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
+  return {
+    ...context,
+    isRemoved: (name) => skipped.has(name) || context.isRemoved(name),
+    detectRemoval: async (name) => {
+      if (await context.detectRemoval(name)) skipped.add(name);
+      return skipped.has(name);
+    },
+  };
 }
 
 async function startUnlessRemoved(context: BootContext, name: string): Promise<void> {

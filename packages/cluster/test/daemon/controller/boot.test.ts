@@ -1,0 +1,55 @@
+// Tests which nodes a boot verifies when a member has been removed.
+import { seededPrng, systemClock } from '@corral/kit';
+import { expect, it } from 'vitest';
+import { bootCluster } from '../../../src/daemon/controller/boot.js';
+import { stoppedStatus } from '../../../src/model/status/status.js';
+import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
+import { MemoryRuntime } from '../../support/memory-runtime.js';
+import { nodeStatus } from '../../support/node-status.js';
+import { testPlan } from '../../support/plan.js';
+
+it.each([
+  ['before the boot', true],
+  ['when it fails to start', false],
+])(
+  'does not verify a node found to be removed %s, even if it is listed again',
+  async (_, isKnown) => {
+    const plan = testPlan({ name: 'm', central: 3, workers: 0 });
+    const runtime = new MemoryRuntime();
+    for (const node of plan.nodes)
+      runtime.create(node).clientUrls.push(`http://${node.address}:2379`);
+    runtime.nodes.get('n3')!.startError = new Error('the member was removed');
+    const removedNodes = new Set(isKnown ? ['n3'] : []);
+    const leader = nodeStatus('n1', { raft: { role: 'leader', term: 2, commit: 5, applied: 5 } });
+    const events: unknown[] = [];
+
+    await bootCluster({
+      plan,
+      runtime,
+      store: {
+        ...v2Adapter,
+        writeTestKey: () => Promise.resolve('written'),
+        hasTestKey: () => Promise.resolve(true),
+        listMembers: () => Promise.resolve({ kind: 'done', value: [] }),
+      },
+      clock: systemClock,
+      prng: seededPrng(1),
+      getHandle: (name) => runtime.nodes.get(name)!,
+      status: () => {
+        // The member list has a new member with the peer URL of n3.
+        removedNodes.clear();
+        return Promise.resolve({ ...stoppedStatus(plan), nodes: [leader] });
+      },
+      isRemoved: (name) => removedNodes.has(name),
+      detectRemoval: (name) => Promise.resolve(removedNodes.add(name).has(name)),
+      steps: [],
+      emit: (event) => events.push(event),
+      signal: new AbortController().signal,
+    });
+
+    expect(events).toContainEqual(expect.objectContaining({ text: 'n1 n2 · leader n1, term 2' }));
+    expect(events.at(-1)).toMatchObject({
+      text: 'wrote /corral/ready through n2, read it back on n1 n2',
+    });
+  },
+);
