@@ -1,5 +1,6 @@
 // Members can be added and removed with etcdctl, behind Corral's back. Its commands must follow
 // the member list, with Corral's etcd and with a real one.
+import { rmSync } from 'node:fs';
 import type { ClusterStatus } from '@corral/cluster';
 import { Cluster } from '@corral/cluster';
 import { findTool } from '@corral/kit';
@@ -69,6 +70,20 @@ describe.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])('with --store %s', (sto
     expect(await corral(`node rm ${removed}`)).toMatchObject({ code: 0 });
     expect(await corral('node add --role central')).toMatchObject({ code: 0 });
     await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 1 });
+  });
+
+  it('starts without a removed member if no member list was saved', async () => {
+    const { corral, cluster, status, removeMember } = await boot(store);
+    const removed = await removeMember('follower');
+    await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 0 });
+    await corral('stop');
+    // Earlier versions did not save the list.
+    rmSync(`${cluster.folder}/members.json`);
+
+    expect(await corral('start')).toMatchObject({ code: 0 });
+
+    expect(await cluster.resolve(removed)).toMatchObject({ removed: true });
+    await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 0 });
   });
 
   it('heals the fault of a node that was removed while it was down', async () => {

@@ -2,10 +2,11 @@
 // in force while no member can provide a newer one.
 import type { Clock } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
-import type { Member, StoreAdapter } from '../store-adapters/store-adapter.js';
+import type { Member, RaftStatus, StoreAdapter } from '../store-adapters/store-adapter.js';
 import { readMembership, writeMembership } from './membership-file.js';
 import { matchMembers, unknownMembership } from './membership.js';
 import type { ListedMember, Membership } from './membership.js';
+import { hasQuorum, servingMembers } from './status.js';
 import type { NodeStatus, OtherMember } from './status.js';
 
 type MemberQueries = Pick<
@@ -16,6 +17,11 @@ type QueriedNode = Pick<
   NodeStatus,
   'clientUrls' | 'peerUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
 > & { readonly plan: NodePlan };
+/** A member that may provide the list, whether or not it runs on a node. */
+type Source = Pick<
+  NodeStatus,
+  'role' | 'state' | 'raft' | 'slowToAnswer' | 'waitsForQuorum' | 'removed' | 'learner'
+> & { readonly url: string | undefined };
 
 /** The same timeout as for a node's status request. */
 const listTimeoutMs = 1_000;
@@ -26,7 +32,7 @@ export class MembershipTracker {
   readonly #file: string | undefined;
   #current: Membership;
   #savedJson: string;
-  /** The applied index of the node that provided the current list. */
+  /** The applied index of the member that provided the current list. */
   #listIndex = 0;
 
   /** Without the path `file`, the list is kept only in memory. */
@@ -59,43 +65,65 @@ export class MembershipTracker {
 
   /** Reads the member list again, and returns the members that run on none of the central `nodes`. */
   async refresh(nodes: readonly QueriedNode[]): Promise<readonly OtherMember[]> {
-    const source = this.#findMostUpToDate(nodes);
-    const url = source?.clientUrls[0] ?? (await this.#findRespondingExternal());
-    const list = url === undefined ? undefined : await this.#readList(url, nodes);
-    if (list !== undefined) {
-      this.#listIndex = source?.raft?.applied ?? this.#listIndex;
-      this.#set(matchMembers(this.#current, list, nodes, this.#store));
-    }
+    await this.#updateList(nodes);
     return Promise.all(
-      this.#current.others.map(async (member) => ({
-        ...member,
-        raft: await this.#queryExternal(member),
-      })),
+      this.#current.others.map(async (member) => {
+        const raft = await this.#queryExternal(member);
+        return { ...member, raft: raft && { role: raft.role, term: raft.term } };
+      }),
     );
+  }
+
+  async #updateList(nodes: readonly QueriedNode[]): Promise<void> {
+    const indexBefore = this.#listIndex;
+    const source = await this.#findSource(nodes);
+    if (source?.url === undefined) return;
+    const list = await this.#readList(source.url, nodes);
+    const index = appliedIndexOf(source);
+    // An overlapping refresh may have stored a newer list in the meantime.
+    const isOutdated = this.#listIndex !== indexBefore && index < this.#listIndex;
+    if (list === undefined || isOutdated) return;
+    this.#listIndex = index;
+    this.#set(matchMembers(this.#current, list, nodes, this.#store));
   }
 
   /**
-   * The node with the highest applied index has the most recent list. A node without a leader may
-   * have been cut off for long, so its list must not replace a newer one.
+   * The member with the highest applied index has the most recent list. A member that is behind the
+   * current list may be cut off, even if it reports itself as the leader. It is only trusted as part
+   * of a quorum, which means that the index has really gone back, as it does after a restore.
    */
-  #findMostUpToDate(nodes: readonly QueriedNode[]): QueriedNode | undefined {
-    const candidates = nodes.filter(
-      ({ plan, raft, slowToAnswer, waitsForQuorum }) =>
-        raft !== null &&
-        !slowToAnswer &&
-        !waitsForQuorum &&
-        (raft.applied >= this.#listIndex ||
-          (raft.role !== 'candidate' && !this.isRemoved(plan.name))),
-    );
-    return candidates.sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0))[0];
+  async #findSource(nodes: readonly QueriedNode[]): Promise<Source | undefined> {
+    const isUpToDate = (source: Source): boolean => appliedIndexOf(source) >= this.#listIndex;
+    const nodeSources = nodes.map(({ plan, clientUrls: [url], ...view }): Source => ({
+      ...view,
+      ...this.#current.nodes[plan.name],
+      role: 'central',
+      state: 'running',
+      url,
+    }));
+    const upToDateNode = findNewest(nodeSources.filter(isUpToDate));
+    if (upToDateNode !== undefined) return upToDateNode;
+    const externals = await this.#queryExternalVoters();
+    const members = [...nodeSources.filter(({ removed }) => removed !== true), ...externals];
+    const quorum = hasQuorum(members) ? servingMembers(members) : [];
+    return findNewest([...externals.filter(isUpToDate), ...quorum]);
   }
 
-  async #findRespondingExternal(): Promise<string | undefined> {
+  #queryExternalVoters(): Promise<readonly Source[]> {
     const voters = this.#current.others.filter(({ learner }) => learner !== true);
-    const responses = await Promise.all(voters.map((member) => this.#queryExternal(member)));
-    const index = responses.findIndex((raft) => raft !== null && raft.role !== 'candidate');
-    const member = voters[index];
-    return member === undefined ? undefined : chooseClientUrl(member);
+    return Promise.all(
+      voters.map(async (member): Promise<Source> => {
+        const raft = await this.#queryExternal(member);
+        const url = chooseClientUrl(member);
+        return {
+          role: 'central',
+          state: 'running',
+          raft,
+          url,
+          ...(raft?.waitsForQuorum && { waitsForQuorum: true }),
+        };
+      }),
+    );
   }
 
   async #readList(
@@ -119,12 +147,11 @@ export class MembershipTracker {
    * Ignores a response with a different member ID, because an advertised address such as localhost
    * may lead to another server from this host.
    */
-  async #queryExternal(member: Member): Promise<OtherMember['raft']> {
+  async #queryExternal(member: Member): Promise<RaftStatus | null> {
     const url = chooseClientUrl(member);
     if (url === undefined) return null;
     const response = await this.#store.getRaftStatus(url, this.#clock).catch(() => 'none' as const);
-    if (typeof response === 'string' || response.memberId !== member.id) return null;
-    return { role: response.role, term: response.term };
+    return typeof response === 'string' || response.memberId !== member.id ? null : response;
   }
 
   #set(membership: Membership): void {
@@ -138,6 +165,19 @@ export class MembershipTracker {
       // The status must also work on a full disk. The next refresh retries the write.
     }
   }
+}
+
+/** Skips the members that would not respond in time. */
+function findNewest(sources: readonly Source[]): Source | undefined {
+  return sources
+    .filter(
+      ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,
+    )
+    .sort((a, b) => appliedIndexOf(b) - appliedIndexOf(a))[0];
+}
+
+function appliedIndexOf({ raft }: Source): number {
+  return raft?.applied ?? 0;
 }
 
 function chooseClientUrl({ clientUrls }: Member): string | undefined {

@@ -30,9 +30,12 @@ export function matchMembers(
   nodes: readonly CentralNode[],
   store: Pick<StoreAdapter, 'getPeerUrl'>,
 ): Membership {
-  const knownIds = [...Object.values(previous.nodes), ...previous.others].map(({ id }) => id);
-  // A list without any known member belongs to another cluster, and proves no removal.
-  const known = list.some(({ id }) => knownIds.includes(id)) ? previous.nodes : {};
+  const knownIds = [...Object.values(previous.nodes), ...previous.others].flatMap(
+    ({ id }) => id ?? [],
+  );
+  // A list without any of the known members belongs to another cluster, and proves no removal.
+  const isOtherCluster = knownIds.length > 0 && !list.some(({ id }) => knownIds.includes(id));
+  const known = isOtherCluster ? {} : previous.nodes;
   const entries = nodes.flatMap(({ plan, memberId, peerUrls }): [string, NodeMembership][] => {
     const before = known[plan.name];
     const ownUrls = [store.getPeerUrl(plan), ...peerUrls];

@@ -77,6 +77,15 @@ describe("a node's member", () => {
     expect(tracker.isRemoved('n3')).toBe(true);
   });
 
+  it('stays removed if it reported its removal before any list was known', async () => {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+    tracker.markRemoved('n3');
+
+    await report(tracker, withoutN3);
+
+    expect(tracker.isRemoved('n3')).toBe(true);
+  });
+
   it('can be added back as a learner and promoted, even while it is down', async () => {
     const tracker = new MembershipTracker(systemClock, v2Adapter);
     await report(tracker, nodeMembers);
@@ -87,6 +96,93 @@ describe("a node's member", () => {
     expect(tracker.current.nodes['n3']).toEqual({ id: 'd4', learner: true });
     await report(tracker, members);
     expect(tracker.current.nodes['n3']).toEqual({ id: 'd4' });
+  });
+});
+
+describe('a list with a lower applied index', () => {
+  const withoutN3 = nodeMembers.slice(0, 2);
+  const leader = { ...raft, role: 'leader' } as const;
+  const newerLeader = { ...leader, term: 3, applied: 9 };
+
+  async function startNode(
+    memberId: string,
+    raftView: NodeStatus['raft'],
+    members: readonly object[],
+  ) {
+    const url = await startFakeStore({ '/v2/members': { members } });
+    return { clientUrls: [url], memberId, raft: raftView };
+  }
+
+  /** Returns a tracker that has read `members` from n2 at index 9. */
+  async function trackNewerList(members: readonly object[] = nodeMembers) {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+    const n2 = await startNode('b2', newerLeader, members);
+    await refresh(tracker, [unresponsive, n2, unresponsive]);
+    return tracker;
+  }
+
+  /** Starts the member `d4`, which runs on no node, and returns its entry in the member list. */
+  async function startExternalLeader(members: readonly object[]) {
+    const raftStatus = { id: 'd4', term: 2, commit: 5, lead: 'd4', raftState: 'StateLeader' };
+    const url = await startFakeStore({
+      '/debug/vars': { 'raft.status': raftStatus },
+      '/v2/keys/': {},
+      '/v2/members': { members },
+    });
+    return { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'], clientURLs: [url] };
+  }
+
+  it.each(['leader', 'follower'] as const)('is ignored from an isolated %s', async (role) => {
+    const tracker = await trackNewerList();
+    const n1 = await startNode('a1', { ...raft, role }, withoutN3);
+
+    await refresh(tracker, [n1, unresponsive, unresponsive]);
+
+    expect(tracker.isRemoved('n3')).toBe(false);
+  });
+
+  it('is ignored from an isolated external leader', async () => {
+    const tracker = await trackNewerList([...nodeMembers, await startExternalLeader(withoutN3)]);
+
+    await refresh(tracker, [unresponsive, unresponsive, unresponsive]);
+
+    expect(tracker.isRemoved('n3')).toBe(false);
+  });
+
+  it('is accepted from a leader that a majority follows, as after a restore', async () => {
+    const tracker = await trackNewerList();
+    const n1 = await startNode('a1', leader, withoutN3);
+
+    await refresh(tracker, [n1, await startNode('b2', raft, withoutN3), unresponsive]);
+
+    expect(tracker.isRemoved('n3')).toBe(true);
+  });
+
+  it('is accepted from a majority that includes an external member', async () => {
+    const tracker = await trackNewerList([...nodeMembers, await startExternalLeader(withoutN3)]);
+    const n1 = await startNode('a1', raft, withoutN3);
+
+    await refresh(tracker, [n1, await startNode('b2', raft, withoutN3), unresponsive]);
+
+    expect(tracker.isRemoved('n3')).toBe(true);
+  });
+
+  it('is ignored if a newer list arrives while it is being read', async () => {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+    const n2 = await startNode('b2', newerLeader, nodeMembers);
+    const { url } = await serve((_request, response) => {
+      void refresh(tracker, [unresponsive, n2, unresponsive]).then(() =>
+        response.end(JSON.stringify({ members: withoutN3 })),
+      );
+    });
+
+    await refresh(tracker, [
+      { clientUrls: [url], memberId: 'a1', raft: leader },
+      { clientUrls: [url], memberId: 'b2', raft },
+      unresponsive,
+    ]);
+
+    expect(tracker.current.nodes['n3']).toEqual({ id: 'c3' });
   });
 });
 
