@@ -1,10 +1,12 @@
-// Tests giving up a start that waits for disk space.
+// Tests finding a node's disk problem, and giving up a start that waits for disk space.
 import { ManualClock } from '@corral/kit/testing';
-import { expect, it } from 'vitest';
-import { withDiskWatch } from '../../../src/daemon/controller/node-disks.js';
+import { expect, it, vi } from 'vitest';
+import { findDiskProblem, withDiskWatch } from '../../../src/daemon/controller/node-disks.js';
+import { emptyView } from '../../../src/model/status/member-poller.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
 import { nodeStatus } from '../../support/node-status.js';
 import { testPlan } from '../../support/plan.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 /** Runs a start that takes 30 s. `isFullAtCheck` has the state of n1's disk at each check. */
 async function watchSlowStart(isFullAtCheck: boolean[]): Promise<unknown> {
@@ -35,4 +37,23 @@ it('gives up a start while a disk stays full, and names the disk', async () => {
 
 it('keeps waiting if a disk is full only briefly', async () => {
   expect(await watchSlowStart([true, false, true])).toBe('started');
+});
+
+it.each([
+  'EIO: i/o error, fdatasync',
+  'failed to save Raft hard state and entries: sync 0.wal: input/output error',
+])('reports a failed disk if a member has exited after logging "%s"', async (line) => {
+  const node = new MemoryNode(testPlan().nodes[0]!);
+  const root = createTempDir();
+  expect(await findDiskProblem(node, root, emptyView), 'without the line').toBeUndefined();
+  vi.spyOn(node, 'lastLogLines').mockResolvedValue(['became follower at term 2', line]);
+
+  expect(await findDiskProblem(node, root, emptyView)).toMatchObject({
+    problem: 'failed',
+    path: `${root}/var/lib/etcd2`,
+  });
+  const raft = { role: 'follower', term: 2, commit: 5, applied: 5 } as const;
+  expect(await findDiskProblem(node, root, { ...emptyView, raft }), 'responding').toBeUndefined();
+  const slowView = { ...emptyView, slowToAnswer: true } as const;
+  expect(await findDiskProblem(node, root, slowView), 'slow').toBeUndefined();
 });
