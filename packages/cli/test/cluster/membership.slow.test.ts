@@ -80,8 +80,9 @@ describe.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])('with --store %s', (sto
     // Earlier versions did not save the list.
     rmSync(`${cluster.folder}/members.json`);
 
-    expect(await corral('start')).toMatchObject({ code: 0 });
+    const { code, stderr } = await corral('start');
 
+    expect(code, stderr).toBe(0);
     expect(await cluster.resolve(removed)).toMatchObject({ removed: true });
     await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 0 });
   });

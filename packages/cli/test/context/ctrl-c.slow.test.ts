@@ -91,8 +91,9 @@ beforeAll(async () => {
   const configArgs = ['--cloud-config', `central=${join(home, 'fleet.yaml')}`];
   const { code, stderr } = await runInProcess(['up', ...nodeArgs, ...configArgs], { home });
   expect(code, stderr).toBe(0);
-  return () => runInProcess(['down', '--all'], { home });
 });
+// A cleanup that `beforeAll` returns would run after the removal of `home`.
+afterAll(() => runInProcess(['down', '--all'], { home }));
 
 it('lists every program of the package', () => {
   const programs = [...commandLines, ...rejectedCommandLines].map((line) => line.split(' ')[0]);
@@ -192,16 +193,28 @@ class PipeWriter {
     return this.#fd !== undefined;
   }
 
-  /** Writes until the total exceeds the 64 KiB that a pipe holds. Zeros are also valid in a tar archive. */
+  /** Writes until the total exceeds the 64 KiB that a pipe holds. */
   isBeingRead(): boolean {
-    this.#writtenBytes +=
-      unless('EAGAIN', () => writeSync(this.#fd ?? -1, Buffer.alloc(2 ** 16))) ?? 0;
+    const data = Buffer.alloc(2 ** 16);
+    // Zeros alone would end a tar archive, and with it the command that reads it.
+    if (this.#writtenBytes === 0) writeLargeTarHeader(data);
+    this.#writtenBytes += unless('EAGAIN', () => writeSync(this.#fd ?? -1, data)) ?? 0;
     return this.#writtenBytes > 2 ** 16;
   }
 
   close(): void {
     if (this.#fd !== undefined) closeSync(this.#fd);
   }
+}
+
+/** Begins a tar archive with a file of 16 MiB. */
+function writeLargeTarHeader(block: Buffer): void {
+  block.write('ctrl-c-test', 0);
+  block.write('0000644', 100);
+  block.write('00100000000', 124);
+  block.write('        0', 148);
+  const checksum = block.subarray(0, 512).reduce((sum, byte) => sum + byte, 0);
+  block.write(`${checksum.toString(8).padStart(6, '0')}\0`, 148);
 }
 
 function unless<T>(code: string, operation: () => T): T | undefined {

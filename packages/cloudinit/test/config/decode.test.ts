@@ -48,7 +48,10 @@ describe('detecting the kind of user-data', () => {
     ['my node\n#cloud-config\nhostname: a\n', 'the header is on line 2: move it to the first line'],
     ['# Cloud-Config\nhostname: a\n', 'write exactly #cloud-config, with nothing else on the line'],
     ['hostname: a\n', 'add #cloud-config as the first line'],
-    ['#include http://x\n', undefined],
+    [
+      '#include http://x\n',
+      'CoreOS does not support #include, which is a format of cloud-init: use a single #cloud-config document',
+    ],
   ])('gives the right header hint for %j', (text, hint) => {
     expect(parseUserData(text).findings).toMatchObject([{ line: 1, hint }]);
   });
