@@ -31,6 +31,9 @@ export type BootContext = {
   readonly signal: AbortSignal;
 };
 
+/** Longer than a verification usually takes, so that an ordinary boot makes no check. */
+const removalCheckIntervalMs = 2_000;
+
 /** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
 export async function bootCluster(bootContext: BootContext): Promise<number> {
   const context = withLastingRemovals(bootContext);
@@ -79,7 +82,7 @@ export async function bootCluster(bootContext: BootContext): Promise<number> {
       return joinNames(workers);
     });
   }
-  await runStep(context, 'proof', () => verifyCluster(context));
+  await runStep(context, 'proof', () => verifyRemainingNodes(context));
   return Math.round(clock.now() - startedAt);
 }
 
@@ -97,6 +100,31 @@ function withLastingRemovals(context: BootContext): BootContext {
       return skipped.has(name);
     },
   };
+}
+
+/**
+ * A real etcd that was removed may start, and only exit once it has heard from its peers. The verification would wait
+ * for that node until it times out, so it starts over without the node.
+ */
+async function verifyRemainingNodes(context: BootContext): Promise<string> {
+  const { clock } = context;
+  const names = listHandles(context).map(({ plan }) => plan.name);
+  const ended = new AbortController();
+  const signal = AbortSignal.any([context.signal, ended.signal]);
+  const waitForRemoval = async (): Promise<undefined> => {
+    for (;;) {
+      await clock.sleep(removalCheckIntervalMs, { signal });
+      for (const name of names) {
+        if (await context.detectRemoval(name).catch(() => false)) return undefined;
+        signal.throwIfAborted();
+      }
+    }
+  };
+  const summary = await Promise.race([
+    verifyCluster({ ...context, signal }),
+    waitForRemoval(),
+  ]).finally(() => ended.abort());
+  return summary ?? verifyRemainingNodes(context);
 }
 
 async function startUnlessRemoved(context: BootContext, name: string): Promise<void> {
