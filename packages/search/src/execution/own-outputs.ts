@@ -1,8 +1,8 @@
 // Finds the files that receive Corral's own stdout and stderr, so that a restore does not destroy the user's log.
 import { fstatSync } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { listDirOrEmpty } from '@corral/kit';
-import { tryStat } from './project-outputs.js';
+import { listDirOrEmpty, listPids, tryOrUndefined } from '@corral/kit';
+import { isSameFile, tryStat } from './file-stats.js';
 
 /** Includes the files of pipeline stages such as `tee`, which are only known on Linux. */
 export function listOwnOutputs(): readonly Stats[] {
@@ -15,14 +15,10 @@ export function listOwnOutputs(): readonly Stats[] {
   return outputs;
 }
 
-export function isSameFile(a: Stats, b: Stats): boolean {
-  return a.dev === b.dev && a.ino === b.ino;
-}
-
 /** Lists the open files of the processes whose stdin is the pipe. */
 function listReaderFiles(pipe: Stats): readonly Stats[] {
-  return listDirOrEmpty('/proc').flatMap((pid) => {
-    const stdin = /^\d+$/.test(pid) ? tryStat(`/proc/${pid}/fd/0`) : undefined;
+  return (tryOrUndefined(listPids) ?? []).flatMap((pid) => {
+    const stdin = tryStat(`/proc/${pid}/fd/0`);
     if (stdin === undefined || !isSameFile(stdin, pipe)) return [];
     return listDirOrEmpty(`/proc/${pid}/fd`).flatMap(
       (fd) => tryStat(`/proc/${pid}/fd/${fd}`) ?? [],

@@ -1,8 +1,9 @@
 // Finds the reports and snapshots in the user's project by their file names. This serves outputs that no command names.
-import { fstatSync, readdirSync, statSync } from 'node:fs';
-import type { Dirent, Stats } from 'node:fs';
+import { fstatSync, readdirSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
 import type { RunnerContext } from '../runners/runner.js';
+import { isSameFile, tryStat } from './file-stats.js';
 
 type Project = Pick<RunnerContext, 'cwd' | 'env'>;
 
@@ -24,16 +25,8 @@ export function listChangedOutputs(project: Project, sinceMs: number): readonly 
   return listFiles(project).filter((path) => {
     const stats = reportName.test(path) || snapshotName.test(path) ? tryStat(path) : undefined;
     if (stats === undefined || stats.mtimeMs <= sinceMs) return false;
-    return !ownOutputs.some(({ dev, ino }) => dev === stats.dev && ino === stats.ino);
+    return !ownOutputs.some((output) => isSameFile(output, stats));
   });
-}
-
-export function tryStat(path: string): Stats | undefined {
-  try {
-    return statSync(path, { throwIfNoEntry: false });
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns the warning about files that were not restored, or undefined if there are none. */
@@ -50,7 +43,7 @@ function listFiles({ cwd, env }: Project): readonly string[] {
   const [dirs, files] = [[cwd], [] as string[]];
   for (const dir of dirs) {
     if (dirs.length + files.length > entriesMax) break;
-    for (const entry of readEntries(dir)) {
+    for (const entry of tryOrUndefined(() => readdirSync(dir, { withFileTypes: true })) ?? []) {
       const path = join(dir, entry.name);
       if (entry.isFile()) files.push(path);
       else if (entry.isDirectory() && !skippedDirectory.test(entry.name) && !ownDirs.includes(path))
@@ -58,12 +51,4 @@ function listFiles({ cwd, env }: Project): readonly string[] {
     }
   }
   return files;
-}
-
-function readEntries(dir: string): readonly Dirent[] {
-  try {
-    return readdirSync(dir, { withFileTypes: true });
-  } catch {
-    return [];
-  }
 }

@@ -11,7 +11,8 @@ import {
 } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { isSameFile, listOwnOutputs } from './own-outputs.js';
+import { isSameFile } from './file-stats.js';
+import { listOwnOutputs } from './own-outputs.js';
 
 export type FileState = Stats | 'missing';
 

@@ -22,7 +22,7 @@ export type BootContext = {
   readonly status: () => Promise<ClusterStatus>;
   /** Whether the node's member is known to have been removed. The boot leaves such a node out. */
   readonly isRemoved: (name: string) => boolean;
-  /** Like `isRemoved`, but checks again. For a node that has failed to start. */
+  /** Like `isRemoved`, but checks again. For a node that has failed to start, or is holding up the boot. */
   readonly detectRemoval: (name: string) => Promise<boolean>;
   /** The boot appends each step's duration as the step completes. */
   readonly steps: StepTiming[];
