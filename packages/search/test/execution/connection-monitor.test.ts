@@ -5,6 +5,7 @@ import type { TestEnvironment } from '../../src/index.js';
 import type { Runner } from '../../src/runners/runner.js';
 import { parseRun } from '../support/runs.js';
 import { createTests, searchSuite, simulateRun, surviving } from '../support/simulated-search.js';
+import { missingProjectDir } from '../support/missing-project.js';
 
 type Scenario = {
   readonly isPortInUse?: boolean;
@@ -117,7 +118,7 @@ it('reports the build error instead of connection advice when the tests do not c
   };
   const output = [{ at: 0, text: 'a.go:3: syntax error' }];
   const run = () => Promise.resolve(parseRun('', { code: 2, output }));
-  const suite = { command: ['a'], cwd: '/', env: {}, runner };
+  const suite = { command: ['a'], cwd: missingProjectDir, env: {}, runner };
 
   const search = searchSuite({}, { open: () => Promise.resolve({ run }), suite });
 

@@ -9,6 +9,7 @@ import type { RunResult } from '../../src/runs/test-environment.js';
 import { ScriptedBatch } from './scripted-batch.js';
 import { ScriptedRun } from './scripted-run.js';
 import type { Script } from './scripted-run.js';
+import { missingProjectDir } from '../support/missing-project.js';
 
 export type ScriptedSearchOptions = Partial<SearchOptions> & {
   /** The kinds of faults to try. Faults are injected only into write requests. */
@@ -96,7 +97,7 @@ export async function searchOperator(
   const result = await runSearch({
     protocol: createProtocol(kinds),
     open: () => Promise.resolve({ run }),
-    suite: { command: ['./a.test'], cwd: '/', env: {}, runner },
+    suite: { command: ['./a.test'], cwd: missingProjectDir, env: {}, runner },
     jobs: 1,
     only: [],
     timeMs: Infinity,

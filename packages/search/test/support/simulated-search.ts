@@ -9,6 +9,7 @@ import type { Findings, Protocol, RunOptions, TestRun } from '../../src/index.js
 import type { Runner, Test, TestFailure, TestResult } from '../../src/runners/runner.js';
 import type { FaultSelection } from '../../src/state/protocol.js';
 import { parseRun } from './runs.js';
+import { missingProjectDir } from './missing-project.js';
 
 export type Behavior = {
   /**
@@ -127,7 +128,7 @@ export async function searchSuite(
   const result = await runSearch({
     protocol: createProtocol(kinds, selection),
     open: () => Promise.resolve({ run }),
-    suite: { command: ['tests'], cwd: '/', env: {}, runner, test },
+    suite: { command: ['tests'], cwd: missingProjectDir, env: {}, runner, test },
     jobs: 1,
     only: [],
     timeMs: Infinity,
