@@ -1,25 +1,7 @@
-// Creates a private CA and issues certificates with it. Node can read X.509 but not write it, so
-// the few DER structures that are needed are built here (RFC 5280).
-import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
-import { isIP } from 'node:net';
+// Creates a private CA, and issues server and client certificates with it.
+import { buildCertificate, createIdentity, exportPrivateKey } from './x509.js';
 
 export type Certificate = { readonly cert: string; readonly key: string };
-
-type Authority = {
-  readonly name: string;
-  readonly privateKey: KeyObject;
-  readonly publicKey: KeyObject;
-};
-
-type CertificateTemplate = {
-  readonly subject: string;
-  readonly publicKey: KeyObject;
-  readonly issuer: Authority;
-  readonly now: number;
-  readonly days: number;
-  readonly hosts: readonly string[];
-};
 
 /**
  * Creates a CA, a server certificate for `hosts`, and a function that issues client certificates.
@@ -38,130 +20,16 @@ export function issueCertificates(options: {
   readonly issueClient: (name: string) => Certificate;
 } {
   const { authorityName, hosts, now, days = 3650 } = options;
-  const caKeys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const issuer: Authority = { name: authorityName, ...caKeys };
-  const commonFields = { issuer, now, days };
-  const caFields = { subject: authorityName, publicKey: caKeys.publicKey, hosts: [] };
-  const authority = buildCertificate({ ...commonFields, ...caFields });
-  const issue = (subject: string, names: readonly string[]): Certificate => {
-    const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    const cert = buildCertificate({ ...commonFields, subject, publicKey, hosts: names });
-    return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
+  const issuer = createIdentity(authorityName);
+  const issue = (name: string, names: readonly string[]): Certificate => {
+    const subject = createIdentity(name);
+    const purposes = [names.length > 0 ? 'serverAuth' : 'clientAuth'] as const;
+    const cert = buildCertificate({ subject, issuer, now, days, hosts: names, purposes });
+    return { cert, key: exportPrivateKey(subject) };
   };
   return {
-    authority,
+    authority: buildCertificate({ subject: issuer, issuer, now, days }),
     server: issue(hosts[0] ?? '', hosts),
     issueClient: (name) => issue(name, []),
   };
-}
-
-function buildCertificate(template: CertificateTemplate): string {
-  const { subject, publicKey, issuer, now, days } = template;
-  const dayMs = 86_400_000;
-  const spki = publicKey.export({ type: 'spki', format: 'der' });
-  const algorithm = sequence(objectId([1, 2, 840, 10045, 4, 3, 2]));
-  const serial = randomBytes(16);
-  serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;
-  const body = sequence(
-    tagged(0, integer(Buffer.from([2]))),
-    integer(serial),
-    algorithm,
-    distinguishedName(issuer.name),
-    sequence(generalizedTime(now - dayMs), generalizedTime(now + days * dayMs)),
-    distinguishedName(subject),
-    spki,
-    tagged(3, sequence(...buildExtensions(template))),
-  );
-  const signature = sign('sha256', body, issuer.privateKey);
-  const der = sequence(body, algorithm, bitString(signature));
-  const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
-  return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
-}
-
-function buildExtensions({ publicKey, issuer, hosts }: CertificateTemplate): Buffer[] {
-  // The self-signed certificate is the CA.
-  const isCa = publicKey === issuer.publicKey;
-  const commonExtensions = [
-    extension([2, 5, 29, 19], true, isCa ? sequence(der(0x01, Buffer.from([0xff]))) : sequence()),
-    // Key usage: keyCertSign and cRLSign for the CA, and digitalSignature for other certificates.
-    extension([2, 5, 29, 15], true, der(0x03, Buffer.from(isCa ? [1, 0x06] : [7, 0x80]))),
-    extension([2, 5, 29, 14], false, der(0x04, keyId(publicKey))),
-    extension([2, 5, 29, 35], false, sequence(der(0x80, keyId(issuer.publicKey)))),
-  ];
-  if (isCa) return commonExtensions;
-  // Extended key usage: serverAuth for a certificate with host names, otherwise clientAuth.
-  const usage = sequence(objectId([1, 3, 6, 1, 5, 5, 7, 3, hosts.length > 0 ? 1 : 2]));
-  const names = sequence(...hosts.map(encodeAltName));
-  return [
-    ...commonExtensions,
-    extension([2, 5, 29, 37], false, usage),
-    ...(hosts.length > 0 ? [extension([2, 5, 29, 17], false, names)] : []),
-  ];
-}
-
-function encodeAltName(host: string): Buffer {
-  const version = isIP(host);
-  if (version === 0) return der(0x82, Buffer.from(host, 'ascii'));
-  if (version === 4) return der(0x87, Buffer.from(host.split('.').map(Number)));
-  const [head = [], tail = []] = host
-    .split('::')
-    .map((part) => part.split(':').flatMap((group) => (group === '' ? [] : [parseInt(group, 16)])));
-  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => 0);
-  const groups = [...head, ...zeros, ...tail];
-  return der(0x87, Buffer.from(groups.flatMap((group) => [group >> 8, group & 0xff])));
-}
-
-function extension(id: readonly number[], critical: boolean, value: Buffer): Buffer {
-  const flag = critical ? [der(0x01, Buffer.from([0xff]))] : [];
-  return sequence(objectId(id), ...flag, der(0x04, value));
-}
-
-function keyId(publicKey: KeyObject): Buffer {
-  const spki = publicKey.export({ type: 'spki', format: 'der' });
-  return createHash('sha1').update(spki).digest();
-}
-
-function distinguishedName(name: string): Buffer {
-  const commonName = sequence(objectId([2, 5, 4, 3]), der(0x0c, Buffer.from(name)));
-  return sequence(der(0x31, commonName));
-}
-
-function generalizedTime(epochMs: number): Buffer {
-  const text = new Date(epochMs).toISOString().replace(/[-:T]|\.\d+/g, '');
-  return der(0x18, Buffer.from(text, 'ascii'));
-}
-
-function sequence(...parts: readonly Uint8Array[]): Buffer {
-  return der(0x30, Buffer.concat(parts));
-}
-
-function tagged(tag: number, content: Buffer): Buffer {
-  return der(0xa0 | tag, content);
-}
-
-function integer(bytes: Buffer): Buffer {
-  return der(0x02, bytes);
-}
-
-function bitString(bytes: Buffer): Buffer {
-  return der(0x03, Buffer.concat([Buffer.from([0]), bytes]));
-}
-
-function objectId(numbers: readonly number[]): Buffer {
-  const [first = 0, second = 0, ...rest] = numbers;
-  const bytes = [first * 40 + second];
-  for (const number of rest) {
-    const groups = [number & 0x7f];
-    for (let remaining = number >>> 7; remaining > 0; remaining >>>= 7)
-      groups.unshift((remaining & 0x7f) | 0x80);
-    bytes.push(...groups);
-  }
-  return der(0x06, Buffer.from(bytes));
-}
-
-function der(tag: number, content: Uint8Array): Buffer {
-  const { length } = content;
-  const size =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...size]), content]);
 }
