@@ -3,7 +3,7 @@
 // elsewhere.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';
+import { freePort, createTestAuthority, startDns } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { initialClusterFlag, createMemberConfigs } from './support/member-flags.js';
 import { useDistributions, createTempDir } from './support/distributions.js';
@@ -12,59 +12,50 @@ const readyMessage = 'ready to serve client requests';
 
 const distributions = useDistributions('etcd2', 'etcdctl', 'discovery-service');
 describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) => {
-  it.runIf(hasOpenssl)(
-    'forms a TLS cluster through HTTPS discovery and turns a surplus node into a proxy',
-    async () => {
-      await using tempDir = await createTempDir();
-      const ca = createTestAuthority(tempDir.path);
-      const { cert, key } = ca.issue('node');
-      const tlsFlags = (prefix: string): string[] => [
-        `--${prefix}cert-file`,
-        cert,
-        `--${prefix}key-file`,
-        key,
-        `--${prefix}trusted-ca-file`,
-        ca.cert,
-        `--${prefix}client-cert-auth`,
-      ];
-      const address = `127.0.0.1:${await freePort()}`;
-      const configs = await createMemberConfigs(tempDir.path, ['a', 'b', 'late'], 'https');
-      const args = ['--discovery', `https://${address}/t`, ...tlsFlags(''), ...tlsFlags('peer-')];
-      const trustEnv = { SSL_CERT_FILE: ca.cert };
+  it('forms a TLS cluster through HTTPS discovery and turns a surplus node into a proxy', async () => {
+    await using tempDir = await createTempDir();
+    const ca = createTestAuthority(tempDir.path);
+    const { cert, key } = ca.issue('node');
+    const tlsFlags = (prefix: string): string[] => [
+      `--${prefix}cert-file`,
+      cert,
+      `--${prefix}key-file`,
+      key,
+      `--${prefix}trusted-ca-file`,
+      ca.cert,
+      `--${prefix}client-cert-auth`,
+    ];
+    const address = `127.0.0.1:${await freePort()}`;
+    const configs = await createMemberConfigs(tempDir.path, ['a', 'b', 'late'], 'https');
+    const args = ['--discovery', `https://${address}/t`, ...tlsFlags(''), ...tlsFlags('peer-')];
+    const trustEnv = { SSL_CERT_FILE: ca.cert };
 
-      await using service = distribution.start('discovery-service', [
-        '--addr',
-        address,
-        '--data-dir',
-        join(tempDir.path, 'tokens'),
-        '--token',
-        't=2',
-        '--cert-file',
-        cert,
-        '--key-file',
-        key,
-      ]);
-      await service.waitForStderr('discovery service is ready');
-      await using memberA = distribution.start('etcd2', [...configs[0]!.args, ...args], trustEnv);
-      await using memberB = distribution.start('etcd2', [...configs[1]!.args, ...args], trustEnv);
-      await Promise.all([memberA.waitForStderr(readyMessage), memberB.waitForStderr(readyMessage)]);
-      await using proxy = distribution.start('etcd2', [...configs[2]!.args, ...args], trustEnv);
-      await proxy.waitForStderr('proxy: listening');
-      const clientTlsFlags = ['--cert-file', cert, '--key-file', key, '--ca-file', ca.cert];
-      const proxyFlags = [...clientTlsFlags, '--no-sync', '--endpoints', configs[2]!.url];
+    await using service = distribution.start('discovery-service', [
+      '--addr',
+      address,
+      '--data-dir',
+      join(tempDir.path, 'tokens'),
+      '--token',
+      't=2',
+      '--cert-file',
+      cert,
+      '--key-file',
+      key,
+    ]);
+    await service.waitForStderr('discovery service is ready');
+    await using memberA = distribution.start('etcd2', [...configs[0]!.args, ...args], trustEnv);
+    await using memberB = distribution.start('etcd2', [...configs[1]!.args, ...args], trustEnv);
+    await Promise.all([memberA.waitForStderr(readyMessage), memberB.waitForStderr(readyMessage)]);
+    await using proxy = distribution.start('etcd2', [...configs[2]!.args, ...args], trustEnv);
+    await proxy.waitForStderr('proxy: listening');
+    const clientTlsFlags = ['--cert-file', cert, '--key-file', key, '--ca-file', ca.cert];
+    const proxyFlags = [...clientTlsFlags, '--no-sync', '--endpoints', configs[2]!.url];
 
-      expect(await distribution.etcdctl([...proxyFlags, 'set', '/a', '1'])).toBe('1');
-      expect(
-        await distribution.etcdctl([
-          ...clientTlsFlags,
-          '--endpoints',
-          configs[0]!.url,
-          'get',
-          '/a',
-        ]),
-      ).toBe('1');
-    },
-  );
+    expect(await distribution.etcdctl([...proxyFlags, 'set', '/a', '1'])).toBe('1');
+    expect(
+      await distribution.etcdctl([...clientTlsFlags, '--endpoints', configs[0]!.url, 'get', '/a']),
+    ).toBe('1');
+  });
 });
 
 // Run these tests on one distribution only. The test above already covers the Node features that

@@ -8,7 +8,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
-import { freePorts, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { freePorts, createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   sendRequest,
@@ -89,7 +89,7 @@ describe.runIf(hasEtcd)('with real etcd processes', () => {
   });
 });
 
-describe.runIf(hasOpenssl)('over TLS', () => {
+describe('over TLS', () => {
   it('serves with a certificate, and rejects one that does not match its key', async () => {
     const ca = createTestAuthority(makeTestDir());
     const [firstPair, secondPair] = ['one', 'two'].map((name) => {

@@ -3,7 +3,6 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { hasOpenssl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { HttpTransport } from '../src/http-transport.js';
 import type { ConnectionOptions } from '../src/http-transport.js';
@@ -160,7 +159,7 @@ describe('HttpTransport.exchange', () => {
   });
 });
 
-describe.runIf(hasOpenssl)('HttpTransport.exchange over TLS', () => {
+describe('HttpTransport.exchange over TLS', () => {
   /** Starts a server with a certificate for 127.0.0.1 that is signed by `ca`. */
   async function tlsServer(): Promise<{ url: string; ca: string; requests: () => number }> {
     let requests = 0;

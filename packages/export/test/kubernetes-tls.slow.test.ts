@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { checkServerIdentity } from 'node:tls';
 import { findTool, systemBinDirs } from '@corral/kit';
-import { createTestAuthority, hasOpenssl, reportNotTested } from '@corral/kit/testing';
+import { createTestAuthority, reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { kubernetesWriter } from '../src/kubernetes.js';
@@ -47,20 +47,17 @@ function parsePodEnvironment(text: string): Readonly<Record<string, string>> {
 
 const hosts = ['try-0', 'try-1', 'try-2'].map((pod) => `${pod}.try-peers`);
 
-it.runIf(hasOpenssl)(
-  "asks for certificate names that pass Node's host name check for all members and the service",
-  () => {
-    const { text, keyPair } = issueRequestedCertificate();
-    const certificate = new X509Certificate(readFileSync(keyPair.cert)).toLegacyObject();
+it("asks for certificate names that pass Node's host name check for all members and the service", () => {
+  const { text, keyPair } = issueRequestedCertificate();
+  const certificate = new X509Certificate(readFileSync(keyPair.cert)).toLegacyObject();
 
-    expect(parsePodEnvironment(text)['ETCD_INITIAL_CLUSTER']).toBe(
-      hosts.map((host) => `${host.split('.')[0] ?? ''}=https://${host}:2380`).join(','),
-    );
-    for (const host of [...hosts, 'try', 'localhost']) {
-      expect(checkServerIdentity(host, certificate), host).toBeUndefined();
-    }
-  },
-);
+  expect(parsePodEnvironment(text)['ETCD_INITIAL_CLUSTER']).toBe(
+    hosts.map((host) => `${host.split('.')[0] ?? ''}=https://${host}:2380`).join(','),
+  );
+  for (const host of [...hosts, 'try', 'localhost']) {
+    expect(checkServerIdentity(host, certificate), host).toBeUndefined();
+  }
+});
 
 /** Runs three etcd members and a client in a separate network namespace, with a fake Kubernetes DNS server. */
 const podsScript = `
@@ -80,7 +77,7 @@ const tools = ['etcd', 'etcdctl', 'ip', 'unshare'];
 const environment = { PATH: [...systemBinDirs, dirname(process.execPath)].join(':') };
 const canUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
 const missingTools = tools.filter((name) => findTool(name, environment) === undefined);
-const canRunEtcd = missingTools.length === 0 && canUnshare && hasOpenssl;
+const canRunEtcd = missingTools.length === 0 && canUnshare;
 if (!canRunEtcd) {
   reportNotTested(
     'Kubernetes certificates are not tested with a real etcd: etcd, another tool or namespaces are unavailable',

@@ -5,7 +5,7 @@ import { connect } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import type { HttpHandler, HttpRequest } from '../src/index.js';
 import { sendGrpcCall, withPrefix, connectNodeClient, startServer } from './support/server.js';
@@ -27,7 +27,7 @@ async function sendHttpRequest(
   return { headers, body: Buffer.concat(chunks).toString() };
 }
 
-it.skipIf(!hasOpenssl)('serves both gRPC and plain HTTP on a TLS port', async () => {
+it('serves both gRPC and plain HTTP on a TLS port', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-grpc-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const authority = createTestAuthority(dir);

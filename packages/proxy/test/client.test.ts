@@ -6,7 +6,7 @@ import { request } from 'node:https';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { TlsFiles, seededPrng, silentLogger, systemClock } from '@corral/kit';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RawClient } from './support/raw-client.js';
 import {
@@ -47,7 +47,7 @@ describe('non-ASCII bytes in a path', () => {
     expect(upstream.requests.map((recorded) => recorded.url)).toEqual([encoded, encoded, encoded]);
   });
 
-  it.runIf(hasOpenssl)('percent-encodes them over TLS', async () => {
+  it('percent-encodes them over TLS', async () => {
     const { cert, key } = createTestAuthority(makeTestDir()).issue('proxy');
     const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };
     const tls = new TlsFiles({ names, roots: () => [], clock: systemClock, logger: silentLogger });

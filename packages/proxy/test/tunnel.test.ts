@@ -5,7 +5,7 @@ import type { ClientHttp2Session } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { TlsFiles, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { createTestAuthority, hasOpenssl, connectionRefusedUrl } from '@corral/kit/testing';
+import { createTestAuthority, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RawClient } from './support/raw-client.js';
 import {
@@ -153,7 +153,7 @@ describe('HTTP/2 tunnel', () => {
   });
 });
 
-describe.runIf(hasOpenssl)('HTTP/2 tunnel over TLS', () => {
+describe('HTTP/2 tunnel over TLS', () => {
   it('forwards a request', async () => {
     const { cert, key } = createTestAuthority(makeTestDir()).issue('proxy');
     const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };

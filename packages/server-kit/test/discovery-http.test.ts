@@ -9,7 +9,7 @@ import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { isAllowedRedirect } from '@corral/kit/http';
 import { makeTempDir } from '@corral/kit/temporary';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { sendDiscoveryRequest } from '../src/discovery-http.js';
 
@@ -65,7 +65,7 @@ function createFakeProxy(port: () => number, requests: string[]): Server {
   return server;
 }
 
-describe.runIf(hasOpenssl)('discovery over https', () => {
+describe('discovery over https', () => {
   it('connects to an IPv6 address that the certificate covers', async () => {
     const ca = createTestAuthority(makeTestDir());
     const pair = ca.issue('v6', { san: 'IP:::1' });

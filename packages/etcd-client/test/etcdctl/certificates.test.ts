@@ -1,6 +1,5 @@
 // Tests which certificates etcdctl accepts, and its messages for the ones that it rejects.
 import { appendFileSync, readFileSync } from 'node:fs';
-import { hasOpenssl } from '@corral/kit/testing';
 import type { IssueOptions } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { runCorralV2 } from '../support/etcdctl.js';
@@ -11,7 +10,7 @@ const serve = (certificateOptions: IssueOptions): ReturnType<typeof fakeTlsWithN
     response.end('{"action":"get","node":{"key":"/a","value":"here"}}');
   });
 
-describe.runIf(hasOpenssl)('certificate verification', () => {
+describe('certificate verification', () => {
   const getArgs = ['--no-sync', 'get', '/a'];
 
   it('rejects a SHA-1 server certificate from a trusted CA, and explains why', async () => {

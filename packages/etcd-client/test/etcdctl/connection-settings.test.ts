@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { fakeMember, fakeTls, sendJson, setResponse } from '../support/fakes.js';
 import { runCorralV2 } from '../support/etcdctl.js';
@@ -72,8 +72,8 @@ describe('--discovery-srv', () => {
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-etcdctl-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
-const ca = hasOpenssl ? createTestAuthority(dir) : undefined;
-const [server, client] = [ca?.issue('server'), ca?.issue('client')];
+const ca = createTestAuthority(dir);
+const [server, client] = [ca.issue('server'), ca.issue('client')];
 
 /** Starts an HTTPS member that accepts only client certificates signed by the CA. */
 function secureMember(authority: TestAuthority, pair: CertFiles): Promise<string> {
@@ -86,14 +86,14 @@ function secureMember(authority: TestAuthority, pair: CertFiles): Promise<string
   return fakeTls(options, (_request, response) => sendJson(response, 200, setResponse));
 }
 
-describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
+describe('--cert-file, --key-file and --ca-file', () => {
   it('work both as flags and as environment variables', async () => {
-    const endpoints = await secureMember(ca!, server!);
-    const flags = ['--cert-file', client!.cert, '--key-file', client!.key, '--ca-file', ca!.cert];
+    const endpoints = await secureMember(ca, server);
+    const flags = ['--cert-file', client.cert, '--key-file', client.key, '--ca-file', ca.cert];
     const variables = {
-      ETCDCTL_CERT_FILE: client!.cert,
-      ETCDCTL_KEY_FILE: client!.key,
-      ETCDCTL_CA_FILE: ca!.cert,
+      ETCDCTL_CERT_FILE: client.cert,
+      ETCDCTL_KEY_FILE: client.key,
+      ETCDCTL_CA_FILE: ca.cert,
     };
 
     const byFlag = await runCorralV2([...flags, '--no-sync', 'get', '/a'], { endpoints });
@@ -101,7 +101,7 @@ describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
       endpoints,
       environment: variables,
     });
-    const withoutCert = await runCorralV2(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], {
+    const withoutCert = await runCorralV2(['--ca-file', ca.cert, '--no-sync', 'get', '/a'], {
       endpoints,
     });
     const withoutCa = await runCorralV2(['--no-sync', 'get', '/a'], { endpoints });
@@ -120,7 +120,7 @@ describe.runIf(hasOpenssl)('--cert-file, --key-file and --ca-file', () => {
     [['--ca-file', '/none'], {}, 'open /none: no such file or directory'],
     [['--ca-file', textFile], {}, `no PEM certificate in ${textFile}`],
     [
-      ['--cert-file', client?.cert ?? '', '--key-file', server?.key ?? ''],
+      ['--cert-file', client.cert, '--key-file', server.key],
       {},
       'tls: private key does not match public key',
     ],

@@ -1,15 +1,9 @@
-// Generates valid and invalid certificates for tests, using openssl in a directory that the test
-// provides.
-import { spawnSync } from 'node:child_process';
+// Generates valid and invalid certificates for tests, in a directory that the test provides.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-
-export const hasOpenssl = detectOpenssl();
-
-function detectOpenssl(): boolean {
-  if (spawnSync('openssl', ['version']).status === 0) return true;
-  console.log('openssl is not installed: TLS is not tested');
-  return false;
-}
+import { systemClock } from '../seams/clock.js';
+import { buildCertificate, createIdentity, exportPrivateKey } from '../tls/x509.js';
+import type { CertificateTemplate, KeyPurpose, SignatureDigest } from '../tls/x509.js';
 
 export type CertFiles = { readonly cert: string; readonly key: string };
 
@@ -19,10 +13,11 @@ export type TestAuthority = CertFiles & {
 };
 
 export type IssueOptions = {
-  /** The subjectAltName in openssl's syntax, or '' for none. */
+  /** The subject's alternative names, such as `IP:127.0.0.1,DNS:localhost`, or '' for none. */
   readonly san?: string;
-  /** The extendedKeyUsage in openssl's syntax. Defaults to both server and client authentication. */
+  /** `serverAuth`, `clientAuth`, or both with a comma between them, which is the default. */
   readonly usage?: string;
+  /** A negative number makes a certificate that has expired. */
   readonly days?: number;
   /** The subject's organizations, which Kubernetes treats as the user's groups. */
   readonly groups?: readonly string[];
@@ -30,66 +25,44 @@ export type IssueOptions = {
   readonly digest?: 'sha1';
 };
 
-const newKeyArgs = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+const bothPurposes = ['serverAuth', 'clientAuth'] as const;
 
-/** Creates a CA that is self-signed with `digest`. Its files are `name`.crt and `name`.key. */
+/**
+ * Creates a CA that is self-signed with `digest`, which is `sha256` or `sha1`. Its files are
+ * `name`.crt and `name`.key, and can also be used as a self-signed TLS certificate.
+ */
 export function createTestAuthority(dir: string, name = 'ca', digest = 'sha256'): TestAuthority {
-  const path = (file: string): string => join(dir, file);
-  const cert = path(`${name}.crt`);
-  const key = path(`${name}.key`);
-  const subject = ['-subj', `/CN=${name}`, `-${digest}`];
-  openssl(['req', '-x509', ...newKeyArgs, ...subject, '-keyout', key, '-out', cert]);
+  const issuer = createIdentity(name);
+  const save = (template: Omit<CertificateTemplate, 'issuer' | 'now'>): CertFiles => {
+    const { cert, key } = toFiles(dir, template.subject.name);
+    writeFileSync(cert, buildCertificate({ ...template, issuer, now: systemClock.wallTime() }));
+    writeFileSync(key, exportPrivateKey(template.subject), { mode: 0o600 });
+    return { cert, key };
+  };
   const issued = new Map<string, string>();
   return {
-    cert,
-    key,
+    ...save({
+      subject: issuer,
+      days: 30,
+      purposes: bothPurposes,
+      digest: digest as SignatureDigest,
+    }),
     issue(leaf, options = {}) {
-      const { san = 'IP:127.0.0.1,DNS:localhost', usage, days = 2, digest, groups = [] } = options;
-      const files = { cert: path(`${leaf}.crt`), key: path(`${leaf}.key`) };
+      const { san = 'IP:127.0.0.1,DNS:localhost', usage } = options;
       const cacheKey = JSON.stringify(options);
-      if (issued.get(leaf) === cacheKey) return files;
-      const extensions = [
-        ...(san === '' ? [] : ['-addext', `subjectAltName=${san}`]),
-        '-addext',
-        `extendedKeyUsage=${usage ?? 'serverAuth,clientAuth'}`,
-      ];
-      const csrFile = path(`${leaf}.csr`);
-      const subject = ['-subj', [`/CN=${leaf}`, ...groups.map((group) => `/O=${group}`)].join('')];
-      openssl([
-        'req',
-        ...newKeyArgs,
-        ...subject,
-        ...extensions,
-        '-keyout',
-        files.key,
-        '-out',
-        csrFile,
-      ]);
-      openssl([
-        'x509',
-        '-req',
-        '-in',
-        csrFile,
-        '-CA',
-        cert,
-        '-CAkey',
-        key,
-        '-CAcreateserial',
-        ...(digest === undefined ? [] : [`-${digest}`]),
-        '-days',
-        String(days),
-        '-copy_extensions',
-        'copyall',
-        '-out',
-        files.cert,
-      ]);
+      if (issued.get(leaf) === cacheKey) return toFiles(dir, leaf);
       issued.set(leaf, cacheKey);
-      return files;
+      return save({
+        subject: { ...createIdentity(leaf), organizations: options.groups ?? [] },
+        days: options.days ?? 2,
+        hosts: san === '' ? [] : san.split(',').map((entry) => entry.replace(/^ *(IP|DNS):/, '')),
+        purposes: (usage?.split(',') as KeyPurpose[] | undefined) ?? bothPurposes,
+        digest: options.digest ?? 'sha256',
+      });
     },
   };
 }
 
-function openssl(args: readonly string[]): void {
-  const result = spawnSync('openssl', args, { encoding: 'utf8' });
-  if (result.status !== 0) throw new Error(`openssl ${args.join(' ')}: ${result.stderr}`);
+function toFiles(dir: string, name: string): CertFiles {
+  return { cert: join(dir, `${name}.crt`), key: join(dir, `${name}.key`) };
 }

@@ -1,4 +1,6 @@
 // Fakes for tests.
+import { findTool } from '../machine/programs.js';
+
 export { rawFetch } from './raw-fetch.js';
 export type { RawResponse } from './raw-fetch.js';
 export { browserOptions, hasBrowserFor } from './browser.js';
@@ -11,7 +13,7 @@ export { findNewestEtcd, findRealEtcds } from './real-etcds.js';
 export type { RealEtcd } from './real-etcds.js';
 export { RecordingLog } from './recording-log.js';
 export type { LogLine } from './recording-log.js';
-export { createTestAuthority, hasOpenssl } from './certificates.js';
+export { createTestAuthority } from './certificates.js';
 export type { TestAuthority, CertFiles, IssueOptions } from './certificates.js';
 export { startDns } from './dns-server.js';
 export type { DnsRecords } from './dns-server.js';
@@ -46,8 +48,6 @@ export {
 export {
   /** @deprecated Use `createTestAuthority`. */
   createTestAuthority as makeAuthority,
-  /** @deprecated Use `hasOpenssl`. */
-  hasOpenssl as opensslFound,
   /** @deprecated Use `TestAuthority`. */
   type TestAuthority as Authority,
   /** @deprecated Use `CertFiles`. */
@@ -59,3 +59,10 @@ export {
   /** @deprecated Use `connectionRefusedUrl`. */
   connectionRefusedUrl as refusingUrl,
 } from './free-port.js';
+const isOpensslInstalled = findTool('openssl', undefined) !== undefined;
+export {
+  /** @deprecated `createTestAuthority` does not need openssl. */
+  isOpensslInstalled as hasOpenssl,
+  /** @deprecated `createTestAuthority` does not need openssl. */
+  isOpensslInstalled as opensslFound,
+};

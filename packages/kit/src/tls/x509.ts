@@ -75,12 +75,13 @@ export function buildCertificate(template: CertificateTemplate): string {
 function buildExtensions(template: CertificateTemplate): Buffer[] {
   const { subject, issuer, hosts = [], purposes = [] } = template;
   const isCa = subject === issuer;
+  // The number of unused bits, then digitalSignature for TLS, and keyCertSign and cRLSign for a CA.
+  const keyUsage = [isCa ? 1 : 7, (purposes.length > 0 ? 0x80 : 0) | (isCa ? 0x06 : 0)];
   const purposeIds = sequence(...purposes.map((purpose) => objectId(keyPurposeIds[purpose])));
   const names = sequence(...hosts.map(encodeAltName));
   return [
     extension([2, 5, 29, 19], true, isCa ? sequence(der(0x01, Buffer.from([0xff]))) : sequence()),
-    // Key usage: keyCertSign and cRLSign for the CA, and digitalSignature for other certificates.
-    extension([2, 5, 29, 15], true, der(0x03, Buffer.from(isCa ? [1, 0x06] : [7, 0x80]))),
+    extension([2, 5, 29, 15], true, der(0x03, Buffer.from(keyUsage))),
     extension([2, 5, 29, 14], false, der(0x04, keyId(subject.publicKey))),
     extension([2, 5, 29, 35], false, sequence(der(0x80, keyId(issuer.publicKey)))),
     ...(purposes.length > 0 ? [extension([2, 5, 29, 37], false, purposeIds)] : []),

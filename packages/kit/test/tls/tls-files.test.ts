@@ -1,6 +1,6 @@
 // Tests which certificate files `TlsFiles` accepts, and its error messages. TLS connections are
 // tested in the packages that use it.
-import { execFileSync } from 'node:child_process';
+import { createPrivateKey } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer } from 'node:tls';
@@ -18,21 +18,12 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { TlsFiles, TlsFilesError, legacyCipherOptions, tlsReloadMs } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
-import { ManualClock, RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { ManualClock, RecordingLog, createTestAuthority } from '@corral/kit/testing';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-tls-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const read = (path: string): string => readFileSync(path, 'utf8');
-
-/** Uses openssl to write a copy of a key in another format, and returns its path. */
-function convertKey(key: string, name: string, formatArgs: readonly string[]): string {
-  const out = join(dir, name);
-  if (!hasOpenssl) return out;
-  const password = formatArgs.includes('-aes128') ? ['-passout', 'pass:x'] : [];
-  execFileSync('openssl', ['pkey', '-in', key, '-out', out, ...formatArgs, ...password]);
-  return out;
-}
 
 function writeFixture(name: string, text: string | Buffer): string {
   const path = join(dir, name);
@@ -61,13 +52,14 @@ function tryOpen(names: Partial<TlsFileNames>): string {
   }
 }
 
-describe.runIf(hasOpenssl)('TlsFiles', () => {
-  // Without openssl, use empty files: the `it.each` tables below are evaluated even when the suite
-  // is skipped.
-  const placeholder = { cert: writeFixture('nothing', ''), key: writeFixture('nothing', '') };
-  const ca = hasOpenssl ? createTestAuthority(dir) : { ...placeholder, issue: () => placeholder };
+describe('TlsFiles', () => {
+  const ca = createTestAuthority(dir);
   const pair = ca.issue('one');
   const otherPair = ca.issue('two');
+  const privateKey = createPrivateKey(read(pair.key));
+  const encryption = { cipher: 'aes-128-cbc', passphrase: 'x' };
+  const encryptedKey = privateKey.export({ type: 'pkcs8', format: 'pem', ...encryption });
+  const derKey = privateKey.export({ type: 'pkcs8', format: 'der' });
   const corruptCert = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
 
   it.each([
@@ -110,12 +102,12 @@ describe.runIf(hasOpenssl)('TlsFiles', () => {
     ],
     [
       'an encrypted key',
-      { certFile: pair.cert, keyFile: convertKey(pair.key, 'encrypted', ['-aes128']) },
+      { certFile: pair.cert, keyFile: writeFixture('encrypted', encryptedKey) },
       'the key is encrypted. Remove its password with: openssl pkey -in OLD -out NEW',
     ],
     [
       'a DER key',
-      { certFile: pair.cert, keyFile: convertKey(pair.key, 'der', ['-outform', 'der']) },
+      { certFile: pair.cert, keyFile: writeFixture('der', derKey) },
       'no PEM private key found',
     ],
   ] as const)('rejects %s with E_TLS_FILES', (_label, names, message) => {
@@ -171,14 +163,22 @@ describe.runIf(hasOpenssl)('TlsFiles', () => {
   });
 
   it('does not lower the security level for an MD5 certificate', () => {
-    const createCert = (argLine: string): void => {
-      const args = ['req', '-x509', ...argLine.split(' ')];
-      execFileSync('openssl', args, { cwd: dir, stdio: 'ignore' });
-    };
-    createCert('-newkey rsa:2048 -nodes -subj /CN=root -keyout rsa.key -out rsa.crt');
-    createCert('-md5 -subj /CN=leaf -key rsa.key -CA rsa.crt -CAkey rsa.key -out md5.crt');
+    // An RSA certificate that a CA signed with MD5.
+    const md5Cert = `-----BEGIN CERTIFICATE-----
+MIIB+jCCAWOgAwIBAgIUQQ3MohCAL6n/F+XBj/G9XiDS1zEwDQYJKoZIhvcNAQEE
+BQAwDzENMAsGA1UEAwwEcm9vdDAeFw0yNjEyMjkwNTQyNTJaFw0yNzAxMjgwNTQy
+NTJaMA8xDTALBgNVBAMMBGxlYWYwgZ8wDQYJKoZIhvcNAQEBBQADgY0AMIGJAoGB
+ANXayeAGJTkjsZmb2ox4GpTxt+37eyYniv7CzOIsfhL4/kcH17JJ6GWU3MlGltqB
+nQ4zSr7UkSyQuf7bJ2rkSkoI/gM0OKx/0IxJpgaxfgQ4YYI2XIYp0k/D0792Uy2W
+M+FboddCvxz/53igR/RBo4FlG5S2IaczNCIpdMS5WmqDAgMBAAGjUzBRMB0GA1Ud
+DgQWBBSpyQw/nqWpdbw8V2uC6XreqzCuszAfBgNVHSMEGDAWgBSpyQw/nqWpdbw8
+V2uC6XreqzCuszAPBgNVHRMBAf8EBTADAQH/MA0GCSqGSIb3DQEBBAUAA4GBAANu
+4wAWQAhEkG2oH/qWbns02CzMUOObSxuKSn/gZzuwkxiQOSac+1lV6brPQqTbfhAX
+cBfgc6pyNGdsqlpD9ajp2n/waDMC41u04cUroVbUUp+qQ4VHgO3Z9JVqDH1t0XHC
+rXTgQRmJg0sRGJGaMKvI2yc9ia3Q6Qn1K0iOK0Ew
+-----END CERTIFICATE-----`;
 
-    expect(legacyCipherOptions([read(join(dir, 'md5.crt'))])).toEqual({});
+    expect(legacyCipherOptions([md5Cert])).toEqual({});
   });
 
   it('warns about an expired certificate', () => {

@@ -2,12 +2,12 @@
 // differently.
 import { readFileSync } from 'node:fs';
 import { HttpTransport } from '@corral/etcd-client';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
 import { temporaryDirectory } from '../support/member.js';
 
-it.runIf(hasOpenssl)('serves clients over TLS from the built etcd2', async () => {
+it('serves clients over TLS from the built etcd2', async () => {
   await using directory = await temporaryDirectory();
   const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');

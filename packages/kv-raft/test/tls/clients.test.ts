@@ -8,7 +8,7 @@ import { connect } from 'node:tls';
 import type { ConnectionOptions, PeerCertificate } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { RecordingLog, createTestAuthority } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { singleMemberArgs, startFromArgs, temporaryDirectory } from '../support/member.js';
 
@@ -18,8 +18,8 @@ afterAll(async () => {
   await caDir[Symbol.asyncDispose]();
   await otherCaDir[Symbol.asyncDispose]();
 });
-const ca = hasOpenssl ? createTestAuthority(caDir.path) : undefined;
-const otherCa = hasOpenssl ? createTestAuthority(otherCaDir.path) : undefined;
+const ca = createTestAuthority(caDir.path);
+const otherCa = createTestAuthority(otherCaDir.path);
 
 type TlsMember = AsyncDisposable & {
   readonly url: string;
@@ -33,7 +33,7 @@ type TlsMember = AsyncDisposable & {
 async function startTlsMember(args: readonly string[] = []): Promise<TlsMember> {
   const directory = await temporaryDirectory();
   const dir = directory.path;
-  const pair = ca!.issue('server');
+  const pair = ca.issue('server');
   // Use copies, because tests overwrite these files.
   const files = {
     cert: join(dir, 'server.crt'),
@@ -42,7 +42,7 @@ async function startTlsMember(args: readonly string[] = []): Promise<TlsMember> 
   };
   copyFileSync(pair.cert, files.cert);
   copyFileSync(pair.key, files.key);
-  copyFileSync(ca!.cert, files.ca);
+  copyFileSync(ca.cert, files.ca);
   const log = new RecordingLog();
   const listenArgs = ['-listen-client-urls', 'https://127.0.0.1:0'];
   const tlsArgs = ['-cert-file', files.cert, '-key-file', files.key, '-trusted-ca-file', files.ca];
@@ -50,7 +50,7 @@ async function startTlsMember(args: readonly string[] = []): Promise<TlsMember> 
   const started = await startFromArgs(allArgs, log);
   return {
     url: started.clientUrls[0]!,
-    ca: ca!,
+    ca: ca,
     files,
     dir,
     log,
@@ -114,7 +114,7 @@ function fetchCertificate(url: string): Promise<PeerCertificate> {
 
 const rejectionPattern = /^(closed|ECONNRESET|ERR_SSL_.*)$/;
 
-describe.runIf(hasOpenssl)('https on the client port', () => {
+describe('https on the client port', () => {
   const getMember = sharedTlsMember();
 
   it('serves a client that trusts the CA, without a client certificate', async () => {
@@ -193,7 +193,7 @@ describe.runIf(hasOpenssl)('https on the client port', () => {
   });
 });
 
-describe.runIf(hasOpenssl)('-client-cert-auth', () => {
+describe('-client-cert-auth', () => {
   const getMember = sharedTlsMember(['-client-cert-auth']);
   const cases: readonly (readonly [
     string,
@@ -216,7 +216,7 @@ describe.runIf(hasOpenssl)('-client-cert-auth', () => {
 
   it.each(cases)('responds to a certificate %s with %s', async (_label, expected, issue) => {
     const member = getMember();
-    const pair = issue(member.ca, otherCa!);
+    const pair = issue(member.ca, otherCa);
     const certOptions = pair === undefined ? {} : clientCertOptions(pair);
 
     const withTls13 = await requestVersion(member.url, {
@@ -300,12 +300,12 @@ describe.runIf(hasOpenssl)('-client-cert-auth', () => {
   );
 
   it('is implied by the deprecated -ca-file', async () => {
-    await using member = await startTlsMember(['-trusted-ca-file', '', '-ca-file', otherCa!.cert]);
+    await using member = await startTlsMember(['-trusted-ca-file', '', '-ca-file', otherCa.cert]);
 
     const withoutCert = await requestVersion(member.url, trustOptions(member.ca));
     const withCert = await requestVersion(member.url, {
       ...trustOptions(member.ca),
-      ...clientCertOptions(otherCa!.issue('good')),
+      ...clientCertOptions(otherCa.issue('good')),
     });
 
     expect(withoutCert).toMatch(rejectionPattern);
@@ -313,7 +313,7 @@ describe.runIf(hasOpenssl)('-client-cert-auth', () => {
   });
 });
 
-describe.runIf(hasOpenssl)('changed certificate files', () => {
+describe('changed certificate files', () => {
   it('are reloaded once valid, and the old certificate is used until then', async () => {
     await using member = await startTlsMember();
     const renewed = member.ca.issue('renewed');
@@ -344,7 +344,7 @@ describe.runIf(hasOpenssl)('changed certificate files', () => {
 
   it('make the member reject clients of a CA that was removed', async () => {
     await using member = await startTlsMember(['-client-cert-auth']);
-    const newCa = otherCa!;
+    const newCa = otherCa;
     const [oldPair, newPair] = [member.ca.issue('old'), newCa.issue('fresh')];
     const before = await requestVersion(member.url, {
       ...trustOptions(member.ca),

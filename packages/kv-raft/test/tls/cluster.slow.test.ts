@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { HttpTransport, EtcdClient, fetchCluster } from '@corral/etcd-client';
-import { RecordingLog, freePorts, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { RecordingLog, freePorts, createTestAuthority } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { runProxy } from '@corral/proxy';
 import type { RunningMember } from '../../src/server.js';
@@ -125,7 +125,7 @@ async function run(file: string, args: readonly string[]): Promise<[number, stri
   return [code, text];
 }
 
-describe.runIf(hasOpenssl)('an https-only cluster', () => {
+describe('an https-only cluster', () => {
   it('elects a leader, accepts writes, and adds a member through a snapshot', async () => {
     await using fixture = await createFixture();
     const [a, b, c] = (await allocateMembers(['a', 'b', 'c'])) as [

@@ -4,50 +4,47 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { get } from '../support/api/exchange.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';
 import { CallFailure, V3Client } from '../support/api/v3-client.js';
 
-it.runIf(hasOpenssl)(
-  'authenticates gRPC calls by client certificate, but not JSON calls',
-  async () => {
-    await using directory = await temporaryDirectory();
-    const ca = createTestAuthority(directory.path);
-    const { cert, key } = ca.issue('node');
-    const tlsArgs = ['--cert-file', cert, '--key-file', key, '--trusted-ca-file', ca.cert];
-    const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
-    const args = ['--enable-v3', '--client-cert-auth', ...listenArgs, ...tlsArgs];
-    await using member = await startSingleMember(args);
-    const url = member.clientUrls.find((candidate) => candidate.startsWith('https:'))!;
-    const connectAs = (name: string): ClientHttp2Session => {
-      const pair = ca.issue(name);
-      const clientCert = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
-      return connect(url, { ca: readFileSync(ca.cert), ...clientCert });
-    };
-    const rootSession = connectAs('root');
-    using root = new V3Client(rootSession);
-    using ann = new V3Client(connectAs('ann'));
-    for (const name of ['root', 'ann']) {
-      await root.call('userAdd', { name, options: { noPassword: true } });
-    }
-    await root.call('userGrantRole', { user: 'root', role: 'root' });
-    await root.call('authEnable', {});
+it('authenticates gRPC calls by client certificate, but not JSON calls', async () => {
+  await using directory = await temporaryDirectory();
+  const ca = createTestAuthority(directory.path);
+  const { cert, key } = ca.issue('node');
+  const tlsArgs = ['--cert-file', cert, '--key-file', key, '--trusted-ca-file', ca.cert];
+  const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
+  const args = ['--enable-v3', '--client-cert-auth', ...listenArgs, ...tlsArgs];
+  await using member = await startSingleMember(args);
+  const url = member.clientUrls.find((candidate) => candidate.startsWith('https:'))!;
+  const connectAs = (name: string): ClientHttp2Session => {
+    const pair = ca.issue(name);
+    const clientCert = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
+    return connect(url, { ca: readFileSync(ca.cert), ...clientCert });
+  };
+  const rootSession = connectAs('root');
+  using root = new V3Client(rootSession);
+  using ann = new V3Client(connectAs('ann'));
+  for (const name of ['root', 'ann']) {
+    await root.call('userAdd', { name, options: { noPassword: true } });
+  }
+  await root.call('userGrantRole', { user: 'root', role: 'root' });
+  await root.call('authEnable', {});
 
-    const put = await root.call('put', { key: 'a' });
-    const rejected = await ann.call('put', { key: 'a' }).catch((failure: unknown) => failure);
-    const stream = rootSession.request({ ':method': 'POST', ':path': '/v3/kv/range' });
-    stream.end('{"key":"YQ=="}');
-    const json = (await buffer(stream)).toString();
+  const put = await root.call('put', { key: 'a' });
+  const rejected = await ann.call('put', { key: 'a' }).catch((failure: unknown) => failure);
+  const stream = rootSession.request({ ':method': 'POST', ':path': '/v3/kv/range' });
+  stream.end('{"key":"YQ=="}');
+  const json = (await buffer(stream)).toString();
 
-    expect(put.header?.revision).toBe(2);
-    expect(rejected).toEqual(new CallFailure(7, 'etcdserver: permission denied'));
-    expect(json).toContain('etcdserver: user name is empty');
-  },
-);
+  expect(put.header?.revision).toBe(2);
+  expect(rejected).toEqual(new CallFailure(7, 'etcdserver: permission denied'));
+  expect(json).toContain('etcdserver: user name is empty');
+});
 
-it.runIf(hasOpenssl)('ends a JSON watch when the client closes its stream', async () => {
+it('ends a JSON watch when the client closes its stream', async () => {
   await using directory = await temporaryDirectory();
   const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
@@ -76,7 +73,7 @@ it.runIf(hasOpenssl)('ends a JSON watch when the client closes its stream', asyn
   session.destroy();
 });
 
-it.runIf(hasOpenssl)('serves gRPC, JSON and the v2 API on one connection', async () => {
+it('serves gRPC, JSON and the v2 API on one connection', async () => {
   await using directory = await temporaryDirectory();
   const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');

@@ -2,7 +2,7 @@
 // certificate is rejected whichever side presents it.
 import { afterAll, describe, expect, it } from 'vitest';
 import { TlsFiles, poll, systemClock } from '@corral/kit';
-import { RecordingLog, createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { RecordingLog, createTestAuthority } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { temporaryDirectory } from '../support/member.js';
 import { connectPeers, startPeer } from '../support/peer/real-peers.js';
@@ -11,8 +11,8 @@ import { describeTransport } from '../peer/transport.contract.js';
 const directory = await temporaryDirectory();
 afterAll(() => directory[Symbol.asyncDispose]());
 const dir = directory.path;
-const ca = hasOpenssl ? createTestAuthority(dir) : undefined;
-const otherCa = hasOpenssl ? createTestAuthority(dir, 'other') : undefined;
+const ca = createTestAuthority(dir);
+const otherCa = createTestAuthority(dir, 'other');
 
 type Options = {
   readonly clientCertAuth?: boolean;
@@ -27,7 +27,7 @@ afterAll(() => {
 });
 
 function createTlsFiles(pair: CertFiles | undefined, options: Options = {}): TlsFiles {
-  const { clientCertAuth = true, trust = ca!, log = new RecordingLog() } = options;
+  const { clientCertAuth = true, trust = ca, log = new RecordingLog() } = options;
   const tlsFiles = new TlsFiles({
     names: { certFile: pair?.cert, keyFile: pair?.key, caFiles: [trust.cert], clientCertAuth },
     roots: () => [],
@@ -49,15 +49,13 @@ function waitForLogReason(log: RecordingLog, message: string): Promise<string> {
   );
 }
 
-if (ca !== undefined) {
-  describeTransport('TLS sockets', async (ids) => {
-    const peers = await Promise.all(
-      ids.map((id) => startPeer(id, { tls: createTlsFiles(ca.issue(id)) })),
-    );
-    connectPeers(peers);
-    return peers;
-  });
-}
+describeTransport('TLS sockets', async (ids) => {
+  const peers = await Promise.all(
+    ids.map((id) => startPeer(id, { tls: createTlsFiles(ca.issue(id)) })),
+  );
+  connectPeers(peers);
+  return peers;
+});
 
 /** Invalid certificates, with the error that is expected when a listener or a dialer presents one. */
 const invalidCertificates: readonly {
@@ -69,13 +67,13 @@ const invalidCertificates: readonly {
 }[] = [
   {
     label: 'has expired',
-    issue: () => ca!.issue('expired', { days: -1 }),
+    issue: () => ca.issue('expired', { days: -1 }),
     asListener: /certificate has expired/,
     asDialer: /CERT_HAS_EXPIRED/,
   },
   {
     label: 'is from another CA',
-    issue: () => otherCa!.issue('foreign'),
+    issue: () => otherCa.issue('foreign'),
     asListener: /unable to verify the first certificate/,
     asDialer: /UNABLE_TO_VERIFY_LEAF_SIGNATURE/,
   },
@@ -87,26 +85,26 @@ const invalidCertificates: readonly {
   },
   {
     label: 'lists no names',
-    issue: () => ca!.issue('nobody', { san: '' }),
+    issue: () => ca.issue('nobody', { san: '' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list/,
     asDialer: /is not valid for any of 127\.0\.0\.1; it lists no names/,
   },
   {
     label: 'names another machine',
-    issue: () => ca!.issue('elsewhere', { san: 'IP:127.0.0.2,DNS:elsewhere' }),
+    issue: () => ca.issue('elsewhere', { san: 'IP:127.0.0.2,DNS:elsewhere' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list: 127\.0\.0\.2/,
     asDialer:
       /is not valid for any of 127\.0\.0\.1; it lists IP Address:127\.0\.0\.2, DNS:elsewhere/,
   },
   {
     label: 'is for clients only',
-    issue: () => ca!.issue('client', { usage: 'clientAuth' }),
+    issue: () => ca.issue('client', { usage: 'clientAuth' }),
     asListener: /unsuitable certificate purpose/,
     asDialer: /is for clients only/,
   },
   {
     label: 'is for servers only',
-    issue: () => ca!.issue('server', { usage: 'serverAuth' }),
+    issue: () => ca.issue('server', { usage: 'serverAuth' }),
     asListener: undefined,
     asDialer: /its certificate is for servers only: .* must also include clientAuth/,
   },
@@ -118,11 +116,11 @@ const invalidCertificates: readonly {
   },
 ];
 
-describe.runIf(hasOpenssl)('peer certificate checks', () => {
+describe('peer certificate checks', () => {
   it.each(invalidCertificates.filter(({ asListener }) => asListener !== undefined))(
     'reject a listening peer whose certificate $label',
     async ({ issue, asListener }) => {
-      const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
+      const a = await startPeer('a', { tls: createTlsFiles(ca.issue('a')) });
       const b = await startPeer('b', { tls: createTlsFiles(issue(), { clientCertAuth: false }) });
 
       a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
@@ -138,7 +136,7 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
     'reject a dialing peer whose certificate $label',
     async ({ issue, asDialer }) => {
       const tlsLog = new RecordingLog();
-      const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a'), { log: tlsLog }) });
+      const a = await startPeer('a', { tls: createTlsFiles(ca.issue('a'), { log: tlsLog }) });
       const dialerTls = createTlsFiles(issue());
       const dialOptions = { secureContext: () => dialerTls.dialContext() };
       const b = await startPeer('b', { dialOptions });
@@ -158,8 +156,8 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
   );
 
   it('reject a client-only certificate even from a peer that is not a known member', async () => {
-    const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
-    const dialerTls = createTlsFiles(ca!.issue('client', { usage: 'clientAuth' }));
+    const a = await startPeer('a', { tls: createTlsFiles(ca.issue('a')) });
+    const dialerTls = createTlsFiles(ca.issue('client', { usage: 'clientAuth' }));
     const b = await startPeer('b', {
       dialOptions: { secureContext: () => dialerTls.dialContext() },
     });
@@ -172,8 +170,8 @@ describe.runIf(hasOpenssl)('peer certificate checks', () => {
   });
 
   it('accept a dialing peer with a valid certificate', async () => {
-    const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
-    const b = await startPeer('b', { tls: createTlsFiles(ca!.issue('b')) });
+    const a = await startPeer('a', { tls: createTlsFiles(ca.issue('a')) });
+    const b = await startPeer('b', { tls: createTlsFiles(ca.issue('b')) });
     a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);

@@ -8,7 +8,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { ClientError } from '@corral/etcd-client';
-import { createTestAuthority, hasOpenssl, connectionRefusedUrl } from '@corral/kit/testing';
+import { createTestAuthority, connectionRefusedUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { readCommandLine } from '../../../src/fleetctl/cli/command-line.js';
 import { tunnelCommand } from '../../../src/fleetctl/connection/ssh-program.js';
@@ -84,22 +84,19 @@ describe('endpoints', () => {
   });
 });
 
-it.runIf(hasOpenssl)(
-  'connects to fleetd over HTTPS only if --ca-file trusts its certificate',
-  async () => {
-    const ca = createTestAuthority(fixture.dir);
-    const { cert, key } = ca.issue('fleetd', {});
-    const files = { cert: readFileSync(cert), key: readFileSync(key) };
-    const server = createTlsServer(files, (_request, response) => {
-      response.end('{"machines":[{"id":"m1"}]}');
-    });
-    const url = `https://${await listen(server)}`;
-    const listArgs = ['--endpoint', url, 'list-machines', '--no-legend', '--fields', 'machine'];
+it('connects to fleetd over HTTPS only if --ca-file trusts its certificate', async () => {
+  const ca = createTestAuthority(fixture.dir);
+  const { cert, key } = ca.issue('fleetd', {});
+  const files = { cert: readFileSync(cert), key: readFileSync(key) };
+  const server = createTlsServer(files, (_request, response) => {
+    response.end('{"machines":[{"id":"m1"}]}');
+  });
+  const url = `https://${await listen(server)}`;
+  const listArgs = ['--endpoint', url, 'list-machines', '--no-legend', '--fields', 'machine'];
 
-    expect((await fleetctl(listArgs)).stderr).toContain('certificate');
-    expect((await fleetctl(['--ca-file', ca.cert, ...listArgs])).stdout).toBe('m1...\n');
-  },
-);
+  expect((await fleetctl(listArgs)).stderr).toContain('certificate');
+  expect((await fleetctl(['--ca-file', ca.cert, ...listArgs])).stdout).toBe('m1...\n');
+});
 
 it('prints the requests with --debug', async () => {
   const { stderr } = await fixture.run('--debug cat a');

@@ -11,7 +11,7 @@ import { writers } from '@corral/export';
 import { buildImages, removeImages } from '@corral/images';
 import type { BuiltImage } from '@corral/images';
 import { findTool, poll, systemClock } from '@corral/kit';
-import { createTestAuthority, hasOpenssl, reportNotTested } from '@corral/kit/testing';
+import { createTestAuthority, reportNotTested } from '@corral/kit/testing';
 import { execInContainer } from '../../../../src/nodes/docker/exec/exec.js';
 import { createTar } from '../../../../src/nodes/docker/archive/tar.js';
 import type { ArchiveFile } from '../../../../src/nodes/docker/archive/tar.js';
@@ -119,7 +119,7 @@ describe.runIf(engine !== undefined)('component images', () => {
     },
   );
 
-  it.runIf(hasOpenssl)(
+  it(
     'passes the etcd2 health check when client certificates are required',
     { timeout: minuteMs },
     async () => {

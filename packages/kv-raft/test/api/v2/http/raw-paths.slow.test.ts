@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { get, parseV2Response } from '../../../support/api/exchange.js';
 import { startSingleMember, temporaryDirectory } from '../../../support/member.js';
@@ -97,42 +97,39 @@ const targets: readonly (readonly [string, Buffer])[] = [
   ['in a query', Buffer.from('/v2/keys/q?x=日本&y=\xff')],
 ];
 
-describe.runIf(hasOpenssl).each(transports)(
-  'unescaped bytes in a URL, sent through %s',
-  (_label, transport) => {
-    it('name the same key as their percent-encoded form', async () => {
+describe.each(transports)('unescaped bytes in a URL, sent through %s', (_label, transport) => {
+  it('name the same key as their percent-encoded form', async () => {
+    await using member = await startHttpAndHttpsMember();
+    const raw = Buffer.from('/v2/keys/日本');
+    const encoded = `/v2/keys/${encodeURIComponent('日本')}`;
+
+    const watchResponse = get(member.url, `${encoded}?wait=true&waitIndex=1`);
+    const written = await sendRaw(member.urlFor(transport), 'PUT', raw, transport);
+    const rawRead = await sendRaw(member.urlFor(transport), 'GET', raw, transport);
+    const read = await get(member.url, encoded);
+    const listing = await get(member.url, '/v2/keys/');
+
+    expect([written.status, rawRead.status]).toEqual([201, 200]);
+    expect(parseV2Response(read).node).toMatchObject({ key: '/日本', value: '1' });
+    expect(parseV2Response(listing).node?.nodes).toMatchObject([{ key: '/日本' }]);
+    expect(parseV2Response(await watchResponse).node?.key).toBe('/日本');
+  });
+
+  it.skipIf(!hasEtcd).each(targets)(
+    '%s get the same response as from etcd',
+    async (_label, target) => {
       await using member = await startHttpAndHttpsMember();
-      const raw = Buffer.from('/v2/keys/日本');
-      const encoded = `/v2/keys/${encodeURIComponent('日本')}`;
+      await using etcd = await startEtcd();
+      const maskIndexes = ({ status, body }: RawResponse): RawResponse => {
+        return { status, body: body.replaceAll(/("(?:created|modified)Index":)\d+/g, '$1N') };
+      };
 
-      const watchResponse = get(member.url, `${encoded}?wait=true&waitIndex=1`);
-      const written = await sendRaw(member.urlFor(transport), 'PUT', raw, transport);
-      const rawRead = await sendRaw(member.urlFor(transport), 'GET', raw, transport);
-      const read = await get(member.url, encoded);
-      const listing = await get(member.url, '/v2/keys/');
+      for (const method of ['PUT', 'GET']) {
+        const actual = await sendRaw(member.urlFor(transport), method, target, transport);
+        const expected = await sendRaw(etcd.url, method, target, transport);
 
-      expect([written.status, rawRead.status]).toEqual([201, 200]);
-      expect(parseV2Response(read).node).toMatchObject({ key: '/日本', value: '1' });
-      expect(parseV2Response(listing).node?.nodes).toMatchObject([{ key: '/日本' }]);
-      expect(parseV2Response(await watchResponse).node?.key).toBe('/日本');
-    });
-
-    it.skipIf(!hasEtcd).each(targets)(
-      '%s get the same response as from etcd',
-      async (_label, target) => {
-        await using member = await startHttpAndHttpsMember();
-        await using etcd = await startEtcd();
-        const maskIndexes = ({ status, body }: RawResponse): RawResponse => {
-          return { status, body: body.replaceAll(/("(?:created|modified)Index":)\d+/g, '$1N') };
-        };
-
-        for (const method of ['PUT', 'GET']) {
-          const actual = await sendRaw(member.urlFor(transport), method, target, transport);
-          const expected = await sendRaw(etcd.url, method, target, transport);
-
-          expect(maskIndexes(actual), method).toEqual(maskIndexes(expected));
-        }
-      },
-    );
-  },
-);
+        expect(maskIndexes(actual), method).toEqual(maskIndexes(expected));
+      }
+    },
+  );
+});

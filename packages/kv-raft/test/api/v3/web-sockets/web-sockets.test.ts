@@ -1,6 +1,6 @@
 // WebSockets on the JSON gateway: messages, authentication, handshake and disconnection.
 import { readFileSync } from 'node:fs';
-import { createTestAuthority, hasOpenssl } from '@corral/kit/testing';
+import { createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { sendRawRequest } from '../../../support/api/exchange.js';
 import { sharedMember, startSingleMember, temporaryDirectory } from '../../../support/member.js';
@@ -111,7 +111,7 @@ it('takes the token from the subprotocol or a cookie, but not from other headers
   );
 });
 
-it.runIf(hasOpenssl)('serves WebSockets over TLS', async () => {
+it('serves WebSockets over TLS', async () => {
   await using directory = await temporaryDirectory();
   const ca = createTestAuthority(directory.path);
   const { cert, key } = ca.issue('node');
