@@ -1,5 +1,6 @@
 // Test helpers for temporary directories and their files.
 import {
+  chmodSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
@@ -23,6 +24,8 @@ export function writeFileIn(dir: string, path: string, text: string | Buffer): s
   const fullPath = join(dir, path);
   mkdirSync(dirname(fullPath), { recursive: true });
   writeFileSync(fullPath, text);
+  // Tests compare file modes, which must not depend on the umask.
+  chmodSync(fullPath, 0o644);
   return fullPath;
 }
 

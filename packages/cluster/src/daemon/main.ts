@@ -83,6 +83,9 @@ const boot = new SharedBoot(async (context) => {
   }
 });
 
+// A node's files and units get systemd's default umask, not the user's. The cluster's directory keeps them private.
+process.umask(0o022);
+
 async function createProcessRuntime(): Promise<NodeRuntime> {
   const { ProcessRuntime } = await import('../nodes/process/runtime.js');
   const { lockClusterNumber } = await import('../nodes/process/number-lock.js');

@@ -2,7 +2,7 @@
 // when two commands race.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -35,6 +35,22 @@ describe('a daemon that receives no boot request', () => {
     expect(await once(daemon, 'exit')).toEqual([0, null]);
     expect(existsSync(state.dir)).toBe(keepsDir);
   });
+});
+
+it("creates a node's files with the usual modes, whatever the user's umask is", async () => {
+  const previousUmask = process.umask(0o027);
+  onTestFinished(() => void process.umask(previousUmask));
+
+  await using cluster = await Cluster.up({
+    home: createTempDir(),
+    spec: { name: 'umask', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false },
+    environment: process.env,
+    isTemporary: true,
+  });
+
+  const readMode = (path: string): number =>
+    statSync(join(cluster.folder, 'nodes/n1/root', path)).mode & 0o777;
+  expect(['etc', 'etc/passwd'].map(readMode)).toEqual([0o755, 0o644]);
 });
 
 describe('a daemon that exits during a request', () => {
