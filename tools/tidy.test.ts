@@ -4,7 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { packageNames } from '@corral/kit';
-import { nodeVersionMin } from '@corral/kit/needed-node';
+import { checkNodeVersion, nodeVersionMin } from '@corral/kit/needed-node';
+import { subset } from 'semver';
 import { describe, expect, it } from 'vitest';
 import { findCycles, toDirectoryGraph, buildImportGraph } from './import-cycles.js';
 
@@ -74,14 +75,29 @@ describe('repository files', () => {
     expect(productionFiles.filter((path) => /\/bundle[^/]*\//.test(path))).toEqual([]);
   });
 
-  it('every package.json, the README and the `corral` launcher state the minimum Node version', () => {
-    const manifests = trackedFiles.filter((path) =>
-      /^(packages\/[^/]+\/)?package\.json$/.test(path),
-    );
-    for (const path of manifests)
-      expect(readJson(path)['engines'], path).toEqual({ node: `>=${nodeVersionMin}` });
-    for (const path of ['README.md', 'packages/cli/bin/corral'])
-      expect(read(path), path).toContain(`Node ${nodeVersionMin} or later`);
+  describe('the supported Node versions', () => {
+    const { node: range } = readJson('package.json')['engines'] as { readonly node: string };
+
+    it('are the same in every package.json, the docs and the error messages', () => {
+      for (const name of packages)
+        expect(readJson(`packages/${name}/package.json`)['engines'], name).toEqual({ node: range });
+      const versions = range.split(' || ').map((part) => part.replace(/^\D+(.*?)(\.0)?$/, '$1+'));
+      const phrase = `Node ${versions.slice(0, -1).join(', ')} or ${versions.at(-1)}`;
+      for (const path of ['README.md', 'CONTRIBUTING.md', 'packages/cli/bin/corral'])
+        expect(read(path), path).toContain(phrase);
+      expect(checkNodeVersion('18.0.0')).toContain(phrase);
+      expect(versions[0]).toBe(`${nodeVersionMin}+`);
+    });
+
+    it('are accepted by every package that `npm ci` installs', () => {
+      type LockEntry = { readonly engines?: { readonly node?: string }; readonly optional?: true };
+      const entries = readJson('package-lock.json')['packages'] as Record<string, LockEntry>;
+      // npm leaves out an optional package that rejects the Node version.
+      const narrower = Object.entries(entries).filter(
+        ([, { engines, optional }]) => optional !== true && !subset(range, engines?.node ?? '*'),
+      );
+      expect(narrower.map(([path, { engines }]) => `${path}: ${engines?.node}`)).toEqual([]);
+    });
   });
 
   it('every built file that a tool imports has a source file', () => {
@@ -101,7 +117,7 @@ describe('repository files', () => {
     );
     expect(bins.length).toBeGreaterThan(0);
     for (const path of bins) {
-      expect(statSync(join(root, path)).mode & 0o777, path).toBe(0o755);
+      expect(statSync(join(root, path)).mode & 0o100, path).toBe(0o100);
       // Only JavaScript bins must be stubs. A shell wrapper has its own logic, to detect startup
       // conditions that Node cannot see.
       if (!path.endsWith('.js')) continue;

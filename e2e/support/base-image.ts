@@ -1,6 +1,6 @@
 // Provides a local substitute for node:24-bookworm-slim, so that tests can build on a base image
 // without a registry. It needs a Debian mirror once, and is then kept as corral-test/base.
-import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, realpathSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { findTool } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
+import { listConfiguredNodeBinaries } from './node-binaries.js';
 
 const script = join(import.meta.dirname, 'base-image.sh');
 
@@ -49,17 +50,13 @@ export async function provideBaseImage(name = 'node:24-bookworm-slim'): Promise<
 
 /** Returns the substitute's own name. It has Node 24 if CORRAL_TEST_NODES lists it, or else this Node. */
 export async function buildBaseImage(): Promise<string> {
-  const nodes = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter((path) => path !== '');
-  const node = nodes.find((path) => readVersion(path).startsWith('v24.')) ?? process.execPath;
+  const node24 = listConfiguredNodeBinaries().find(([version]) => version.startsWith('v24.'));
+  const [version, node] = node24 ?? [process.version, process.execPath];
   const npmDir = join(realpathSync(findTool('npm', process.env) ?? 'npm'), '../..');
   const hash = createHash('sha256').update(readFileSync(script)).digest('hex').slice(0, 12);
-  const reference = `corral-test/base:${readVersion(node)}-${hash}`;
+  const reference = `corral-test/base:${version}-${hash}`;
   await promisify(execFile)(script, ['build', reference, node, npmDir]);
   return reference;
-}
-
-function readVersion(node: string): string {
-  return execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
 }
 
 function findSkipReason(): string | undefined {

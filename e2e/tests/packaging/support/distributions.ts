@@ -1,6 +1,6 @@
 // Runs Corral's programs as they are distributed, on every available Node version. There are two
 // distributions: the commands that npm installs, and the single-file bundles in the images.
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { poll, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
+import { listConfiguredNodeBinaries } from '../../../support/node-binaries.js';
 
 const repoRoot = join(import.meta.dirname, '../../../..');
 const outputTimeoutMs = 60_000;
@@ -147,15 +148,6 @@ function listSupportedNodeBinaries(): readonly (readonly [string, string])[] {
     );
   }
   return [[process.version, process.execPath], ...extraNodes];
-}
-
-/** Returns the version and path of each Node binary in CORRAL_TEST_NODES, a colon-separated list of paths. */
-export function listConfiguredNodeBinaries(): readonly (readonly [string, string])[] {
-  const paths = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter((path) => path !== '');
-  return paths.map((node) => {
-    const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
-    return [stdout.trim(), node];
-  });
 }
 
 export async function createTempDir(): Promise<AsyncDisposable & { readonly path: string }> {

@@ -5,7 +5,8 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { checkNodeVersion } from '@corral/kit/needed-node';
-import { listConfiguredNodeBinaries, createTempDir } from './distributions.js';
+import { listConfiguredNodeBinaries } from '../../../support/node-binaries.js';
+import { createTempDir } from './distributions.js';
 import type { RunResult } from './distributions.js';
 
 /** The timeout is long because dozens of programs may start at once. */
@@ -44,7 +45,7 @@ export async function runOnOldNodeVersions(
         (error: unknown) => error as RunResult,
       );
       const { code, stdout, stderr } = result;
-      const expectedStderr = `Corral needs Node 20.19 or later, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
+      const expectedStderr = `Corral needs Node 20.19+, 22.12+ or 24+, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
       return { code, stdout, stderr, expectedStderr };
     }),
   );
