@@ -1,0 +1,89 @@
+// Runs the README's commands word for word in a fresh copy of the repository, and checks their
+// results. The caller provides the kind of machine that they run on.
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+export type ReadmeMachine = {
+  /** The commands to leave out, without their comments. */
+  readonly omittedCommands: readonly string[];
+  /** Runs a bash script in `clone`, whose parent is an otherwise empty directory. Returns all output. */
+  readonly runScript: (script: string, clone: string) => Promise<string>;
+};
+
+const repoRoot = join(import.meta.dirname, '../..');
+
+/**
+ * Adds the tests that hold on every machine to the current suite. Returns a function that gives
+ * further tests the output of the first command that contains `text`.
+ */
+export function testReadmeCommands(machine: ReadmeMachine): (text: string) => string | undefined {
+  const commands = [
+    ...readFileSync(join(repoRoot, 'README.md'), 'utf8').matchAll(/```sh\n(.*?)\n```/gs),
+  ]
+    .flatMap(([, block = '']) => block.split('\n'))
+    .filter((command) => !machine.omittedCommands.includes(withoutComment(command)));
+  let dir: string;
+  /** Each command's output, followed by its exit code. */
+  let results: readonly string[] = [];
+  const outputOf = (text: string): string | undefined =>
+    results[2 * commands.findIndex((command) => command.includes(text))];
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'corral-readme-'));
+    const clone = join(dir, 'clone');
+    copyRepository(clone);
+    // Run all commands in one shell, as a reader would.
+    const lines = commands.map((command) => `${command}\necho "[README command exited with $?]"`);
+    const output = await machine.runScript(['set +e', 'exec 2>&1', ...lines].join('\n'), clone);
+    results = output.split(/\[README command exited with (\d+)\]\n/);
+  }, 0);
+  afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+  it.for(commands.map((command, index) => [withoutComment(command), index] as const))(
+    'runs `%s`',
+    ([command, index]) => {
+      const [output, code] = results.slice(2 * index);
+      expect(code, output?.slice(-10_000)).toBe(command.includes('corral try') ? '9' : '0');
+    },
+  );
+
+  it('reads the value after the leader was killed', () => {
+    expect(outputOf('etcdctl get hello')).toMatch(/^world$/m);
+  });
+
+  it('runs the changed store on every member', () => {
+    expect(outputOf('endpoint status')?.match(/3\.6\.99/g)).toHaveLength(3);
+  });
+
+  it('runs the smoke tests', () => {
+    expect(outputOf('npm test')?.match(/^verified: /gm)).toHaveLength(3);
+  });
+
+  it("finds the example's bug", () => {
+    expect(outputOf('corral try')).toContain('delete jobs/0#1=answer-lost');
+  });
+
+  return outputOf;
+}
+
+function withoutComment(command: string): string {
+  return command.replace(/ +# .*/, '');
+}
+
+/** Includes uncommitted changes. The index lets `git restore` work. */
+function copyRepository(target: string): void {
+  const listArgs = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  for (const file of git(repoRoot, ...listArgs).split('\0')) {
+    if (file !== '' && existsSync(join(repoRoot, file)))
+      cpSync(join(repoRoot, file), join(target, file), { verbatimSymlinks: true });
+  }
+  git(target, 'init', '--quiet');
+  git(target, 'add', '--all');
+}
+
+function git(cwd: string, ...args: readonly string[]): string {
+  return execFileSync('git', args, { cwd, encoding: 'utf8' });
+}
