@@ -1,0 +1,50 @@
+// Runs the README's commands word for word as a newcomer has them: as an unprivileged user with umask
+// 002, without user namespaces or Docker, and with the newest Node. The other tests usually run as root.
+import { execFile, spawnSync } from 'node:child_process';
+import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { reportNotTested } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { listConfiguredNodeBinaries } from '../../support/node-binaries.js';
+import { testReadmeCommands } from '../../support/readme.js';
+
+const newcomerScript = join(import.meta.dirname, '../../support/newcomer.sh');
+const [nodeVersion, node] = listConfiguredNodeBinaries().reduce(
+  (newest, other) =>
+    other[0].localeCompare(newest[0], 'en', { numeric: true }) > 0 ? other : newest,
+  [process.version, process.execPath],
+);
+const canImitate =
+  process.getuid?.() === 0 &&
+  spawnSync('unshare', ['--mount', '--net', 'ip', 'link', 'set', 'lo', 'up']).status === 0;
+if (!canImitate)
+  reportNotTested('the README is not run as a newcomer: that needs root, namespaces and iproute2');
+
+describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`, () => {
+  // The README says to skip the image without Docker. The other end-to-end tests run as root.
+  const omittedCommands = ['corral image build node', 'npx nx e2e'];
+  const outputOf = testReadmeCommands({ omittedCommands, runScript });
+
+  it('runs without privileges or user namespaces, with umask 002 and that Node', () => {
+    expect(outputOf('npm ci')).toContain(`newcomer 0002 ${nodeVersion}\nunshare: unshare failed`);
+  });
+
+  it('tests the failover of process nodes, and explains why it skips containers', () => {
+    expect(outputOf('e2e -- failover')).toContain('containers are not tested here');
+    expect(outputOf('e2e -- failover')).toMatch(/^1 passed, 0 failed$/m);
+  });
+});
+
+async function runScript(script: string, clone: string): Promise<string> {
+  const describeMachine = 'echo "$(id -un) $(umask) $(node --version)"; unshare --user true 2>&1';
+  const args = [dirname(clone), 'bash', '-c', `${describeMachine}\n${script}`];
+  const running = promisify(execFile)(newcomerScript, args, {
+    env: { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env['PATH'] ?? ''}` },
+    maxBuffer: Infinity,
+    timeout: 25 * 60_000,
+    // `unshare` ignores SIGTERM while it waits for its child.
+    killSignal: 'SIGKILL',
+  });
+  running.child.stdin?.end();
+  return (await running).stdout;
+}
