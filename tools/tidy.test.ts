@@ -245,6 +245,7 @@ describe('the source code', () => {
       'cli/src/commands/try/default-jobs.ts',
       'cli/src/protocols/etcd/shim/server-process.ts',
       'cluster/src/model/state/mounts.ts',
+      'kit/src/files/remove-tree.ts',
       'kit/src/files/temporary.ts',
       'kit/src/machine/identity.ts',
       'kit/src/machine/metrics.ts',

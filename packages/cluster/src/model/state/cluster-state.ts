@@ -21,12 +21,12 @@ import {
   canonicalPath,
   daemonLock,
   errorMessage,
+  removeTree,
   systemErrorCode,
 } from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';
-import { removeTree } from './remove-tree.js';
 
 export { canonicalPath };
 

@@ -1,6 +1,8 @@
 // Formats mounts as lines for `mount --all --fstab`, so that a single process can create them all.
 // See fstab(5) and mount(8).
-import { existsSync, readFileSync } from 'node:fs';
+import { readMountTable } from '@corral/kit';
+
+export { readMountTable };
 
 export type Mount =
   /** A bind mount. With `deep`, it includes all mounts below `from`. */
@@ -35,20 +37,9 @@ export function formatFstab(mounts: readonly Mount[], mountInfo: string): string
     .join('');
 }
 
-export function readMountTable(): string {
-  const file = '/proc/self/mountinfo';
-  return existsSync(file) ? readFileSync(file, 'utf8') : '';
-}
-
 /** A mount point may be a directory or a file. */
 export function mountPoints(mountInfo = readMountTable()): ReadonlySet<string> {
   return new Set(parseMountTable(mountInfo).map(({ path }) => path));
-}
-
-/** Returns a mount point at or below `path`. */
-export function findMount(path: string, mountInfo: string): string | undefined {
-  const isWithin = (entry: MountEntry): boolean => `${entry.path}/`.startsWith(`${path}/`);
-  return parseMountTable(mountInfo).find(isWithin)?.path;
 }
 
 type MountEntry = { readonly path: string; readonly options: readonly string[] };

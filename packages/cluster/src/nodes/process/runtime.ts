@@ -1,12 +1,11 @@
 // The runtime that runs nodes as host processes, inside the daemon. It provides their directories,
 // loopback addresses and supervisors, a relay on every link, and an in-process discovery service.
 import { mkdirSync } from 'node:fs';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, removeTree } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
 import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import { removeTree } from '../../model/state/remove-tree.js';
 import type {
   ClientListeners,
   DiscoveryHandle,
