@@ -55,10 +55,10 @@ describe('garbage collection', () => {
     const home = createTempDir();
     const dir = join(home, 'clusters/unfinished');
     mkdirSync(dir, { recursive: true });
-    writeFileSync(join(dir, 'plan.json'), '{}');
+    writeFileSync(join(dir, 'maker'), '0\n');
     const stoppedDir = join(home, 'clusters/stopped');
     mkdirSync(join(stoppedDir, 'nodes'), { recursive: true });
-    writeFileSync(join(stoppedDir, 'plan.json'), '{}');
+    writeFileSync(join(stoppedDir, 'maker'), '0\n');
     const child = await spawnOrphan(join(home, 'clusters/deleted'));
 
     const environment = { TMPDIR: home };
@@ -107,7 +107,11 @@ describe('garbage collection of unfinished work', () => {
   it("removes a command's temporary directory only if the command has died", async () => {
     const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
-    const names = [`corral-work.${deadPid}.a`, `corral-work.${livePid}.b`, `other.${deadPid}.c`];
+    const names = [
+      `corral-work.${deadPid}.aaaaaa`,
+      `corral-work.${livePid}.bbbbbb`,
+      `other.${deadPid}.cccccc`,
+    ];
     for (const name of names) mkdirSync(join(home, name, 'root'), { recursive: true });
     const environment = { TMPDIR: home };
 
@@ -123,7 +127,7 @@ describe('garbage collection of unfinished work', () => {
     const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
     const [abandonedDir, activeDir] = [deadPid, livePid].map((pid) =>
-      join(home, `corral-work.${pid}.a`),
+      join(home, `corral-work.${pid}.aaaaaa`),
     );
     const spawnSpecs = [
       { dir: abandonedDir, env: { TMPDIR: abandonedDir }, args: [] },
@@ -144,14 +148,14 @@ describe('garbage collection of unfinished work', () => {
 
     expect(await exited).toEqual([null, 'SIGKILL']);
     for (const child of children.slice(1)) expect(child.exitCode ?? child.signalCode).toBe(null);
-    expect(readdirSync(home)).toEqual([`corral-work.${livePid}.a`]);
+    expect(readdirSync(home)).toEqual([`corral-work.${livePid}.aaaaaa`]);
   });
 
   it('skips and reports a cluster that its daemon is already tearing down', async () => {
     const home = createTempDir();
     for (const name of ['dying', 'living']) {
       const state = new ClusterState(home, name);
-      mkdirSync(state.dir, { recursive: true });
+      state.createPlan(testPlan({ name }), 0);
       const server = await serveControlSocket(state, ({ method }) =>
         Promise.resolve(method === 'undoing' && name === 'dying'),
       );

@@ -1,20 +1,38 @@
 // Working directories under the system's temporary directory. Each name contains the creator's PID,
-// so that `gc` can find what a killed command left behind.
-import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+// so that `gc` can find what a killed command left behind. A marker file proves that Corral created it.
+import { existsSync, lstatSync, mkdtempSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 import { isAlive } from '../processes/process-table.js';
+import { listMountsWithin, removeTree } from './remove-tree.js';
 
-const namePattern = /^corral-work\.(\d+)\./;
+const namePattern = /^corral-work\.(\d+)\.[a-zA-Z\d]{6}$/;
+const markerName = '.corral-work';
 
-/** Creates a temporary directory. The caller removes it when the work is done. */
+/** Earlier releases wrote no marker. Except for a search, they created only these entries. */
+const releasedEntryPattern =
+  /^(connections|probe|programs|root|tsconfig\.json|tsbuildinfo|mmdebstrap\..+|etcd2|etcdctl|[\w-]+\.mjs)$/;
+const releasedSearchEntryPattern =
+  /^(corral-plugins|(cargo|corral|ginkgo|go|list|plugin|python|tests|wrapper)-[a-zA-Z\d]{6}|(events|npm|report|words)-[\da-f-]{36}.*)$/;
+/** The mode of the directory for a run of Corral's own tests, which may contain anything. */
+const testRunMode = 0o1777;
+
+/** Creates a temporary directory that contains only its marker. The caller removes it when the work is done. */
 export function makeTempDir(parent: string = tmpdir()): string {
-  return mkdtempSync(join(parent, `corral-work.${process.pid}.`));
+  const dir = mkdtempSync(join(parent, `corral-work.${process.pid}.`));
+  try {
+    writeFileSync(join(dir, markerName), '');
+  } catch (error) {
+    rmdirSync(dir);
+    throw error;
+  }
+  return dir;
 }
 
-/** Lists the current user's temporary directories whose creating process has exited. */
+/** Lists the temporary directories that Corral created for the current user, and whose creating process has exited. */
 export function listAbandonedTempDirs(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
@@ -22,16 +40,23 @@ export function listAbandonedTempDirs(
   if (!existsSync(dir)) return [];
   return readdirSync(dir).flatMap((name) => {
     const [, creatorPid] = namePattern.exec(name) ?? [];
+    if (creatorPid === undefined || isAlive(Number(creatorPid))) return [];
     const path = join(dir, name);
-    return creatorPid !== undefined && !isAlive(Number(creatorPid)) && isOwnedByCurrentUser(path)
-      ? [path]
-      : [];
+    return tryOrUndefined(() => isOwnTempDir(path)) === true ? [path] : [];
   });
 }
 
-function isOwnedByCurrentUser(path: string): boolean {
-  const uid = statSync(path, { throwIfNoEntry: false })?.uid;
-  return uid !== undefined && uid === process.getuid?.();
+function isOwnTempDir(path: string): boolean {
+  const stats = lstatSync(path);
+  if (!stats.isDirectory() || stats.uid !== process.getuid?.()) return false;
+  const names = readdirSync(path);
+  const mode = stats.mode & 0o1777;
+  return (
+    names.includes(markerName) ||
+    mode === testRunMode ||
+    names.every((name) => releasedEntryPattern.test(name)) ||
+    (mode === 0o700 && names.some((name) => releasedSearchEntryPattern.test(name)))
+  );
 }
 
 /**
@@ -39,25 +64,10 @@ function isOwnedByCurrentUser(path: string): boolean {
  * are unmounted first. If one stays mounted, nothing is removed, to protect its files.
  */
 export async function removeTempDir(dir: string): Promise<void> {
-  for (const mount of listMountsUnder(dir)) {
+  for (const mount of listMountsWithin(dir)) {
     await once(spawn('umount', [mount], { stdio: 'ignore' }), 'close').catch(() => undefined);
   }
-  if (listMountsUnder(dir).length > 0) return;
-  rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
-}
-
-/** Lists the mount points under `dir`, deepest first. */
-function listMountsUnder(dir: string): readonly string[] {
-  // Only Linux tools mount anything in these directories.
-  const mountTablePath = '/proc/self/mounts';
-  const mounts = existsSync(mountTablePath) ? readFileSync(mountTablePath, 'utf8').split('\n') : [];
-  const mountPoints = mounts.map((line) =>
-    // The table writes spaces and backslashes as octal escapes.
-    (line.split(' ')[1] ?? '').replace(/\\([0-7]{3})/g, (_, octal: string) =>
-      String.fromCharCode(parseInt(octal, 8)),
-    ),
-  );
-  return mountPoints.filter((mountPoint) => mountPoint.startsWith(`${dir}/`)).reverse();
+  if (listMountsWithin(dir).length === 0) removeTree(dir);
 }
 
 // Deprecated aliases for names that earlier releases exported.
