@@ -4,7 +4,7 @@ import type { ClusterPlan, Garbage } from '@corral/cluster';
 import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { printOut } from '../context/context.js';
+import { printErr, printOut } from '../context/context.js';
 import { diskUsage } from '../context/disk-usage.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
@@ -82,7 +82,10 @@ async function openIfExists(
     return [await openCluster(name, flags, context)];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') throw error;
-    if (flags.ifExists === true) return [];
+    if (flags.ifExists === true) {
+      if ('foreignPath' in error.details) printErr(context, `${error.message}\n`);
+      return [];
+    }
     const remedies = error.remedies.filter((remedy) => !remedy.startsWith('corral up'));
     throw new ClusterError(error.code, `nothing to remove: ${error.message}`, {
       details: error.details,
@@ -175,8 +178,15 @@ export function describeGarbage(garbage: Garbage, dryRun: boolean): string {
     garbage.folders.length === 0
       ? ''
       : `; ${removeVerb} ${pluralize(garbage.folders.length, 'directory', 'directories')} left by killed commands and tests`;
-  const text = `${killVerb} ${pluralize(garbage.processes, 'process', 'processes')}${dockerSummary}${dirSummary}; ${partialClusters}\n`;
-  if (garbage.undoing.length === 0) return text;
-  const names = garbage.undoing.join(' ');
-  return `${text}skipped, because their cluster daemons are already shutting them down: ${names}\n`;
+  const lines = [
+    `${killVerb} ${pluralize(garbage.processes, 'process', 'processes')}${dockerSummary}${dirSummary}; ${partialClusters}`,
+    ...(garbage.skipped ?? []).map(
+      ({ path, reason }) => `kept ${path}: ${reason}; correct that, then run corral gc again`,
+    ),
+  ];
+  if (garbage.undoing.length > 0) {
+    const names = garbage.undoing.join(' ');
+    lines.push(`skipped, because their cluster daemons are already shutting them down: ${names}`);
+  }
+  return `${lines.join('\n')}\n`;
 }

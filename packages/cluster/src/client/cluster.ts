@@ -6,7 +6,14 @@ import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Timeline, ClusterWaiter, Workload } from '@corral/trials';
 import { clientEndpoint } from '@corral/trials/faults';
 import type { FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
-import { ClusterError, backoff, checkRemovable, hasErrorCode, identifyProcess, systemClock } from '@corral/kit';
+import {
+  ClusterError,
+  backoff,
+  checkRemovable,
+  hasErrorCode,
+  identifyProcess,
+  systemClock,
+} from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
@@ -122,6 +129,7 @@ export class Cluster extends FaultShorthands {
     mkdirSync(home, { recursive: true, mode: 0o700 });
     const cluster = new Cluster(home, spec.name);
     const state = cluster.#state;
+    state.rejectForeignDir('create');
     if (state.exists) throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
     await waitForPreviousDaemon(state);
     await cluster.#checkPorts(spec);
@@ -131,6 +139,7 @@ export class Cluster extends FaultShorthands {
       const plan = await preparePlan(provider, { home, spec, onProgress, signal, pull });
       const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;
       if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid, owner)) {
+        state.rejectForeignDir('create');
         throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
       }
       await data?.copyTo(state).catch((error: unknown) => {
@@ -205,7 +214,9 @@ export class Cluster extends FaultShorthands {
     environment: Environment = {},
   ): Promise<readonly PlanWarning[]> {
     checkHome(home);
-    await new Cluster(home, spec.name).#checkPorts(spec);
+    const cluster = new Cluster(home, spec.name);
+    cluster.#state.rejectForeignDir('create');
+    await cluster.#checkPorts(spec);
     await DataImport.read(spec);
     const fullSpec = withDefaultRuntime(spec);
     const provider = createProvider(fullSpec, environment);
@@ -320,9 +331,11 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Stops all processes and running workloads, and deletes the cluster with its data. Works even if
-   * the daemon is not running.
+   * the daemon is not running. Throws ClusterError E_FOLDER_UNFIT if Corral did not create the
+   * directory.
    */
   async down(): Promise<void> {
+    this.#state.rejectForeignDir('remove');
     checkRemovable(this.folder);
     const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
     // The shutdown may miss a daemon that is already exiting. `sweep` removes what that daemon

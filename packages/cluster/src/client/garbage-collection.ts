@@ -3,11 +3,19 @@
 //   containers.
 // - A deleted cluster directory leaves containers behind.
 // - A killed test leaves entire clusters behind.
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { isAlive, isRunning, RunProcesses } from '@corral/kit';
+import {
+  errorMessage,
+  isAlive,
+  isRunning,
+  listMountsWithin,
+  removeTree,
+  RunProcesses,
+  tryOrUndefined,
+} from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
 import { clusterFilter, toClusterKey } from '../nodes/docker/engine/labels.js';
@@ -35,7 +43,11 @@ export type Garbage = {
   readonly undoing: readonly string[];
   /** The temporary directories of killed commands and tests. */
   readonly folders: readonly string[];
+  /** The directories that could not be inspected or safely removed. Omitted if there are none. */
+  readonly skipped?: readonly SkippedDir[];
 };
+
+type SkippedDir = { readonly path: string; readonly reason: string };
 
 /**
  * Removes:
@@ -43,7 +55,8 @@ export type Garbage = {
  * - the directories and Docker resources of clusters that never booted (see `wasBooted`)
  * - temporary clusters whose owner was killed, and the commands that the owner ran
  * - the temporary directories of killed commands and tests, and the processes that use them
- * Keeps the data of a cluster that has run, so that `start` can restart it.
+ * Keeps the data of a cluster that has run, so that `start` can restart it. Never removes
+ * what Corral did not create, or what it cannot read.
  */
 export async function collectGarbage(
   home: string,
@@ -54,19 +67,27 @@ export async function collectGarbage(
   const disposable: ClusterState[] = [];
   const rollingBack: string[] = [];
   const abandonedRuns: RunProcesses[] = [];
+  const skipped: SkippedDir[] = [];
   for (const name of listClusters(home)) {
     const state = new ClusterState(home, name);
-    const { owner } = state;
-    const isAbandoned = owner !== undefined && !isRunning(owner);
-    if (await isDaemonListening(state)) {
+    try {
+      if (state.ownership !== 'corral') continue;
+      const { owner } = state;
+      const isAbandoned = owner !== undefined && !isRunning(owner);
+      if (await isDaemonListening(state)) {
+        managedDirs.add(state.dir);
+        // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
+        // so that the other clusters are still cleaned up.
+        if (isAbandoned || (await isShuttingDown(state).catch(() => false))) rollingBack.push(name);
+      } else if (isAbandoned) {
+        disposable.push(state);
+        abandonedRuns.push(RunProcesses.ownedBy(owner));
+      } else if (!wasBooted(state) && !isAlive(state.creatorPid)) disposable.push(state);
+    } catch (error) {
+      // The cluster may be in use, so its processes are spared too.
       managedDirs.add(state.dir);
-      // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
-      // so that the other clusters are still cleaned up.
-      if (isAbandoned || (await isShuttingDown(state).catch(() => false))) rollingBack.push(name);
-    } else if (isAbandoned) {
-      disposable.push(state);
-      abandonedRuns.push(RunProcesses.ownedBy(owner));
-    } else if (!wasBooted(state) && !isAlive(state.creatorPid)) disposable.push(state);
+      skipped.push({ path: state.dir, reason: errorMessage(error) });
+    }
   }
   const allLeftovers = findLeftovers(join(canonicalPath(home), 'clusters'));
   const leftovers = allLeftovers.filter(({ clusterDir }) => !managedDirs.has(clusterDir));
@@ -92,16 +113,21 @@ export async function collectGarbage(
     for (const runs of abandonedRuns) await runs.stop();
     for (const state of removed) state.remove();
     for (const { path, creatorPid } of listStagingDirs(home)) {
-      if (!isAlive(creatorPid)) rmSync(path, { recursive: true, force: true });
+      if (!isAlive(creatorPid)) removeTree(path);
     }
-    for (const path of tempDirs) await removeAbandonedTempDir(path);
+    for (const path of tempDirs) {
+      await removeAbandonedTempDir(path);
+      const [mount] = listMountsWithin(path);
+      if (mount !== undefined) skipped.push({ path, reason: `${mount} cannot be unmounted` });
+    }
   }
   return {
     processes: leftovers.length + tempDirProcessCount + runPids.size,
     onEngine: dockerResourceCount,
     clusters: removed.map(({ name }) => name),
     undoing: rollingBack,
-    folders: tempDirs,
+    folders: tempDirs.filter((dir) => !skipped.some(({ path }) => path === dir)),
+    ...(skipped.length > 0 && { skipped }),
   };
 }
 
@@ -112,10 +138,16 @@ function findProcessesUsing(dir: string): readonly ProcessIdentity[] {
 
 async function removeAbandonedTempDir(dir: string): Promise<void> {
   const homes = [dir, ...readdirSync(dir).map((name) => join(dir, name))];
+  const mounts = listMountsWithin(dir);
+  // A symlink or a mount may lead to the user's real clusters.
+  const isInside = (path: string): boolean =>
+    path.startsWith(`${canonicalPath(dir)}/`) &&
+    !mounts.some((mount) => `${path}/`.startsWith(`${mount}/`));
   for (const home of homes) {
-    for (const name of Cluster.list(home)) {
+    for (const name of tryOrUndefined(() => Cluster.list(home)) ?? []) {
+      const cluster = new Cluster(home, name);
       // If `down` fails, the cluster's processes are killed below.
-      await new Cluster(home, name).down().catch(() => undefined);
+      if (isInside(canonicalPath(cluster.folder))) await cluster.down().catch(() => undefined);
     }
   }
   killLeftovers(findProcessesUsing(dir));
@@ -128,15 +160,11 @@ async function removeAbandonedTempDir(dir: string): Promise<void> {
  */
 function wasBooted(state: ClusterState): boolean {
   if (state.isKept) return true;
-  return isDocker(state) ? state.isVerified : existsSync(join(state.dir, 'nodes'));
+  return isDocker(state) ? state.isVerified : state.hasNodeDirs;
 }
 
 function isDocker(state: ClusterState): boolean {
-  try {
-    return state.readPlan().runtime === 'docker';
-  } catch {
-    return false;
-  }
+  return state.findPlan()?.runtime === 'docker';
 }
 
 /** Returns the number of Docker resources removed, or undefined if the Docker daemon does not respond. */

@@ -2,7 +2,13 @@
 import { ClusterError, editDistance } from '@corral/kit';
 import { namePattern } from '../model/planner/check-spec.js';
 import { roleTargets } from '../model/status/targets.js';
-import { ClusterState, listClusters, readPlans } from '../model/state/cluster-state.js';
+import {
+  ClusterState,
+  describeForeignDir,
+  foreignDirRemedies,
+  listClusters,
+  readPlans,
+} from '../model/state/cluster-state.js';
 
 /** The `details` of an E_UNKNOWN_CLUSTER error. */
 export type UnknownClusterDetails = {
@@ -14,6 +20,8 @@ export type UnknownClusterDetails = {
   readonly nodeOf: readonly string[];
   /** The clusters with a similar name. Empty if `name` refers to a node. */
   readonly near: readonly string[];
+  /** The path that the cluster would have, if it holds something that Corral did not create. */
+  readonly foreignPath?: string;
 };
 
 export function unknownClusterError(home: string, name: string): ClusterError {
@@ -27,12 +35,15 @@ export function unknownClusterError(home: string, name: string): ClusterError {
     clustersWithNode.length > 0
       ? []
       : existingClusters.filter((other) => !temporary.includes(other) && isMistyped(name, other));
+  const state = new ClusterState(home, name);
+  const isForeign = namePattern.test(name) && state.ownership === 'foreign';
   const details: UnknownClusterDetails = {
     name,
     known: existingClusters,
     temporary,
     nodeOf: clustersWithNode,
     near: similarNames,
+    ...(isForeign && { foreignPath: state.dir }),
   };
   const labels = existingClusters.map((other) =>
     temporary.includes(other) ? `${other} (temporary)` : other,
@@ -41,15 +52,24 @@ export function unknownClusterError(home: string, name: string): ClusterError {
     labels.length === 0 ? 'there are no clusters' : `existing clusters: ${labels.join(' ')}`;
   const nodeHint =
     clustersWithNode.length === 0 ? '' : `. ${name} is a node of ${clustersWithNode.join(', ')}`;
+  const foreignHint = isForeign ? `. ${describeForeignDir(state.dir)}` : '';
   const isNew =
-    clustersWithNode.length === 0 && similarNames.length === 0 && namePattern.test(name);
-  return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster "${name}"; ${existingText}${nodeHint}`, {
-    details,
-    remedies: [
-      ...(existingClusters.length === 0 ? [] : (['corral ls'] as const)),
-      ...(isNew ? ([`corral up ${name}`] as const) : []),
-    ],
-  });
+    !isForeign &&
+    clustersWithNode.length === 0 &&
+    similarNames.length === 0 &&
+    namePattern.test(name);
+  return new ClusterError(
+    'E_UNKNOWN_CLUSTER',
+    `no cluster "${name}"; ${existingText}${nodeHint}${foreignHint}`,
+    {
+      details,
+      remedies: [
+        ...(existingClusters.length === 0 ? [] : (['corral ls'] as const)),
+        ...(isNew ? ([`corral up ${name}`] as const) : []),
+        ...(isForeign ? foreignDirRemedies : []),
+      ],
+    },
+  );
 }
 
 /**

@@ -119,6 +119,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     meaning: 'Corral cannot use its state directory or the temporary directory.',
     causes: [
       'The path belongs to another user, is read-only, or is not a directory. A command that was run with sudo may have created it.',
+      "CORRAL_HOME/clusters has an entry with the cluster's name that Corral did not create. Corral leaves it alone.",
       "A node cannot start, because its member's disk is read-only, stalled or failing. The error names the directory.",
       'The path of CORRAL_HOME, of the installation or of an npm project contains ":", so its programs cannot be on PATH.',
       'Clusters are stored in ~/.local/state/corral, unless CORRAL_HOME or XDG_STATE_HOME is set. Temporary files go to /tmp, unless TMPDIR is set.',

@@ -1,6 +1,7 @@
 // A cluster's state on disk, in one directory for each cluster under CORRAL_HOME. Apart from the
 // nodes' own files, it mainly holds the plan. Live state is queried from the running daemon.
 import {
+  chmodSync,
   closeSync,
   constants,
   existsSync,
@@ -11,7 +12,6 @@ import {
   readFileSync,
   readdirSync,
   renameSync,
-  rmSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -19,33 +19,79 @@ import { basename, dirname, join } from 'node:path';
 import {
   ClusterError,
   canonicalPath,
+  checkRemovable,
   daemonLock,
   errorMessage,
   removeTree,
   systemErrorCode,
+  tryOrUndefined,
 } from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';
+import { findOwnership, isStagingDir, markerName } from './ownership.js';
+import type { Ownership } from './ownership.js';
+import {
+  findEntry,
+  isMissingError,
+  listEntries,
+  parsePlan,
+  readPlanFile,
+  readText,
+} from './state-files.js';
 
 export { canonicalPath };
 
 export class ClusterState {
   readonly dir: string;
+  /** False for a name such as "..", which leads out of the directory of clusters. */
+  readonly #isInHome: boolean;
 
   constructor(home: string, name: string) {
-    this.dir = join(canonicalPath(home), 'clusters', name);
+    const clustersDir = join(canonicalPath(home), 'clusters');
+    this.dir = join(clustersDir, name);
+    this.#isInHome = dirname(this.dir) === clustersDir;
   }
 
   get name(): string {
     return basename(this.dir);
   }
 
+  /** False for a directory that Corral did not create. True for one that cannot be read. */
   get exists(): boolean {
     // A file system that ignores case finds the directory of "demo" for "Demo", but Docker would
     // not find its containers.
     const { dir, name } = this;
-    return existsSync(dir) && (!/[A-Z]/.test(name) || readdirSync(dirname(dir)).includes(name));
+    return (
+      this.#isInHome &&
+      mayBeCluster(dir) &&
+      (!/[A-Z]/.test(name) || listEntries(dirname(dir)).includes(name))
+    );
+  }
+
+  /** Throws if the directory cannot be read. */
+  get ownership(): Ownership {
+    if (this.#isInHome) return findOwnership(this.dir);
+    return findEntry(this.dir) === undefined ? 'absent' : 'foreign';
+  }
+
+  /**
+   * Throws ClusterError E_FOLDER_UNFIT if the cluster's path holds something that Corral did not
+   * create. `action` is the verb for the message.
+   */
+  rejectForeignDir(action: 'create' | 'remove'): void {
+    if (this.ownership !== 'foreign') return;
+    throw new ClusterError(
+      'E_FOLDER_UNFIT',
+      `cannot ${action} cluster "${this.name}": ${describeForeignDir(this.dir)}`,
+      {
+        details: { variable: 'CORRAL_HOME', folder: this.dir },
+        remedies: [
+          ...(action === 'create' ? (['choose another name'] as const) : []),
+          ...foreignDirRemedies,
+        ],
+      },
+    );
   }
 
   get daemonLog(): string {
@@ -83,22 +129,32 @@ export class ClusterState {
     }
   }
 
-  /** Throws ClusterError E_CONFIG if the plan file is damaged. */
+  /** Throws ClusterError E_CONFIG if the plan file is damaged or cannot be read. */
   readPlan(): ClusterPlan {
     const path = join(this.dir, 'plan.json');
     try {
-      const plan = JSON.parse(readFileSync(path, 'utf8')) as Partial<ClusterPlan>;
-      if (plan.schema !== 1 || !Array.isArray(plan.nodes))
-        throw new Error('it is not a cluster plan');
-      return { ...plan, runtime: plan.runtime ?? 'process' } as ClusterPlan;
+      return parsePlan(readFileSync(path, 'utf8'));
     } catch (error) {
       const name = basename(this.dir);
+      const isLost = systemErrorCode(error) === undefined || isMissingError(error);
       throw new ClusterError(
         'E_CONFIG',
         `the plan of cluster "${name}" cannot be read: ${path}: ${errorMessage(error)}`,
-        { cause: error, remedies: [`corral down ${name}  # removes the cluster, with its data`] },
+        {
+          cause: error,
+          remedies: [
+            isLost
+              ? `corral down ${name}  # removes the cluster, with its data`
+              : 'retry when the file can be read; the cluster may be intact',
+          ],
+        },
       );
     }
+  }
+
+  /** Returns undefined if the plan file is missing or damaged. Throws if it cannot be read. */
+  findPlan(): ClusterPlan | undefined {
+    return readPlanFile(join(this.dir, 'plan.json'));
   }
 
   writePlan(plan: ClusterPlan): void {
@@ -119,33 +175,29 @@ export class ClusterState {
     mkdirSync(clustersDir, { recursive: true, mode: 0o700 });
     const stagingDir = mkdtempSync(join(clustersDir, `.${basename(this.dir)}.${creatorPid}.`));
     try {
-      writeFileSync(join(stagingDir, 'maker'), `${creatorPid}\n`, { mode: 0o600 });
+      writeFileSync(join(stagingDir, markerName), `${creatorPid}\n`, { mode: 0o600 });
       if (owner !== undefined)
         writeFileSync(join(stagingDir, 'owner.json'), JSON.stringify(owner), { mode: 0o600 });
       writeDurably(join(stagingDir, 'plan.json'), serializePlan(plan));
       renameSync(stagingDir, this.dir);
       return true;
     } catch (error) {
-      if (['ENOTEMPTY', 'EEXIST'].includes(systemErrorCode(error) ?? '')) return false;
+      if (['ENOTEMPTY', 'EEXIST', 'ENOTDIR'].includes(systemErrorCode(error) ?? '')) return false;
       throw error;
     } finally {
-      rmSync(stagingDir, { recursive: true, force: true });
+      removeTree(stagingDir);
     }
   }
 
   /** The process that created the cluster, which may not have started the daemon yet. */
   get creatorPid(): number {
-    const path = join(this.dir, 'maker');
-    return existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
+    return Number(readText(join(this.dir, markerName))) || 0;
   }
 
   /** The process with which a temporary cluster ends. Undefined for other clusters. */
   get owner(): ProcessIdentity | undefined {
-    try {
-      return JSON.parse(readFileSync(join(this.dir, 'owner.json'), 'utf8')) as ProcessIdentity;
-    } catch {
-      return undefined;
-    }
+    const text = readText(join(this.dir, 'owner.json')) ?? '';
+    return tryOrUndefined(() => JSON.parse(text) as ProcessIdentity);
   }
 
   get isTemporary(): boolean {
@@ -157,16 +209,20 @@ export class ClusterState {
    * a failed boot.
    */
   get isVerified(): boolean {
-    return existsSync(join(this.dir, 'proven'));
+    return findEntry(join(this.dir, 'proven')) !== undefined;
   }
 
   markVerified(): void {
     writeFileSync(join(this.dir, 'proven'), '', { mode: 0o600 });
   }
 
+  get hasNodeDirs(): boolean {
+    return findEntry(join(this.dir, 'nodes')) !== undefined;
+  }
+
   /** Whether a failed boot was kept on disk, because the user wants to inspect it. */
   get isKept(): boolean {
-    return existsSync(join(this.dir, 'kept'));
+    return findEntry(join(this.dir, 'kept')) !== undefined;
   }
 
   markKept(): void {
@@ -200,7 +256,17 @@ export class ClusterState {
     return daemonLock(this.dir).socketPath;
   }
 
+  /**
+   * The caller must have created the cluster, read its plan, or checked its `ownership`. The marker
+   * is deleted last, so that Corral still recognizes the directory after an interrupted removal.
+   */
   remove(): void {
+    checkRemovable(this.dir);
+    if (findEntry(this.dir)?.isDirectory() === true) {
+      tryOrUndefined(() => chmodSync(this.dir, 0o700));
+      for (const name of listEntries(this.dir))
+        if (name !== markerName) removeTree(join(this.dir, name));
+    }
     removeTree(this.dir);
   }
 
@@ -209,6 +275,20 @@ export class ClusterState {
     for (const name of ['nodes', 'discovery', 'proven']) removeTree(join(this.dir, name));
     removeTree(this.membershipFile);
   }
+}
+
+export function describeForeignDir(dir: string): string {
+  return `Corral did not create ${dir}, and leaves it alone`;
+}
+
+export const foreignDirRemedies = [
+  'rename or delete it yourself, if it is in the way',
+  'set CORRAL_HOME to a directory that only Corral uses',
+] as const;
+
+/** A directory that cannot be read may be a cluster. Commands that use it report the error. */
+function mayBeCluster(dir: string): boolean {
+  return (tryOrUndefined(() => findOwnership(dir)) ?? 'corral') === 'corral';
 }
 
 function serializePlan(plan: Partial<ClusterPlan>): string {
@@ -226,11 +306,12 @@ function writeDurably(path: string, text: string): void {
   }
 }
 
+/** Omits what Corral did not create. Throws if the directory of clusters cannot be read. */
 export function listClusters(home: string): string[] {
   const clustersDir = join(home, 'clusters');
-  if (!existsSync(clustersDir)) return [];
+  if (findEntry(clustersDir) === undefined) return [];
   return readdirSync(clustersDir)
-    .filter((name) => !name.startsWith('.'))
+    .filter((name) => !name.startsWith('.') && mayBeCluster(join(clustersDir, name)))
     .sort();
 }
 
@@ -254,8 +335,11 @@ export function listStagingDirs(
   home: string,
 ): readonly { readonly path: string; readonly creatorPid: number }[] {
   const clustersDir = join(home, 'clusters');
-  if (!existsSync(clustersDir)) return [];
-  return readdirSync(clustersDir)
-    .filter((name) => name.startsWith('.'))
-    .map((name) => ({ path: join(clustersDir, name), creatorPid: Number(name.split('.')[2]) }));
+  return listEntries(clustersDir).flatMap((name) => {
+    const [, creatorPid] = /^\.[^.]+\.(\d+)\.[a-zA-Z\d]{6}$/.exec(name) ?? [];
+    const path = join(clustersDir, name);
+    return creatorPid !== undefined && isStagingDir(path)
+      ? [{ path, creatorPid: Number(creatorPid) }]
+      : [];
+  });
 }

@@ -1,8 +1,8 @@
 // Prepares a process node's root directory at the start of a boot. It writes the operating system's
 // files and the cluster's settings, and then applies the user's cloud-config.
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installedCloudinit from '@corral/cloudinit';
+import { removeTree } from '@corral/kit';
 import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/installation/code-files.js';
 import { renderCloudConfig, prefixWithFile } from '../../model/plan/cloud-config.js';
@@ -68,7 +68,7 @@ export async function configureNode(
 
 /** Clears /run, as a boot does, and writes the files that exist before the cloud-config is applied. */
 function writeBaseSystem({ plan, node, nodes, root }: ProcessNodeOptions): void {
-  rmSync(join(root, 'run'), { recursive: true, force: true });
+  removeTree(join(root, 'run'));
   writeShippedUnits(root);
   writeShippedFiles(root, {
     '/etc/machine-id': `${node.machineId}\n`,

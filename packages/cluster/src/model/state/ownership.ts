@@ -1,0 +1,77 @@
+// Decides whether Corral created a directory in CORRAL_HOME/clusters. CORRAL_HOME may be one of the
+// user's own directories, so the location alone proves nothing.
+import { join } from 'node:path';
+import { findEntry, listEntries, readPlanFile, readText } from './state-files.js';
+
+/** Holds the creator's PID. Every release writes this file before the directory gets its name. */
+export const markerName = 'maker';
+
+/** `absent` includes an empty directory, which a new cluster can replace without loss. */
+export type Ownership = 'corral' | 'foreign' | 'absent';
+
+/**
+ * The names that earlier releases used in a cluster's directory. They deleted the marker in no
+ * particular order, so an interrupted removal may have left any of these without it. Today the
+ * marker is deleted last, so this list does not grow.
+ */
+const releasedNamePattern = new RegExp(
+  `^(${[
+    'maker|kept|proven|secret|hold|keeper\\.log|ca\\.pem|page\\.html|plan\\.json\\.tmp',
+    '(plan|owner|members|page|system-calls)\\.json',
+    'nodes|discovery|dev|ssh|shell|tls|kubernetes|initial-data|in-front|discarded',
+    'corral-etcd-shim|system-\\w{6}',
+  ].join('|')})$`,
+);
+
+/** Files whose name and content together are specific to Corral. */
+const distinctiveFiles = {
+  proven: /^$/,
+  kept: /^$/,
+  'keeper.log': /^$|^\{"/m,
+  'page.json': /^\{"port":\d+,"token":"[\w-]+"\}\n$/,
+  'owner.json': /^\{"pid":\d+,"startTime":\d+\}$/,
+};
+const distinctiveNodePaths = ['inside/own', 'given/files.tar', 'log/etcd2.service.log'];
+
+/** Throws if the directory cannot be read. */
+export function findOwnership(dir: string): Ownership {
+  if (hasMarkerOrPlan(dir)) return 'corral';
+  if (findEntry(dir)?.isDirectory() === false) return 'foreign';
+  const names = listEntries(dir);
+  if (names.length === 0) return 'absent';
+  // Look for the marker again, because another command may have just created the cluster.
+  return isRemnant(dir, names) || hasMarkerOrPlan(dir) ? 'corral' : 'foreign';
+}
+
+/** Whether `dir` holds what `createPlan` writes before it renames a directory, and nothing else. */
+export function isStagingDir(dir: string): boolean {
+  return (
+    findEntry(dir)?.isDirectory() === true &&
+    listEntries(dir).every((name) => [markerName, 'owner.json', 'plan.json'].includes(name)) &&
+    findOwnership(dir) !== 'foreign'
+  );
+}
+
+function hasMarkerOrPlan(dir: string): boolean {
+  return (
+    /^\d+\n$/.test(readText(join(dir, markerName)) ?? '') ||
+    readPlanFile(join(dir, 'plan.json')) !== undefined
+  );
+}
+
+/** Whether `names` are what is left of a cluster that has lost both its marker and its plan. */
+function isRemnant(dir: string, names: readonly string[]): boolean {
+  if (!names.every((name) => releasedNamePattern.test(name))) return false;
+  const nodePaths = listEntries(join(dir, 'nodes')).flatMap((node) =>
+    distinctiveNodePaths.map((path) => join('nodes', node, path)),
+  );
+  return (
+    // A crash or a full disk can leave the files empty.
+    names.every((name) => readText(join(dir, name)) === '') ||
+    Object.entries(distinctiveFiles).some(([name, pattern]) => {
+      const text = readText(join(dir, name));
+      return text !== undefined && pattern.test(text);
+    }) ||
+    ['discovery/member/wal', ...nodePaths].some((path) => findEntry(join(dir, path)) !== undefined)
+  );
+}
