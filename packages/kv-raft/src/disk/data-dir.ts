@@ -30,6 +30,7 @@ import {
   readSnapshotFile,
   snapshotName,
 } from './snapshot-file.js';
+import { removeUnfinishedMember, unfinishedMemberName } from './unfinished-member.js';
 import { Wal } from './wal.js';
 import type { WalOptions } from './wal.js';
 
@@ -85,7 +86,7 @@ export function inspectDataDir(dataDir: string): {
     'member',
     'proxy',
     'fixtures',
-    'member.tmp',
+    unfinishedMemberName,
     'discovery.json',
     'taken-over.json',
     versionMarkerName,
@@ -144,8 +145,9 @@ export type NewMember = {
 
 async function buildMember(options: DataDirOptions, member: NewMember): Promise<void> {
   const { dataDir, fs = realDiskFs, segmentBytes = defaultSegmentBytes } = options;
-  const tempDir = join(dataDir, 'member.tmp');
-  await fs.remove(tempDir);
+  const tempDir = join(dataDir, unfinishedMemberName);
+  // An injected file system holds nobody else's files.
+  await (fs === realDiskFs ? removeUnfinishedMember(dataDir) : fs.remove(tempDir));
   await fs.makeDirectory(join(tempDir, 'snap'));
   let format = requiredLevelForEntries(member.entries);
   const walDir = options.walDir ?? join(tempDir, 'wal');

@@ -1,14 +1,16 @@
 // Implements `etcdctl snapshot restore`. It turns a file from `snapshot save`, or the data
 // directory of a Corral or real etcd member, into the data directory of one member of a new
 // cluster. All members restore from the same source, so they start with the same state.
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { removeTree } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { planNewCluster } from '../bootstrap/plan.js';
 import type { ServerConfig } from '../config/config.js';
 import { inspectDataDir } from '../disk/data-dir.js';
 import { acquireDataDirLock } from '../disk/acquire-data-dir.js';
 import type { Identity } from '../disk/storage.js';
+import { removeUnfinishedMember } from '../disk/unfinished-member.js';
 import { EtcdDataError } from './errors.js';
 import { buildInitialMemberState, readInitialData } from './initial-data.js';
 import type { InitialDataOptions } from './initial-data.js';
@@ -48,15 +50,19 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   const data = await readInitialData(path, { skipsHash, bumpRevision, clock, logger });
   const content = buildInitialMemberState(data, plan);
 
-  const newDirs = [dataDir, walDir].filter((dir) => dir !== undefined && !existsSync(dir));
+  // Sorting puts a parent first, if one directory contains the other.
+  const newDirs = [dataDir, walDir]
+    .filter((dir) => dir !== undefined)
+    .sort()
+    .filter(createDir);
   const diskOptions = { dataDir, walDir, clock, logger, pid };
   const lock = await acquireDataDirLock(diskOptions);
   try {
     // A concurrent restore may have finished first.
     if (inspectDataDir(dataDir).content !== 'empty') throw dirExistsError('data-dir', dataDir);
-    await createMemberFromState(diskOptions, content).catch((error: unknown) => {
-      rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
-      for (const dir of newDirs) rmSync(dir ?? '', { recursive: true, force: true });
+    await createMemberFromState(diskOptions, content).catch(async (error: unknown) => {
+      await removeUnfinishedMember(dataDir);
+      for (const dir of newDirs) removeTree(dir);
       throw error;
     });
   } finally {
@@ -65,6 +71,17 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   const revision = data.v3?.store.revision;
   logger.info('restored snapshot', { path, dataDir, walDir, revision, ...content.identity });
   return content.identity;
+}
+
+/** Returns whether this call created `dir`. Taking the lock reports any failure. */
+function createDir(dir: string): boolean {
+  try {
+    mkdirSync(dirname(dir), { recursive: true, mode: 0o700 });
+    mkdirSync(dir, { mode: 0o700 });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function requireEmptyDir(flag: string, dir: string): void {

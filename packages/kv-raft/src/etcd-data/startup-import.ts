@@ -1,11 +1,12 @@
 // Handles startup on the data directory of a real etcd. That directory is only read. Its data is
 // imported into a sibling directory, which this member also uses on later starts.
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { DiskError } from '../disk/errors.js';
 import { acquireDataDirLock } from '../disk/acquire-data-dir.js';
 import type { StartOptions } from '../bootstrap/start-options.js';
+import { removeUnfinishedMember } from '../disk/unfinished-member.js';
 import { EtcdDataError } from './errors.js';
 import { createFromEtcd } from './new-member.js';
 import { importTargetDirs } from './detect.js';
@@ -89,7 +90,8 @@ async function createImportedMember(
     await createFromEtcd(diskOptions, data, newMember);
   } catch (error) {
     if (lock === undefined && isLockedError(error)) throw error;
-    if (lock !== undefined) rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
+    // This rejects if the failure was caused by a directory that is in the way.
+    if (lock !== undefined) await removeUnfinishedMember(dataDir);
     throw new EtcdDataError(
       'E_ETCD_PLACE',
       `cannot import the data of a real ${formatEtcdName(data)} from ${config.dataDir}, which ` +

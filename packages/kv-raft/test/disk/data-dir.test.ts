@@ -1,6 +1,6 @@
 // Tests data directories: errors, warnings, and the creation of a new member.
 import fs, { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import {
@@ -143,7 +143,7 @@ describe('creating and opening a member', () => {
   it('starts over after an interrupted creation', async () => {
     const dataDir = createTestDir();
     mkdirSync(join(dataDir, 'member.tmp', 'wal'), { recursive: true });
-    writeFileSync(join(dataDir, 'member.tmp', 'wal', 'rubbish'), 'rubbish');
+    writeFileSync(join(dataDir, 'member.tmp', 'wal', 'first.tmp'), 'rubbish');
 
     await createStorage(realDiskFs, {}, { dataDir });
     expect(await realDiskFs.list(join(dataDir, 'member', 'wal'))).toHaveLength(1);
@@ -151,6 +151,50 @@ describe('creating and opening a member', () => {
     const { recovered, storage } = await openStorage(realDiskFs, { dataDir });
     expect(recovered.entries).toEqual([]);
     await storage.close();
+  });
+
+  it('starts over after a creation that was interrupted before its last step', async () => {
+    const dataDir = createTestDir();
+    await createStorage(realDiskFs, {}, { dataDir });
+    fs.renameSync(join(dataDir, 'member'), join(dataDir, 'member.tmp'));
+
+    await createStorage(realDiskFs, {}, { dataDir });
+
+    expect(fs.readdirSync(dataDir)).toEqual(['member']);
+  });
+
+  it.each(['notes', 'wal/notes', 'snap/db'])(
+    'keeps a member.tmp that contains %s',
+    async (name) => {
+      const dataDir = createTestDir();
+      const file = join(dataDir, 'member.tmp', name);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, 'mine');
+
+      await expect(createStorage(realDiskFs, {}, { dataDir })).rejects.toThrow(
+        `${dataDir}/member.tmp is in the way`,
+      );
+      expect(fs.readFileSync(file, 'utf8')).toBe('mine');
+    },
+  );
+
+  it('keeps a used member that was renamed to member.tmp', async () => {
+    const dataDir = createTestDir();
+    await createStorage(realDiskFs, {}, { dataDir });
+    const { storage } = await openStorage(realDiskFs, { dataDir });
+    await storage.save({
+      runs: [[entry(1, 1)]],
+      hardState: makeHardState(1),
+      installed: undefined,
+    });
+    await storage.close();
+    const tempDir = join(dataDir, 'member.tmp');
+    fs.renameSync(join(dataDir, 'member'), tempDir);
+    // Without these files, only the log shows that the member has run.
+    for (const name of ['reserve', 'wal/next.tmp']) fs.rmSync(join(tempDir, name), { force: true });
+
+    await expect(createStorage(realDiskFs, {}, { dataDir })).rejects.toThrow('is in the way');
+    expect(fs.readdirSync(join(tempDir, 'wal'))).toHaveLength(1);
   });
 
   it('fails with the path and reason if there is no space for the first segment', async () => {

@@ -155,6 +155,18 @@ describe('importing the data of a real etcd 3.4', () => {
     expect(isEtcdData({ dataDir: `${dataDir}.corral`, walDir: `${walDir}.corral` })).toBe(false);
   });
 
+  it("keeps the user's member.tmp in the directory for the import", async () => {
+    const dataDir = join(createTestDir(), 'real');
+    unpackFixture(dataDir);
+    const userDir = join(`${dataDir}.corral`, 'member.tmp', 'notes');
+    mkdirSync(userDir, { recursive: true });
+
+    await expect(startWithDataDir(dataDir)).rejects.toThrow(
+      /member\.tmp is in the way[^]*elsewhere$/,
+    );
+    expect(existsSync(userDir)).toBe(true);
+  });
+
   it('completes an import that was interrupted by a kill', async () => {
     const dir = createTestDir();
     const [dataDir, walDir] = [join(dir, 'real'), join(dir, 'log')];
@@ -167,6 +179,7 @@ describe('importing the data of a real etcd 3.4', () => {
     // renamed yet.
     const [memberDir, importedWalDir] = [join(`${dataDir}.corral`, 'member'), `${walDir}.corral`];
     renameSync(memberDir, `${memberDir}.tmp`);
+    rmSync(join(`${memberDir}.tmp`, 'reserve'), { force: true });
     rmSync(importedWalDir, { recursive: true });
     const data = await readEtcdData({ dataDir, walDir }, silentLogger);
     const diskOptions = {
