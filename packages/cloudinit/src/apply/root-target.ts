@@ -64,7 +64,11 @@ export function rootTarget(options: RootTargetOptions): Target {
     readText: (path) => Promise.resolve(files.read(path)),
     mask(path) {
       const target = files.preparePath(path);
-      rmSync(target, { recursive: true, force: true });
+      if (lstatSync(target, { throwIfNoEntry: false })?.isDirectory() === true) {
+        const message = `${path} is a directory, and masking would delete it: check the unit's name`;
+        throw new CloudinitError('E_APPLY', message);
+      }
+      rmSync(target, { force: true });
       symlinkSync('/dev/null', target);
       return Promise.resolve();
     },

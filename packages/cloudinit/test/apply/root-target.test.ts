@@ -175,6 +175,16 @@ describe('write_files', () => {
 });
 
 describe('masking units', () => {
+  it('does not delete a directory that has the name of the unit', async () => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/systemd/system/a.service.d/mine.conf', '[Unit]\n');
+
+    await expect(
+      apply(dir.path, 'coreos: {units: [{name: a.service.d, mask: true}]}\n'),
+    ).rejects.toThrow('/etc/systemd/system/a.service.d is a directory');
+    expect(dumpTree(dir.path)).toContain('a.service.d/mine.conf');
+  });
+
   it("replaces a masked unit's file with a link, and unmasks only runtime units", async () => {
     using dir = temporaryDir();
     writeFileIn(dir.path, 'etc/systemd/system/a.service', '[Unit]\n');
