@@ -1,8 +1,8 @@
 // The directories that a service requests with options such as RuntimeDirectory= and
 // StateDirectory=. They are created before its first command runs and are owned by its user.
 // Environment variables give their paths. (systemd.exec(5), SANDBOXING)
-import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
-import { errorMessage } from '@corral/kit';
+import { chmodSync, chownSync, mkdirSync } from 'node:fs';
+import { errorMessage, removeTree } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import type { Unit } from '../files/unit-file.js';
 import type { Account } from '../processes/accounts.js';
@@ -83,7 +83,7 @@ export function removeDirectories(
   for (const { path, goes: removal } of directories) {
     if (removal === 'never' || (isRestarting && removal === 'unless-restarted')) continue;
     const hostPath = resolveInRoot(root, path, { followLast: false });
-    if (pathExists(hostPath)) rmSync(hostPath, { recursive: true, force: true });
+    if (pathExists(hostPath)) removeTree(hostPath);
   }
 }
 

@@ -265,7 +265,7 @@ export class RunningService {
     const wasActive = active === 'active' || active === 'reloading';
     const hasStarted = wasActive || this.#isStarting;
     this.#cancelStart();
-    const { service, journal, name, builder } = this.#options;
+    const { service, journal, name } = this.#options;
     if (wasActive) {
       if (service.execStop.length > 0) this.state.set('deactivating', 'stop');
       await this.#runStopCommands('success');
@@ -276,7 +276,7 @@ export class RunningService {
     if (wasActive) journal.info(`Stopped ${name}.`);
     this.#main.close();
     if (this.state.active !== 'inactive' && this.state.active !== 'failed') {
-      builder.removeDirectories(false);
+      this.#removeDirectories(false);
     }
     if (this.#isStopTimedOut) {
       journal.warn(`${name}: Failed with result 'timeout'.`);
@@ -374,7 +374,7 @@ export class RunningService {
     description: string | undefined,
     { hasStarted = false, isPermanent = false } = {},
   ): void {
-    const { service, builder } = this.#options;
+    const { service } = this.#options;
     const willRestart = !isPermanent && shouldRestart(service, result, this.#processes.mainExit);
     this.#lastExitReason = description;
     this.#runtimeTimer?.cancel();
@@ -386,7 +386,7 @@ export class RunningService {
       .then(() => this.#runStopPost(result))
       .then(() => {
         this.#main.close();
-        builder.removeDirectories(willRestart);
+        this.#removeDirectories(willRestart);
       })
       .catch(() => undefined);
     if (willRestart) {
@@ -435,5 +435,15 @@ export class RunningService {
    */
   #shouldRun(): boolean {
     return this.#isStartRequested;
+  }
+
+  /** As in systemd, a directory that cannot be removed does not fail the service. */
+  #removeDirectories(isRestarting: boolean): void {
+    const { journal, name, builder } = this.#options;
+    try {
+      builder.removeDirectories(isRestarting);
+    } catch (error) {
+      journal.warn(`${name}: ${errorMessage(error)}`);
+    }
   }
 }
