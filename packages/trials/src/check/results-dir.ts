@@ -6,14 +6,14 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  rmSync,
+  rmdirSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { HistoryFormatError, HistoryReader, renderHistory, writeHistory } from '@corral/checker';
 import type { History, HistoryFile, HistoryMetadata } from '@corral/checker';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
 import { readLines } from './lines.js';
 import type { CheckResult } from './verdict.js';
 
@@ -35,7 +35,7 @@ export function assertEmptyDir(dir: string): void {
     if (missing !== undefined) mkdirSync(missing);
     mkdirSync(dir, { recursive: true });
     names = readdirSync(dir);
-    if (missing !== undefined) rmSync(missing, { recursive: true });
+    if (missing !== undefined) removeEmptyDirs(resolve(dir), missing);
   } catch (error) {
     throw new ClusterError(
       'E_CONFIG',
@@ -57,6 +57,12 @@ export function assertEmptyDir(dir: string): void {
 function findTopmostMissingDir(dir: string): string | undefined {
   if (existsSync(dir)) return undefined;
   return findTopmostMissingDir(dirname(dir)) ?? dir;
+}
+
+/** Removes `dir` and its parents up to `top`, unless a concurrent check has written into them. */
+function removeEmptyDirs(dir: string, top: string): void {
+  tryOrUndefined(() => rmdirSync(dir));
+  if (dir !== top) removeEmptyDirs(dirname(dir), top);
 }
 
 /** Returns the path of the HTML report. */

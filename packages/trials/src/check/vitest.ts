@@ -1,7 +1,6 @@
 // Vitest matchers for workload histories. A failed assertion saves the history, its HTML report and
 // the command that reproduces the test.
 import { randomInt } from 'node:crypto';
-import { rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { History } from '@corral/checker';
 import { ClusterError, toMilliseconds } from '@corral/kit';
@@ -60,7 +59,6 @@ function saveResults(context: MatcherContext, result: CheckResult, history: Hist
   // and it must be safe to quote for the shell.
   const name = currentTestName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
   const reproduceCommand = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
-  rmSync(dir, { recursive: true, force: true });
   const reportPath = writeResults(dir, {
     history,
     judgement: result,

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, onTestFinished } from 'vitest';
 import { expect, test } from '../../src/check/vitest.js';
 import { recordHistory } from '../support/record-history.js';
@@ -52,6 +52,18 @@ describe('expect matchers', () => {
     expect(getErrorMessage(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
       /but no write was acknowledged for \d+ ms\n/,
     );
+  });
+
+  test("keeps the user's files next to a report", () => {
+    onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
+    const fail = (): string =>
+      getErrorMessage(() => expect({ operations: [], marks: [] }).toBeLinearizable());
+    const [, reportPath = ''] = /\n {2}report {5}(\S+)\n/.exec(fail()) ?? [];
+    writeFileSync(`${reportPath}.saved`, 'mine');
+
+    fail();
+
+    expect(readFileSync(`${reportPath}.saved`, 'utf8')).toBe('mine');
   });
 
   test("suggests `failover: 'quick'` if the write gap limit is shorter than an etcd election", async () => {
