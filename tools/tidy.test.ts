@@ -244,9 +244,7 @@ describe('the source code', () => {
       // These also work without /proc.
       'cli/src/commands/try/default-jobs.ts',
       'cli/src/protocols/etcd/shim/server-process.ts',
-      'cluster/src/model/state/mounts.ts',
       'kit/src/files/remove-tree.ts',
-      'kit/src/files/temporary.ts',
       'kit/src/machine/identity.ts',
       'kit/src/machine/metrics.ts',
       'kit/src/machine/raw-args.ts',
@@ -261,6 +259,55 @@ describe('the source code', () => {
     );
     const usePattern = /^(?!\/\/|\/?\*).*(\/proc[/'"`]|\b(listPids|readProcFile|readProcStat)\b)/;
     expect(grep(files, usePattern)).toEqual([]);
+  });
+
+  it('deletes recursively only where it has proof that Corral created the target', () => {
+    // Before you add a delete here, read "What Corral deletes" in docs/cli.md.
+    const deleteCounts = {
+      // The target comes from mkdtemp or an exclusive mkdir in the same command.
+      'cli/src/foreign-servers/connect-tracer.ts': 1,
+      'cluster/src/client/dev/type-check.ts': 1,
+      'cluster/src/client/export/data.ts': 1,
+      'cluster/src/client/rollouts.ts': 2,
+      'cluster/src/daemon/upgrade/upgrade-manager.ts': 1,
+      'cluster/src/model/state/temp-dir.ts': 1,
+      'cluster/src/nodes/dry-run/units.ts': 1,
+      'fleet/src/fleetctl/connection/tunnel.ts': 1,
+      'images/src/build-context.ts': 1,
+      'images/src/root-image.ts': 2,
+      'kit/src/system/portable-unix-sockets.ts': 1,
+      'kv-raft/src/etcd-data/import-data.ts': 1,
+      'kv-raft/src/etcd-data/restore.ts': 1,
+      'kv-raft/src/testing/index.ts': 1,
+      'mutants/src/survivors/run-mutation-tests.ts': 1,
+      'mutants/src/trial/run-mutant.ts': 1,
+      'search/src/search.ts': 1,
+      // The target is recognized by a marker or by its content.
+      'cluster/src/client/garbage-collection.ts': 2,
+      'cluster/src/model/state/cluster-state.ts': 5,
+      'kv-raft/src/disk/unfinished-member.ts': 1,
+      // The target is inside the directory of a cluster, a node or a member, or in a container.
+      'cli/src/temporary-cluster/output-variables.ts': 1,
+      'cluster/src/client/export/member-dirs.ts': 2,
+      'cluster/src/nodes/docker/container/change-image.ts': 1,
+      'cluster/src/nodes/docker/runtime.ts': 1,
+      'cluster/src/nodes/process/configure.ts': 1,
+      'cluster/src/nodes/process/runtime.ts': 1,
+      'cluster/src/nodes/process/sandbox/shim-rejections.ts': 2,
+      'kubernetes/src/pool/pooled-server.ts': 1,
+      'kv-raft/src/disk/disk-fs.ts': 1,
+      'units/src/options/service-directories.ts': 1,
+      // The caller has the proof.
+      'kit/src/files/remove-tree.ts': 1,
+      'kit/src/files/temporary.ts': 1,
+    };
+    const deletePattern =
+      /\brm(Sync)?\([^;]*?\brecursive\b|(?<!function )\bremove(Tree|TempDir)\(|\brm(', '| )-[a-z]*r|\brmtree\(|\bRemoveAll\(/g;
+    const counts = trackedFiles
+      .filter((path) => /^packages\/[^/]+\/(src|plugins)\//.test(path))
+      .map((path) => [path.slice('packages/'.length), read(path).match(deletePattern)?.length])
+      .filter(([, count]) => count !== undefined);
+    expect(Object.fromEntries(counts)).toEqual(deleteCounts);
   });
 
   it('uses neither `export *` nor enums', () => {
