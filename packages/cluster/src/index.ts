@@ -105,6 +105,7 @@ export type {
   NodeAccess,
   SshTarget,
 } from './nodes/access/access.js';
+export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { copyFiles, packFiles, unpackFiles } from './nodes/access/copy.js';
 export { mergeByTime } from './nodes/access/log-lines.js';
 export type { LogLine } from './nodes/access/log-lines.js';

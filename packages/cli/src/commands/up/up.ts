@@ -10,6 +10,7 @@ import {
   describeWriteProblems,
   membersOf,
   enableV3Command,
+  findNamespaceLimits,
   nameFlag,
   waitForPendingShutdown,
   recoverClusters,
@@ -102,6 +103,10 @@ export async function runUp(
   const needsUnits =
     format !== 'table' || flags.verbose === true || flags.strict === true || hasCheapUnitStatus;
   const status = await cluster.status({ units: needsUnits, asTold: previousState !== 'running' });
+  const reportsLimits =
+    runtime === 'process' && previousState !== 'running' && flags.quiet !== true;
+  const limits = reportsLimits ? await findNamespaceLimits() : undefined;
+  if (limits !== undefined) printErr(context, `  warning  ${limits}\n`);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
@@ -112,10 +117,9 @@ export async function runUp(
   for (const { remedy } of reportDisks(status.nodes)) printOut(context, `  fix    ${remedy}\n`);
   if (previousState !== 'absent') printOut(context, await describeExistingState(cluster, status));
   if (flags.quiet !== true) {
-    printOut(
-      context,
-      [...formatUnitProblems(status), formatHints(cluster, status, context)].join('\n'),
-    );
+    // The notes of the status would repeat the limits.
+    const problems = formatUnitProblems(limits === undefined ? status : { nodes: status.nodes });
+    printOut(context, [...problems, formatHints(cluster, status, context)].join('\n'));
   }
   if (flags.verbose === true) printOut(context, formatDetails(cluster, status, context));
 }

@@ -17,6 +17,7 @@ import type {
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { ClientProxies } from '../client-proxy/client-proxies.js';
 import { ClusterDiscovery } from './discovery/discovery.js';
+import { unitLimitsWithoutNamespaces } from './sandbox/namespaces.js';
 import { NamespaceSupport } from './sandbox/node-sandbox.js';
 import { ProcessLinks } from './links/links.js';
 import type { ProgramPaths } from '../../model/installation/installation.js';
@@ -71,10 +72,7 @@ export class ProcessRuntime implements NodeRuntime {
   notes(): readonly string[] {
     const { deniedReason } = this.#namespaceSupport;
     if (deniedReason === undefined) return [];
-    return [
-      "units are not isolated from this machine: executables in the node's directory run with " +
-        `your permissions, and units that need other executables are skipped; ${deniedReason}`,
-    ];
+    return [`${unitLimitsWithoutNamespaces}; ${deniedReason}`];
   }
 
   /** Adds a new node to the other nodes' hosts files, so that they can resolve its name by the time it starts. */

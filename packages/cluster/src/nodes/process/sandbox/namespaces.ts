@@ -182,31 +182,61 @@ function trySignal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** A minimal script that prints the messages that `createNamespaces` waits for. */
-const probeScript = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec cat >/dev/null';
+/** For each kind, the first mount of its real script, at which a restricted kernel fails. */
+const probeMounts = { unit: 'mount -t proc proc /proc', session: 'mount --make-rprivate /' };
+
+/** Returns undefined if the host allows namespaces of this kind. */
+async function probeNamespaces(
+  kind: NamespaceOptions['kind'],
+): Promise<NamespacesDeniedError | undefined> {
+  const script = `set -e; ${probeMounts[kind]}; echo given ready >&3; exec cat >/dev/null`;
+  try {
+    const namespaces = await createNamespaces({
+      kind,
+      script: '-c',
+      args: [script],
+      environment: {},
+    });
+    namespaces.kill();
+    return undefined;
+  } catch (error) {
+    if (error instanceof NamespacesDeniedError) return error;
+    throw error;
+  }
+}
 
 /**
  * A real etcd needs namespaces to see its node's host names and files. Throws ClusterError
  * E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
  */
 export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
-  try {
-    const namespaces = await createNamespaces({
-      kind: 'unit',
-      script: '-c',
-      args: [probeScript],
-      environment: {},
-    });
-    namespaces.kill();
-  } catch (error) {
-    if (!(error instanceof NamespacesDeniedError)) throw error;
-    const fallbackCommand = formatUpCommand({ ...planToSpec(plan), store: undefined });
-    const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
-    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
-      cause: error,
-      remedies: [`${fallbackCommand}  # uses Corral's etcd, which needs no namespaces`],
-    });
-  }
+  const error = await probeNamespaces('unit');
+  if (error === undefined) return;
+  const fallbackCommand = formatUpCommand({ ...planToSpec(plan), store: undefined });
+  const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
+  throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+    cause: error,
+    remedies: [`${fallbackCommand}  # uses Corral's etcd, which needs no namespaces`],
+  });
+}
+
+export const unitLimitsWithoutNamespaces =
+  "units are not isolated from this machine: executables in the node's directory run with " +
+  'your permissions, and units that need other executables are skipped';
+
+/**
+ * Describes what process nodes cannot do on this host, and how to allow it. Returns undefined if
+ * the host allows namespaces.
+ */
+export async function findNamespaceLimits(): Promise<string | undefined> {
+  const error = await probeNamespaces('unit');
+  if (error === undefined) return undefined;
+  // A container that masks parts of /proc denies only the namespaces of units.
+  const sessionLimits =
+    (await probeNamespaces('session')) === undefined
+      ? []
+      : ["corral exec and corral shell see this machine's files, and reject paths such as /etc"];
+  return [unitLimitsWithoutNamespaces, ...sessionLimits, error.message].join('; ');
 }
 
 /** Reads a file, or returns undefined if it does not exist. */
