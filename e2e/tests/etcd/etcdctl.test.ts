@@ -56,7 +56,8 @@ describe('corral etcdctl with all members running', () => {
           .toBe(0);
 
         expect(watchResult?.stdout).toMatch(/^(PUT\nhello\nagain\n)+there\n$/);
-        expect(watchResult?.stderr).toBe('');
+        // `corral exec` prints a warning on a host without namespaces.
+        expect(watchResult?.stderr).toMatch(/^(you see the host's files.*\n)?$/);
       } finally {
         await watch.stop();
       }

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
 import { createClient, execOnNode } from '../../support/helpers.js';
@@ -180,7 +181,9 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
 it("flanneld on the process runtime leases a subnet but does not change the host's routes", async ({
   bootCluster,
+  skip,
 }) => {
+  skip(!allowsUserNamespaces('flanneld on process nodes'));
   const central = { file, text: text.replace('host-gw', 'alloc') };
   const options = { runtime: 'process', central: 1, workers: 0 } as const;
   const cluster = await bootCluster({ ...options, cloudConfigs: { central } });

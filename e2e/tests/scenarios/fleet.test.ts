@@ -2,6 +2,7 @@
 // metadata, survive an etcd leader change, and move when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
 import { execOnNode } from '../../support/helpers.js';
@@ -40,7 +41,9 @@ MachineMetadata=disk=ssd
 describe.each(runtimes)('fleet on %s nodes', (runtime) => {
   it('schedules a unit by metadata and moves it when its node is killed', async ({
     bootCluster,
+    skip,
   }) => {
+    skip(runtime === 'process' && !allowsUserNamespaces('fleet on process nodes'));
     const cloudConfigs = {
       central: { file: 'central.yaml', text: makeCloudConfig('disk=hdd') },
       worker: { file: 'worker.yaml', text: workerConfig },

@@ -2,7 +2,15 @@
 // cluster must survive the loss of its leader, and `corral try` must find the fault that breaks an
 // application.
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { defaultRuntime } from '@corral/cluster';
@@ -73,6 +81,13 @@ describe.concurrent('the default cluster', () => {
         'with the next leader\n',
       ]);
     }
+
+    // Whether or not this host allows namespaces, a command on a node must leave the host's /tmp alone.
+    const hostDir = mkdtempSync('/tmp/corral-host-');
+    onTestFinished(() => rmSync(hostDir, { recursive: true, force: true }));
+    await run(home, 'corral', 'exec', 'n1', '--', 'rmdir', hostDir);
+    expect(existsSync(hostDir)).toBe(true);
+    expect(await corral('exec', 'n1', '--', 'etcdctl', 'set', '/tmp/key', 'value')).toBe('value\n');
 
     await corral('down');
     expect(JSON.parse(await corral('ls', '-o', 'json'))).toEqual([]);

@@ -103,6 +103,7 @@ export type {
   TailOptions,
   LogSource,
   NodeAccess,
+  RunOptions,
   SshTarget,
 } from './nodes/access/access.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';

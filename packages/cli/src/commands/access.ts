@@ -6,23 +6,25 @@ import { withNoProxy } from '../context/no-proxy.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 
+export type ExecFlags = CommonOptions & { readonly host?: boolean };
+
 export async function runExec(
   target: string,
   args: readonly string[],
-  flags: CommonOptions,
+  flags: ExecFlags,
   context: Context,
 ): Promise<number> {
   const { access } = await openNode(target, flags, context);
-  return access.run(args, context.ends);
+  return access.run(args, context.ends, { host: flags.host });
 }
 
 export async function runShell(
   target: string,
-  flags: CommonOptions,
+  flags: ExecFlags,
   context: Context,
 ): Promise<number> {
   const { access } = await openNode(target, flags, context);
-  return access.shell(context.ends);
+  return access.shell(context.ends, { host: flags.host });
 }
 
 /** `sshOption` holds the arguments for ssh itself, in their original order. */

@@ -9,9 +9,9 @@ import {
   helpOrVersionText,
 } from '@corral/fleet/client';
 import type { MachineRunner } from '@corral/fleet/client';
-import { ClusterError, systemClock } from '@corral/kit';
+import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { UsageError } from '../render/error.js';
+import { UsageError, errorExitCode, reportError } from '../render/error.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 import { centralUrls, explainQuorumLoss, requireRunning } from './etcdctl/etcdctl.js';
@@ -127,7 +127,15 @@ function createMachineRunner(cluster: Cluster, context: Context): MachineRunner 
       (await accessMachine(machineId)).run(args, { ...context.ends, stdin: undefined }),
     shell: async (machineId, line) => {
       const node = await accessMachine(machineId);
-      return line === '' ? node.shell(context.ends) : node.run(['sh', '-c', line], context.ends);
+      try {
+        const { ends } = context;
+        return await (line === '' ? node.shell(ends) : node.run(['sh', '-c', line], ends));
+      } catch (error) {
+        if (!hasErrorCode(error, 'E_HOST_FILES')) throw error;
+        // fleetctl would print the message without its remedies.
+        await reportError(error, context, {});
+        return errorExitCode(error);
+      }
     },
   };
 }

@@ -1,13 +1,15 @@
 // Defines `corral exec`, `shell`, `ssh` and `cp`. The implementations are in commands/.
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import type { SshFlags } from '../commands/access.js';
+import type { ExecFlags, SshFlags } from '../commands/access.js';
 import type { CommonOptions } from '../options/output-format.js';
 import type { Context } from '../context/context.js';
 import { addClusterOptions, collect, nodeHelp } from './options.js';
 import { sshOption } from '../args/ssh-args.js';
 
 const load = () => import('../commands/access.js');
+
+const hostHelp = "on a process node, use this machine's files instead of the node's";
 
 export function addAccessCommands(
   program: Command,
@@ -20,6 +22,7 @@ export function addAccessCommands(
       .description('run a command on a node: exec NODE [-n NAME] -- COMMAND')
       .argument('<node>', nodeHelp)
       .argument('<command...>', 'the command to run; all remaining arguments are passed to it')
+      .option('--host', hostHelp)
       .addHelpText(
         'after',
         `
@@ -29,15 +32,30 @@ On a container node, the command runs inside the container, as root.
 
 On a process node, the command starts in the node's root directory. It sees the
 node's /etc, /var, /tmp and so on instead of this machine's; your home and
-working directories remain visible. A program that exists only on this machine
-sees this machine's files, with the node's environment variables.`,
+working directories remain visible.
+
+If this machine does not allow user namespaces, or the program exists only on
+this machine, the command sees this machine's files and prints a warning. It is
+then rejected if it names a path that the node replaces. Use a relative path
+(var/lib/etcd2) for the node's file, or --host for this machine's.`,
       ),
-  ).action(async (target: string, args: readonly string[], flags: CommonOptions) =>
+  ).action(async (target: string, args: readonly string[], flags: ExecFlags) =>
     exit(await (await load()).runExec(target, args, flags, context)),
   );
   addClusterOptions(
-    program.command('shell').description('open a shell on a node').argument('<node>', nodeHelp),
-  ).action(async (target: string, flags: CommonOptions) =>
+    program
+      .command('shell')
+      .description('open a shell on a node')
+      .argument('<node>', nodeHelp)
+      .option('--host', hostHelp)
+      .addHelpText(
+        'after',
+        `
+The shell sees the same files as a command of corral exec. If those are this
+machine's files, piped commands are checked like those of corral exec. Commands
+that you type in a terminal are not checked.`,
+      ),
+  ).action(async (target: string, flags: ExecFlags) =>
     exit(await (await load()).runShell(target, flags, context)),
   );
   addClusterOptions(

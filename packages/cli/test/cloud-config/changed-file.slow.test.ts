@@ -2,6 +2,7 @@
 // the boot.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { afterAll, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
@@ -53,9 +54,11 @@ it('lists skipped units and suggests a node restart after the cloud-config chang
   expect(repeated.stdout).toMatch(/^Unchanged/);
   // A reboot uses the node's existing copy of the file.
   expect(rebooted.stdout, rebooted.stderr).toMatch(/^ reboot: n1\n/);
-  expect([before.stdout, after.stdout].join('')).toMatch(
-    /^([0-9a-f-]{36})\n(?!\1)[0-9a-f-]{36}\n$/,
-  );
+  if (allowsUserNamespaces('the boot ID of a process node')) {
+    expect([before.stdout, after.stdout].join('')).toMatch(
+      /^([0-9a-f-]{36})\n(?!\1)[0-9a-f-]{36}\n$/,
+    );
+  }
   expect([changed.code, changed.stderr]).toEqual([
     4,
     expect.stringContaining(`${file} has changed since n1 started`),

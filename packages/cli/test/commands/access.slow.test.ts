@@ -1,12 +1,22 @@
 // Tests `exec`, `shell`, `ssh`, `cp`, `env` and `etcdctl` on a small cluster of process nodes.
 // `NodeAccess` itself is tested in @corral/cluster.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { urlsForClients } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { allowsUserNamespaces } from '@corral/kit/testing';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseCopyOperand } from '../../src/commands/copy.js';
+import { namespaceDenials } from '../namespace-denials.js';
 import { runAsSubprocess, runInProcess, launcher, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
@@ -17,6 +27,8 @@ const environment = { HOME: home };
 const corral = (...args: readonly string[]): Promise<RunResult> =>
   runInProcess(args, { home, environment });
 const root = join(home, 'clusters', 'acc', 'nodes', 'n1', 'root');
+
+const hasSandbox = allowsUserNamespaces('the files that commands see on a process node');
 
 let upOutput = '';
 beforeAll(async () => {
@@ -37,12 +49,116 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
+/** Uses /tmp instead of TMPDIR, which may be a directory that nodes do not replace. */
+function createHostFile(): string {
+  const dir = mkdtempSync('/tmp/corral-host-');
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, 'file'), 'mine\n');
+  return join(dir, 'file');
+}
+
+describe.each(namespaceDenials())('on a host where $cause', ({ wrapper }) => {
+  const denied = (...args: readonly string[]): Promise<RunResult> =>
+    runAsSubprocess(args, { home, command: [...wrapper, launcher] });
+  const pipeTo = (input: string, ...args: readonly string[]): Promise<RunResult> =>
+    runAsSubprocess(args, {
+      home,
+      environment: { SHELL: '/bin/bash' },
+      command: [...wrapper, 'sh', '-c', 'echo "$0" | "$@"', input, launcher],
+    });
+
+  it("`corral exec` deletes the host's file only with --host", async () => {
+    const file = createHostFile();
+
+    const rejected = await denied('exec', 'n1', '--', 'rm', file);
+    const isKept = existsSync(file);
+    const forced = await denied('exec', 'n1', '--host', '--', 'rm', file);
+
+    expect([rejected.code, isKept]).toEqual([5, true]);
+    expect(rejected.stderr).toMatch(/^E_HOST_FILES .* does not allow namespaces/);
+    expect(rejected.stderr).toContain(`${root}${file}\n`);
+    expect([forced.code, forced.stderr, existsSync(file)]).toEqual([0, '', false]);
+  });
+
+  it('`corral exec` runs other commands with a warning', async () => {
+    const result = await denied('exec', 'n1', '--', 'etcdctl', 'set', '/tmp/key', 'value');
+
+    expect([result.code, result.stdout]).toEqual([0, 'value\n']);
+    expect(result.stderr).toMatch(/^you see the host's files, not those of n1: .+\n$/);
+  });
+
+  it("`corral shell` deletes the host's file only with --host", async () => {
+    const file = createHostFile();
+
+    const rejected = await pipeTo(`rm ${file}`, 'shell', 'n1');
+    const isKept = existsSync(file);
+    const forced = await pipeTo(`rm ${file}`, 'shell', 'n1', '--host');
+
+    expect([rejected.code, isKept], rejected.stderr).toEqual([5, true]);
+    expect([forced.code, existsSync(file)]).toEqual([0, false]);
+  });
+
+  it('`corral up` reports the limits once, on stderr', async () => {
+    const otherHome = createTempHome(onTestFinished);
+    const run = (...args: readonly string[]): Promise<RunResult> =>
+      runAsSubprocess(args, { home: otherHome, command: [...wrapper, launcher] });
+    onTestFinished(async () => {
+      await run('down', '--all');
+    });
+    const upArgs = ['up', '--central', '1', '--workers', '1'];
+
+    const booted = await run(...upArgs, '-o', 'json');
+    const unchanged = await run(...upArgs);
+
+    expect(JSON.parse(booted.stdout)).toMatchObject({ state: 'healthy' });
+    expect(booted.stderr.match(/^.*namespaces.*$/gm)).toEqual([
+      expect.stringMatching(
+        /warning {2}units are not isolated .*; corral exec and corral shell see/,
+      ),
+    ]);
+    expect(unchanged.stdout + unchanged.stderr).not.toContain('namespaces');
+  });
+});
+
+// fleetd itself needs namespaces, so only the client runs without them.
+it.runIf(hasSandbox)("`corral fleetctl ssh` rejects a path that would be the host's", async () => {
+  const file = createHostFile();
+  await corral('exec', 'n1', '--', 'systemctl', 'start', 'fleet.service');
+  onTestFinished(async () => {
+    await corral('exec', 'n1', '--', 'systemctl', 'stop', 'fleet.service');
+  });
+  const machineId = readFileSync(join(root, 'etc', 'machine-id'), 'utf8').trim();
+  const listMachines = async () => (await corral('fleetctl', 'list-machines', '--full')).stdout;
+  await expect.poll(listMachines).toContain(machineId);
+
+  const command = [...namespaceDenials()[0]!.wrapper, launcher];
+  const result = await runAsSubprocess(['fleetctl', 'ssh', machineId, 'rm', file], {
+    home,
+    command,
+  });
+
+  expect([result.code, existsSync(file)], result.stderr).toEqual([5, true]);
+  expect(result.stderr).toContain('pass --host to corral exec');
+});
+
 describe('corral exec', () => {
   it("finds a node by role and accepts Corral's options before `--`", async () => {
     const result = await corral('exec', 'leader', '-n', 'acc', '--', 'sh', '-c', 'pwd; exit 7');
 
-    expect([result.code, result.stdout, result.stderr]).toEqual([7, `${root}\n`, '']);
+    expect([result.code, result.stdout]).toEqual([7, `${root}\n`]);
   });
+
+  it.runIf(hasSandbox)(
+    "sees the node's files without a warning, and the host's files with --host",
+    async () => {
+      const file = createHostFile();
+
+      const onNode = await corral('exec', 'n1', '--', 'test', '-e', file);
+      const onHost = await corral('exec', 'n1', '--host', 'test', '-e', file);
+
+      expect([onNode.code, onNode.stderr, onHost.code, onHost.stderr]).toEqual([1, '', 0, '']);
+    },
+  );
 
   it('exits with 127 if the program does not exist', async () => {
     const { code, stderr } = await corral('exec', 'n1', 'no-such-program');
@@ -343,19 +459,22 @@ it('rejects `corral exec` on a killed node, but still allows `corral cp` and `co
   expect(logs.stdout).toContain('starting member');
 });
 
-it('allows `corral stop` from inside a node, but rejects `corral down`', async () => {
-  const runOnNode = (command: string): Promise<RunResult> =>
-    runAsSubprocess(['exec', 'w1', '--', launcher, command], { home });
+it.runIf(hasSandbox)(
+  'allows `corral stop` from inside a node, but rejects `corral down`',
+  async () => {
+    const runOnNode = (command: string): Promise<RunResult> =>
+      runAsSubprocess(['exec', 'w1', '--', launcher, command], { home });
 
-  const removed = await runOnNode('down');
-  const execResult = await corral('exec', 'w1', '--', 'true');
-  const stopped = await runOnNode('stop');
+    const removed = await runOnNode('down');
+    const execResult = await corral('exec', 'w1', '--', 'true');
+    const stopped = await runOnNode('stop');
 
-  expect([removed.code, removed.stdout], removed.stderr).toEqual([1, '']);
-  expect(removed.stderr).toContain('run the command on the host, not on the node');
-  expect(execResult.code, execResult.stderr).toBe(0);
-  expect([stopped.code, stopped.stdout], stopped.stderr).toEqual([
-    0,
-    'stopped acc; to restart it: corral start acc\n',
-  ]);
-});
+    expect([removed.code, removed.stdout], removed.stderr).toEqual([1, '']);
+    expect(removed.stderr).toContain('run the command on the host, not on the node');
+    expect(execResult.code, execResult.stderr).toBe(0);
+    expect([stopped.code, stopped.stdout], stopped.stderr).toEqual([
+      0,
+      'stopped acc; to restart it: corral start acc\n',
+    ]);
+  },
+);

@@ -144,7 +144,11 @@ export function processCases(dir: string, repository: string) {
       trigger: 'corral wait --for key/none --timeout 50ms -n one',
       expectedOutput: /^HEALTHY/m,
     },
-    { remedy: 'corral shell *', trigger: 'corral ssh n1 -n one', expectedOutput: /^$/ },
+    {
+      remedy: 'corral shell *',
+      trigger: 'corral ssh n1 -n one',
+      expectedOutput: /^(you see the host's files.*\n)?$/,
+    },
     { remedy: 'corral check run --workload *', trigger: `${check} one`, expectedOutput: /^PASS/m },
     {
       remedy: 'corral cloud-config check *',
@@ -464,7 +468,7 @@ function signalStore(name: 'STOP' | 'CONT'): string {
 
 /** Cases for commands that `corral help ID` suggests. */
 function helpTextCases(repository: string) {
-  const program = '/tmp/program';
+  const program = 'tmp/program';
   const placeholders = { NODE: 'n1', FILE: program, COMPONENT: 'etcdctl', DIR: repository };
   const cases = [
     ['E_FAULT_UNAVAILABLE', 'corral fault --help', /partition/],

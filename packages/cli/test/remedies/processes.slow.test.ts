@@ -1,7 +1,7 @@
 // Runs the commands that errors suggest for process nodes, and checks that each one fixes its error
 // or prints the expected output.
 import { join } from 'node:path';
-import { reportNotTested } from '@corral/kit/testing';
+import { allowsUserNamespaces, reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { createTempHome } from '../run-cli.js';
 import { untestedRemedies } from './untested-remedies.js';
@@ -30,6 +30,11 @@ afterAll(async () => {
   await runCommandLine('corral down --all', testEnv);
 });
 
-it.each(processCases(dir, repository))('the remedy "$remedy" works after "$trigger"', (testCase) =>
+const cases = processCases(dir, repository).filter(
+  ({ remedy }) =>
+    !remedy.includes('fleet.service') || allowsUserNamespaces('fleet on process nodes'),
+);
+
+it.each(cases)('the remedy "$remedy" works after "$trigger"', (testCase) =>
   runRemedyCase(testCase, testEnv),
 );

@@ -223,6 +223,19 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
       'corral up OTHER-NAME --runtime docker  # boot container nodes',
     ],
   },
+  E_HOST_FILES: {
+    exitCode: 5,
+    meaning: "The command names a node's file or program, but it would get this machine's.",
+    causes: [
+      "This machine does not allow user namespaces, so corral exec and corral shell cannot show a process node's /etc, /var, /tmp and so on. The message names the setting to change.",
+      'The program exists only on this machine, in a directory that the node replaces.',
+    ],
+    remedies: [
+      "use a relative path such as var/lib/etcd2, because commands start in the node's root directory",
+      "pass --host to corral exec or corral shell if you mean this machine's files",
+      'corral up OTHER-NAME --runtime docker  # boot container nodes',
+    ],
+  },
   E_UNSUPPORTED_SYSTEM: {
     exitCode: 5,
     meaning: 'Corral or its nodes cannot run on this system.',

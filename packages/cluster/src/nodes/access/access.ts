@@ -23,6 +23,14 @@ export type Stdio = {
   readonly onSignal?: ((listener: (signal: NodeJS.Signals) => void) => () => void) | undefined;
 };
 
+export type RunOptions = {
+  /**
+   * Runs the program with the node's environment, but with the host's files in place of the node's,
+   * and without a check or a warning. Container nodes reject it with ClusterError E_USAGE.
+   */
+  readonly host?: boolean | undefined;
+};
+
 export type TailOptions = {
   readonly count: number;
   /** If set, only the lines that match this filter count toward `count`. */
@@ -106,10 +114,13 @@ export interface NodeAccess {
    * Runs a program on the node, in a terminal if `stdio` is one. Returns its exit code, or 128 plus
    * the signal number if it was killed, as shells do. Throws ClusterError E_FAILED if the node is
    * down, and E_PROGRAM_MISSING or E_PROGRAM_UNFIT if the program cannot be run.
+   *
+   * If a process node cannot show its own files to the program, a warning is written to stderr,
+   * and a command that names one of those files throws ClusterError E_HOST_FILES.
    */
-  run(args: readonly string[], stdio: Stdio): Promise<number>;
-  /** Runs a login shell and returns its exit code. */
-  shell(stdio: Stdio): Promise<number>;
+  run(args: readonly string[], stdio: Stdio, options?: RunOptions): Promise<number>;
+  /** Runs a login shell and returns its exit code. Throws like `run`. */
+  shell(stdio: Stdio, options?: RunOptions): Promise<number>;
   loggedUnits(): Promise<readonly string[]>;
   log(query: LogQuery): LogSource;
   /** Returns the last `count` lines of a unit's log, oldest first, or no lines if the unit has no log. */

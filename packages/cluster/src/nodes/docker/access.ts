@@ -13,6 +13,7 @@ import type {
   LogQuery,
   LogSource,
   NodeAccess,
+  RunOptions,
   SshTarget,
 } from '../access/access.js';
 import { engineVariables } from '../../model/plan/cluster-plan.js';
@@ -66,7 +67,8 @@ export class DockerAccess implements NodeAccess {
     });
   }
 
-  async run(args: readonly string[], stdio: Stdio): Promise<number> {
+  async run(args: readonly string[], stdio: Stdio, options?: RunOptions): Promise<number> {
+    rejectHostOption(this.node, options);
     const code = await this.#exec(`${profileScript}${lookupScript}exec "$@"`, args, stdio, '/');
     if (code !== notFoundCode && code !== notExecutableCode) return code;
     // Exit codes 126 and 127 can come from the lookup or from the program itself. Run the lookup
@@ -85,7 +87,8 @@ export class DockerAccess implements NodeAccess {
     return code;
   }
 
-  shell(stdio: Stdio): Promise<number> {
+  async shell(stdio: Stdio, options?: RunOptions): Promise<number> {
+    rejectHostOption(this.node, options);
     return this.#exec('exec "$@"', ['bash', '-l'], stdio, '/root');
   }
 
@@ -183,4 +186,10 @@ export class DockerAccess implements NodeAccess {
     this.#engine ??= connectEngine(engineVariables(plan) ?? environment);
     return this.#engine;
   }
+}
+
+function rejectHostOption(node: string, { host }: RunOptions = {}): void {
+  if (host !== true) return;
+  const message = `--host works only with process nodes, and ${node} is a container`;
+  throw new ClusterError('E_USAGE', message, { remedies: ['omit --host'] });
 }

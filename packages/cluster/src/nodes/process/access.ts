@@ -11,6 +11,7 @@ import type {
   LogQuery,
   LogSource,
   NodeAccess,
+  RunOptions,
   SshTarget,
 } from '../access/access.js';
 import { lastLines } from '../../model/logs/last-lines.js';
@@ -27,6 +28,7 @@ import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { notRunningError, runWithStdio } from '../access/run-on-host.js';
 import { createFileAccess } from '../access/host-files.js';
+import { runWithHostFiles } from './host-fallback/host-fallback.js';
 import { LogTail } from './log-tail.js';
 import type { NamespaceProcess } from './sandbox/namespaces.js';
 import {
@@ -36,9 +38,12 @@ import {
   controlSocketPath,
 } from './environment/node-environment.js';
 import { isVisibleInSession, createSessionSandbox } from './sandbox/session-sandbox.js';
+import type { UserContext } from './sandbox/session-sandbox.js';
 import { nodeDevDir } from './environment/mapping.js';
 import { powerPrograms, writePrograms } from './sandbox/shims.js';
 import { linuxRemedies } from '../../model/plan/bare-limits.js';
+
+type SessionOptions = RunOptions & { readonly isShell?: boolean; readonly extraEnv?: Environment };
 
 export class ProcessAccess implements NodeAccess {
   readonly node: string;
@@ -58,16 +63,18 @@ export class ProcessAccess implements NodeAccess {
     this.logPlace = this.#logFile(storeUnit);
   }
 
-  run(args: readonly string[], stdio: Stdio): Promise<number> {
-    return this.#run(args, stdio, {});
+  run(args: readonly string[], stdio: Stdio, options: RunOptions = {}): Promise<number> {
+    return this.#run(args, stdio, options);
   }
 
   /** Runs the caller's $SHELL. If the shell allows it, the prompt starts with the node's name. */
-  shell(stdio: Stdio): Promise<number> {
+  shell(stdio: Stdio, options: RunOptions = {}): Promise<number> {
     const shell = this.#options.environment['SHELL'] ?? '';
     const file = shell === '' ? '/bin/sh' : shell;
-    if (basename(file) !== 'bash') return this.#run([file], stdio, { PS1: `[${this.node}] \\$ ` });
-    return this.#run([file, '--rcfile', this.#writeBashrc()], stdio, {});
+    const shellOptions = { ...options, isShell: true };
+    return basename(file) === 'bash'
+      ? this.#run([file, '--rcfile', this.#writeBashrc()], stdio, shellOptions)
+      : this.#run([file], stdio, { ...shellOptions, extraEnv: { PS1: `[${this.node}] \\$ ` } });
   }
 
   loggedUnits(): Promise<readonly string[]> {
@@ -109,7 +116,11 @@ export class ProcessAccess implements NodeAccess {
     return join(this.#logDir, `${unit}.log`);
   }
 
-  async #run(args: readonly string[], stdio: Stdio, extraEnv: Environment): Promise<number> {
+  async #run(
+    args: readonly string[],
+    stdio: Stdio,
+    { host, isShell = false, extraEnv }: SessionOptions,
+  ): Promise<number> {
     const { node, plan, environment } = this.#options;
     if (plan.portBlock !== undefined) {
       const message = `cannot run a command on ${node.name}: on this system, the members of a temporary cluster are plain processes without a shell`;
@@ -126,58 +137,61 @@ export class ProcessAccess implements NodeAccess {
       ...this.#nodeEnvironment(),
       ...extraEnv,
     };
-    const sandbox = await this.#createSandbox(args[0] ?? '', env, stdio);
-    try {
-      const wrapper = sandbox === undefined ? {} : { by: [...sandbox.enterCommand, '--'] };
-      const fullEnv = { ...env, ...fleetEnvironment(sandbox === undefined ? this.#root : '/') };
-      const options = { cwd: this.#root, env: fullEnv, where: `on ${node.name}`, ...wrapper };
-      return await runWithStdio(args, stdio, options);
-    } finally {
-      sandbox?.kill();
+    const [root, where] = [this.#root, `on ${node.name}`];
+    const runUnsandboxed = (streams: Stdio): Promise<number> =>
+      runWithStdio(args, streams, { cwd: root, env: { ...env, ...fleetEnvironment(root) }, where });
+    if (host === true) return runUnsandboxed(stdio);
+    const user = this.#userContext(env);
+    const sandbox = await this.#createSandbox(args[0] ?? '', user);
+    if ('reason' in sandbox) {
+      const fallback = { node: node.name, root, user, reason: sandbox.reason, args, isShell };
+      return runWithHostFiles(fallback, stdio, runUnsandboxed);
     }
+    try {
+      const by = [...sandbox.enterCommand, '--'];
+      const fullEnv = { ...env, ...fleetEnvironment('/') };
+      return await runWithStdio(args, stdio, { cwd: root, env: fullEnv, where, by });
+    } finally {
+      sandbox.kill();
+    }
+  }
+
+  #userContext(environment: Environment): UserContext {
+    const { folder: installDir } = findInstallation();
+    const directories = [
+      this.#options.state.dir,
+      dirname(process.execPath),
+      ...(installDir === undefined ? [] : [installDir]),
+    ];
+    return { environment, directories };
   }
 
   /**
    * Creates the namespaces in which a command sees the node's files instead of the host's. Returns
-   * undefined if the program exists only on the host, or if the namespaces cannot be created.
+   * a reason if the program exists only on the host, or if the namespaces cannot be created.
    */
   async #createSandbox(
     program: string,
-    environment: Environment,
-    { stderr }: Stdio,
-  ): Promise<NamespaceProcess | undefined> {
+    user: UserContext,
+  ): Promise<NamespaceProcess | { readonly reason: string }> {
     const { node, plan, state } = this.#options;
     const nodeDir = dirname(this.#root);
-    const { folder: installDir, programs } = findInstallation();
-    const user = {
-      environment,
-      directories: [
-        state.dir,
-        dirname(process.execPath),
-        ...(installDir === undefined ? [] : [installDir]),
-      ],
-    };
-    if (!isVisibleInSession(program, nodeDir, user)) return undefined;
+    if (!isVisibleInSession(program, nodeDir, user)) {
+      return { reason: `${program} exists only on the host` };
+    }
     const rootPlan = {
       nodeDir,
       hostname: node.hostname,
       address: node.address,
       hosts: listHostsEntries(plan, node.name, plan.nodes),
       etcd: plan.etcd?.file,
-      programs,
+      programs: findInstallation().programs,
       nodeBinary: process.execPath,
       caCertFile: caCertPath(state.dir),
     };
-    try {
-      return await createSessionSandbox(rootPlan, user);
-    } catch (error) {
-      // Warn only on a terminal, because a script expects nothing but its program's output.
-      if ('isTTY' in stderr && stderr.isTTY === true) {
-        stderr.write(`you see the host's files, not those of ${node.name}: `);
-        stderr.write(`${errorMessage(error)}\n`);
-      }
-      return undefined;
-    }
+    return createSessionSandbox(rootPlan, user).catch((error: unknown) => ({
+      reason: errorMessage(error),
+    }));
   }
 
   /**

@@ -21,6 +21,8 @@ import { createTempDir } from '../../support/temp-dir.js';
 
 export type AccessUnderTest = {
   readonly access: NodeAccess;
+  /** Matches the warning that precedes the stderr of each command, if there is one. */
+  readonly warning?: RegExp;
   /** Access to a node that is not running. */
   readonly stopped: NodeAccess;
   /** Makes a unit on the node print `lines`, and resolves once they are in its log. */
@@ -39,7 +41,8 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
         stdio,
       );
 
-      expect([code, stdio.out(), stdio.err()]).toEqual([7, 'out\n', 'err\n']);
+      const stderr = stdio.err().replace(getFixture().warning ?? '', '');
+      expect([code, stdio.out(), stderr]).toEqual([7, 'out\n', 'err\n']);
     });
 
     it('returns 128 plus the signal number if the command is killed', async () => {

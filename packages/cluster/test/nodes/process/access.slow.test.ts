@@ -14,7 +14,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { afterAll, describe, expect, it } from 'vitest';
+import { allowsUserNamespaces } from '@corral/kit/testing';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { openAccess } from '../../../src/nodes/choose-runtime.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
@@ -35,6 +36,7 @@ for (const name of ['hostname', 'profile']) writeFileSync(join(root, 'etc', name
 
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
+const hasSandbox = allowsUserNamespaces('the files that commands see on a process node');
 const environment = { PATH: process.env['PATH'], HOME: home };
 const openNode = (extraEnv: Record<string, string> = {}) =>
   openAccess({
@@ -46,6 +48,7 @@ const openNode = (extraEnv: Record<string, string> = {}) =>
 
 describeAccess('process', () => ({
   access: openNode(),
+  ...(hasSandbox ? {} : { warning: /^you see the host's files.*\n/ }),
   stopped: openAccess({ state, plan, node: { ...stoppedNode!, state: 'killed' }, environment }),
   writeLog: (unit, lines) => {
     const text = lines.map((line) => `${line}\n`).join('');
@@ -63,21 +66,24 @@ describe('commands, shells and file transfers on a process node', () => {
     expect(stdio.out()).toBe(`${root}\n7.1 a\n`);
   });
 
-  it("lets a command see the node's files and the user's home and working directories", async () => {
-    const stdio = captureStdio();
-    const dir = createTempDir();
-    writeFileSync(join(dir, 'mine'), 'mine\n');
-    writeFileSync(join(home, 'own'), 'own\n');
-    writeFileSync(join(root, 'etc', 'added'), 'now\n');
-    const script = `cat /etc/added ${dir}/mine ~/own; hostname; echo written >/etc/written`;
+  it.runIf(hasSandbox)(
+    "lets a command see the node's files and the user's home and working directories",
+    async () => {
+      const stdio = captureStdio();
+      const dir = createTempDir();
+      writeFileSync(join(dir, 'mine'), 'mine\n');
+      writeFileSync(join(home, 'own'), 'own\n');
+      writeFileSync(join(root, 'etc', 'added'), 'now\n');
+      const script = `cat /etc/added ${dir}/mine ~/own; hostname; echo written >/etc/written`;
 
-    await openNode({ PWD: dir }).run(['sh', '-c', `${script}; loginctl`], stdio);
+      await openNode({ PWD: dir }).run(['sh', '-c', `${script}; loginctl`], stdio);
 
-    expect(stdio.out()).toBe('now\nmine\nown\nn1\n');
-    expect(stdio.err()).toMatch(/^loginctl: .*use --runtime docker\n$/);
-    expect(readFileSync(join(root, 'etc', 'written'), 'utf8')).toBe('written\n');
-    expect(existsSync('/etc/written')).toBe(false);
-  });
+      expect(stdio.out()).toBe('now\nmine\nown\nn1\n');
+      expect(stdio.err()).toMatch(/^loginctl: .*use --runtime docker\n$/);
+      expect(readFileSync(join(root, 'etc', 'written'), 'utf8')).toBe('written\n');
+      expect(existsSync('/etc/written')).toBe(false);
+    },
+  );
 
   it("uses the node's systemctl and journalctl instead of the host's", async () => {
     const stdio = captureStdio();
@@ -110,24 +116,46 @@ describe('commands, shells and file transfers on a process node', () => {
     expect(stdio.out()).toBe(`${root}\n#!/bin/sh\npwd; cat "$0"\n`);
   });
 
-  it("points fleetctl at the node's fleetd and ignores the user's FLEETCTL_ settings", async () => {
+  it('warns about a program that exists only on the host, and checks its arguments', async () => {
     const stdio = captureStdio();
-    const dir = createTempDir();
-    const script = 'env | sed -n "s/^FLEETCTL_//p"';
-    writeFileSync(join(dir, 'tool'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const access = openNode({
-      FLEETCTL_ENDPOINT: 'unix:///mine',
-      FLEETCTL_TUNNEL: 'my-host',
-      FLEETCTL_EXPERIMENTAL_API: 'false',
-      FLEETCTL_SSH_USERNAME: 'me',
-    });
+    // TMPDIR may be a directory that nodes do not replace.
+    const dir = mkdtempSync('/tmp/corral-host-');
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const tool = join(dir, 'tool');
+    writeFileSync(tool, '#!/bin/sh\necho "$1"\n', { mode: 0o755 });
 
-    await access.run(['sh', '-c', script], stdio);
-    await access.run([join(dir, 'tool')], stdio);
+    await openNode().run([tool, 'etc/hostname'], stdio);
+    const rejected = openNode().run([tool, '/etc/hostname'], stdio);
+    await expect(rejected).rejects.toMatchObject({ code: 'E_HOST_FILES' });
+    await openNode().run([tool, '/etc/passwd'], stdio, { host: true });
 
-    const endpoints = ['file:///run/fleet.sock', `file://${root}/run/fleet.sock`];
-    expect(stdio.out()).toBe(endpoints.map((endpoint) => `ENDPOINT=${endpoint}\n`).join(''));
+    expect(stdio.out()).toBe('etc/hostname\n/etc/passwd\n');
+    expect(stdio.err()).toBe(
+      `you see the host's files, not those of n1: ${tool} exists only on the host\n`,
+    );
   });
+
+  it.runIf(hasSandbox)(
+    "points fleetctl at the node's fleetd and ignores the user's FLEETCTL_ settings",
+    async () => {
+      const stdio = captureStdio();
+      const dir = createTempDir();
+      const script = 'env | sed -n "s/^FLEETCTL_//p"';
+      writeFileSync(join(dir, 'tool'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+      const access = openNode({
+        FLEETCTL_ENDPOINT: 'unix:///mine',
+        FLEETCTL_TUNNEL: 'my-host',
+        FLEETCTL_EXPERIMENTAL_API: 'false',
+        FLEETCTL_SSH_USERNAME: 'me',
+      });
+
+      await access.run(['sh', '-c', script], stdio);
+      await access.run([join(dir, 'tool')], stdio);
+
+      const endpoints = ['file:///run/fleet.sock', `file://${root}/run/fleet.sock`];
+      expect(stdio.out()).toBe(endpoints.map((endpoint) => `ENDPOINT=${endpoint}\n`).join(''));
+    },
+  );
 
   it('rejects ssh and Docker access with E_NODE_LACKS', async () => {
     await expect(openNode().ssh()).rejects.toMatchObject({

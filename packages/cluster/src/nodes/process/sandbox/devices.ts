@@ -28,6 +28,9 @@ const systemDirs = ['bin', 'sbin', 'lib', 'lib32', 'lib64', 'libx32', 'nix', 'gn
  * not changing their owner or mode.
  */
 const safeDevices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
+/** The host's directories in /dev that a user's command shares. */
+const sessionDevDirs = ['pts', 'shm', 'mqueue'];
+const standardStreams = ['stdin', 'stdout', 'stderr'];
 const sysfsDirs = ['block', 'bus', 'class', 'dev', 'devices'];
 
 /** Returns the mounts for units, which see only the node's processes and terminals. */
@@ -70,7 +73,7 @@ export function unitDeviceMounts(nodeDir: string, hasFullIdRange: boolean): Root
  */
 export function sessionDeviceMounts(nodeDir: string): RootMounts {
   const terminalDir = join(nodeDir, 'inside', 'terminal');
-  const subdirs = ['pts', 'shm', 'mqueue'].filter((name) => existsSync(`/dev/${name}`));
+  const subdirs = sessionDevDirs.filter((name) => existsSync(`/dev/${name}`));
   const devDir = createDevDir(terminalDir, subdirs);
   touch(join(devDir, 'ptmx'));
   return {
@@ -86,11 +89,18 @@ export function sessionDeviceMounts(nodeDir: string): RootMounts {
   };
 }
 
+/** Whether `sessionDeviceMounts` hides or replaces the host's file at the normalized `path`. */
+export function isReplacedDevice(path: string): boolean {
+  const [, topDir, name = ''] = path.split('/');
+  const sharedNames = [...safeDevices, ...sessionDevDirs, ...standardStreams, 'ptmx', 'fd'];
+  return topDir === 'dev' ? !sharedNames.includes(name) : path === join('/proc', bootIdProcPath);
+}
+
 function createDevDir(dir: string, subdirs: readonly string[]): string {
   for (const name of safeDevices) touch(join(dir, name));
   for (const name of subdirs) mkdirSync(join(dir, name), { recursive: true });
   ensureSymlink('/proc/self/fd', join(dir, 'fd'));
-  for (const [fd, name] of ['stdin', 'stdout', 'stderr'].entries()) {
+  for (const [fd, name] of standardStreams.entries()) {
     ensureSymlink(`/proc/self/fd/${fd}`, join(dir, name));
   }
   return dir;

@@ -2,9 +2,10 @@
 // user's home, working directory and PATH entries stay visible.
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
-import { sessionDeviceMounts } from './devices.js';
+import { isReplacedDevice, sessionDeviceMounts } from './devices.js';
 import { formatFstab, readMountTable } from '../../../model/state/mounts.js';
 import type { Mount } from '../../../model/state/mounts.js';
 import { createNamespaces } from './namespaces.js';
@@ -48,19 +49,32 @@ export type UserContext = {
 
 /**
  * Whether `program` would be found inside the sandbox for user commands. Other programs are run
- * without the sandbox.
+ * without the sandbox (see host-fallback.ts).
  */
 export function isVisibleInSession(program: string, nodeDir: string, user: UserContext): boolean {
   const root = join(nodeDir, 'root');
   const userDirs = findUserDirs(user);
-  const isVisible = (path: string): boolean =>
-    !replacedDirs.some((dir) => isWithin(path, dir)) || userDirs.some((dir) => isWithin(path, dir));
   const isAvailable = (path: string): boolean =>
-    isExecutableFile(resolveInRoot(root, path)) || (isVisible(path) && isExecutableFile(path));
+    isExecutableFile(resolveInRoot(root, path)) ||
+    (!isHidden(path, userDirs) && isExecutableFile(path));
   if (isAbsolute(program)) return isAvailable(program);
   if (program.includes('/')) return isExecutableFile(resolve(root, program));
   const searchPath = (user.environment['PATH'] ?? '').split(':').filter(isAbsolute);
   return searchPath.some((dir) => isAvailable(join(dir, program)));
+}
+
+/**
+ * Whether the sandbox would show something other than the host's files at the normalized `path`.
+ * `userDirs` comes from `findUserDirs`.
+ */
+export function isReplacedInSession(
+  path: string,
+  root: string,
+  userDirs: readonly string[],
+): boolean {
+  if (path === '/' || isHidden(path, userDirs) || isReplacedDevice(path)) return true;
+  // The overlay adds the node's files to the host's /usr.
+  return isWithin(path, '/usr') && isFile(join(root, path));
 }
 
 /** Rejects if the host does not allow namespaces. */
@@ -109,7 +123,7 @@ export async function createSessionSandbox(
 }
 
 /** Returns the user's directories that must stay visible, omitting those inside another one. */
-function findUserDirs({ environment, directories }: UserContext): readonly string[] {
+export function findUserDirs({ environment, directories }: UserContext): readonly string[] {
   const { HOME = '', PWD = '', PATH = '' } = environment;
   const programDirs = PATH.split(':')
     // The node has its own programs in /opt/bin.
@@ -131,6 +145,11 @@ function findUserDirs({ environment, directories }: UserContext): readonly strin
   );
 }
 
+function isHidden(path: string, userDirs: readonly string[]): boolean {
+  const containsPath = (dir: string): boolean => isWithin(path, dir);
+  return replacedDirs.some(containsPath) && !userDirs.some(containsPath);
+}
+
 function isInsideReplacedDir(path: string): boolean {
   return replacedDirs.some((dir) => path !== dir && isWithin(path, dir));
 }
@@ -139,7 +158,11 @@ function isWithin(path: string, dir: string): boolean {
   return path === dir || path.startsWith(`${dir}/`);
 }
 
-function isExecutableFile(path: string): boolean {
+function isFile(path: string): boolean {
+  return tryOrUndefined(() => statSync(path).isFile()) === true;
+}
+
+export function isExecutableFile(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();

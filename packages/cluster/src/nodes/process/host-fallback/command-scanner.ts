@@ -1,0 +1,210 @@
+// Finds the paths and programs that a command line or a shell script names. This catches mistakes,
+// not attacks: a path that is computed, or read from a file, is not found. When in doubt, text
+// counts as a path.
+import { readdirSync } from 'node:fs';
+import { basename, isAbsolute } from 'node:path';
+import { programNamesIn } from '@corral/kit';
+import type { Environment } from '../../../model/runtime/provider.js';
+import { splitCommands, unknownText } from './shell-commands.js';
+
+export type Reference =
+  /** `path` is absolute, but not normalized. */
+  | { readonly kind: 'path'; readonly path: string }
+  /** `isElevated` is set under sudo or a similar program, which resets PATH. */
+  | { readonly kind: 'program'; readonly name: string; readonly isElevated: boolean };
+
+export type ScannerOptions = {
+  readonly cwd: string;
+  readonly environment: Environment;
+  /** Directories whose names are never split, even if they contain a space or another delimiter. */
+  readonly knownDirs: readonly string[];
+};
+
+const elevators = ['sudo', 'doas', 'pkexec', 'su', 'runuser'];
+/** Programs and shell keywords that are followed by another command. */
+const wrappers = new Set([
+  ...elevators,
+  ...'corral env exec nice nohup setsid stdbuf time timeout watch xargs'.split(' '),
+  ...'! { do elif else if then until while'.split(' '),
+]);
+/** Matches an option, a variable assignment, or a number such as a timeout. */
+const nonProgramPattern = /^(-|\w+=|[\d.]+[a-z]?$)/;
+const shellPattern = /^((a|ba|da|fi|k|z)?sh|su|runuser|flock)$/;
+const scriptFlagPattern = /^-[a-zA-Z]*c$/;
+
+const etcdctlFileFlagPattern = /^--?([\w-]+-(file|dir)|(dest-)?(cacert|cert|key)|snap)(=|$)/;
+const keyPrefixFlagPattern = /^--?[\w-]+-prefix(=|$)/;
+
+/** Matches URLs, except those that name a local file. */
+const urlPattern = /\b(?!file:|unix)[a-z][a-z\d+]*:\/\/[^\s'"]*/gi;
+const variablePrefixPattern = /\$\{(\w+)\}(?=\/)|\$(\w+)(?=\/)|(?<![^\s=])~(?=\/|$)/g;
+/** Matches `/`, `--root=/`, `-C/` and `/{etc,var}`, but not the delimiter of cut or awk. */
+const rootArgPattern = /^(?!-[dF]\/$)([\w-]+=|-[a-zA-Z]+)?\/+($|\{)/;
+
+/** Keeps track of `cd`, so use one scanner for all parts of a script. */
+export class CommandScanner {
+  readonly #environment: Environment;
+  /** Matches the parts of a word that may be a path, such as the value of an option or a string in code. */
+  readonly #fragmentPattern: RegExp;
+  #cwd: string;
+
+  constructor({ cwd, environment, knownDirs }: ScannerOptions) {
+    this.#cwd = cwd;
+    this.#environment = environment;
+    const parts = [...knownDirs.map(escapeRegExp), String.raw`[^\s'"\x60=:,;|&<>(){}@]`];
+    this.#fragmentPattern = new RegExp(`(?<![})])(?:${parts.join('|')})+`, 'g');
+  }
+
+  *scanScript(script: string, isElevated = false): Generator<Reference> {
+    for (const { words, redirections } of splitCommands(script)) {
+      yield* this.#scanWords(redirections);
+      yield* this.scanCommand(words, isElevated);
+    }
+  }
+
+  *scanCommand(words: readonly string[], inheritsElevation = false): Generator<Reference> {
+    const { prefix, program, args } = splitAtProgram(words);
+    const isElevated =
+      inheritsElevation || prefix.some((word) => elevators.includes(basename(word)));
+    const name = basename(program);
+    yield { kind: 'program', name: program, isElevated };
+    if (name === 'etcdctl') {
+      const { fileArgs, nestedCommand } = classifyEtcdctlArgs(args);
+      yield* this.#scanWords([...prefix, program, ...fileArgs]);
+      if (nestedCommand.length > 0) yield* this.scanCommand(nestedCommand, isElevated);
+    } else if (programNamesIn('process nodes').includes(name)) {
+      // systemctl and journalctl open no files. They only talk to the node's control socket.
+      yield* this.#scanWords([...prefix, program]);
+    } else if (programNamesIn('everywhere').includes(name)) {
+      const otherArgs = args.filter((_, index) => !hasFlag(args, index, keyPrefixFlagPattern));
+      yield* this.#scanWords([...prefix, program, ...otherArgs]);
+    } else {
+      const scriptIndex = findScriptIndex(words);
+      yield* this.#scanWords(words.filter((_, index) => index !== scriptIndex));
+      const script = words[scriptIndex];
+      if (script !== undefined) yield* this.scanScript(script, isElevated);
+    }
+    if (name === 'cd' || name === 'pushd') {
+      const dir = args.find((arg) => !arg.startsWith('-')) ?? '~';
+      this.#cwd = this.#toAbsolute(this.#expand(dir));
+    }
+  }
+
+  *#scanWords(words: readonly string[]): Generator<Reference> {
+    for (const word of words) {
+      const text = this.#expand(word).replace(urlPattern, ' ');
+      if (rootArgPattern.test(text)) yield { kind: 'path', path: '/' };
+      for (const [fragment] of text.matchAll(this.#fragmentPattern)) {
+        const path = fragment.replace(/^-[a-zA-Z]*(?=[/.])/, '');
+        // Inside a longer word, a slash by itself is a division or a delimiter.
+        if (/^\/+$/.test(path)) continue;
+        for (const match of expandTopLevelGlob(this.#toAbsolute(path))) {
+          yield { kind: 'path', path: match };
+        }
+      }
+    }
+  }
+
+  /** Expands `~` and the variables that start a path. */
+  #expand(word: string): string {
+    return word.replace(variablePrefixPattern, (_, braced?: string, bare?: string) => {
+      const name = braced ?? bare ?? 'HOME';
+      return name === 'PWD' ? this.#cwd : (this.#environment[name] ?? unknownText);
+    });
+  }
+
+  #toAbsolute(path: string): string {
+    return isAbsolute(path) ? path : `${this.#cwd}/${path}`;
+  }
+}
+
+/** Whether the command starts a shell that reads its commands from stdin. */
+export function readsScriptFromStdin(words: readonly string[]): boolean {
+  const { prefix, program, args } = splitAtProgram(words);
+  if (findScriptIndex(words) !== -1) return false;
+  if (program === '') return prefix.some((word) => elevators.includes(basename(word)));
+  const hasScriptFile = args.some(
+    (arg, index) => /^[^-+]/.test(arg) && !/^-\w*o$/.test(args[index - 1] ?? ''),
+  );
+  return shellPattern.test(basename(program)) && (!hasScriptFile || args.includes('-s'));
+}
+
+/** `prefix` holds the words before the program, such as `sudo -u core` or `timeout 5`. */
+function splitAtProgram(words: readonly string[]): {
+  readonly prefix: readonly string[];
+  readonly program: string;
+  readonly args: readonly string[];
+} {
+  const scriptIndex = findScriptIndex(words);
+  const index = words.findIndex(
+    (word, i) =>
+      !wrappers.has(basename(word)) &&
+      !nonProgramPattern.test(word) &&
+      !/^(-u|--user)$/.test(words[i - 1] ?? '') &&
+      i !== scriptIndex,
+  );
+  if (index === -1) return { prefix: words, program: '', args: [] };
+  const [program = '', ...args] = words.slice(index);
+  return { prefix: words.slice(0, index), program, args };
+}
+
+/** Returns the index of SCRIPT in `sh -c SCRIPT`, or -1. */
+function findScriptIndex(words: readonly string[]): number {
+  const shellIndex = words.findIndex((word) => shellPattern.test(basename(word)));
+  if (shellIndex === -1) return -1;
+  return words.findIndex((_, i) => i > shellIndex && scriptFlagPattern.test(words[i - 1] ?? ''));
+}
+
+/** The other arguments of etcdctl are keys and values, which often look like paths. */
+function classifyEtcdctlArgs(allArgs: readonly string[]): {
+  readonly fileArgs: readonly string[];
+  readonly nestedCommand: readonly string[];
+} {
+  const nestedStart = findNestedCommand(allArgs);
+  const args = allArgs.slice(0, nestedStart);
+  const snapshotIndex = args.indexOf('snapshot');
+  const takesSnapshotFile =
+    snapshotIndex !== -1 &&
+    args.slice(snapshotIndex).some((arg) => /^(save|restore|status)$/.test(arg));
+  return {
+    fileArgs: args.filter(
+      (_, index) =>
+        hasFlag(args, index, etcdctlFileFlagPattern) ||
+        (takesSnapshotFile && index > snapshotIndex),
+    ),
+    nestedCommand: allArgs.slice(nestedStart),
+  };
+}
+
+/** Returns where the command that etcdctl runs starts, or the number of `args` if it runs none. */
+function findNestedCommand(args: readonly string[]): number {
+  const subcommandIndex = args.findIndex((arg) => /^(exec-watch|lock|watch)$/.test(arg));
+  if (subcommandIndex === -1) return args.length;
+  const separatorIndex = args.indexOf('--', subcommandIndex);
+  if (separatorIndex !== -1) return separatorIndex + 1;
+  if (args[subcommandIndex] === 'watch') return args.length;
+  const keyIndex = args.findIndex((arg, i) => i > subcommandIndex && !nonProgramPattern.test(arg));
+  return keyIndex === -1 ? args.length : keyIndex + 1;
+}
+
+/** Whether `args[index]` is a flag that matches `pattern`, or the separate value of such a flag. */
+function hasFlag(args: readonly string[], index: number, pattern: RegExp): boolean {
+  const previous = args[index - 1] ?? '';
+  return pattern.test(args[index] ?? '') || (pattern.test(previous) && !previous.includes('='));
+}
+
+/** Only a wildcard in the first component decides which top-level directory a path is in. */
+function expandTopLevelGlob(path: string): readonly string[] {
+  const [, glob, rest = ''] = /^\/+([^/]*[*?[][^/]*)(.*)$/s.exec(path) ?? [];
+  if (glob === undefined) return [path];
+  const source = glob.replace(/\[[^\]]*\]|[^]/g, (part) => {
+    if (part === '*') return '.*';
+    return part === '?' || part.length > 1 ? '.' : escapeRegExp(part);
+  });
+  const pattern = new RegExp(`^${source}$`);
+  return readdirSync('/').flatMap((name) => (pattern.test(name) ? [`/${name}${rest}`] : []));
+}
+
+function escapeRegExp(text: string): string {
+  return text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
+}
