@@ -10,6 +10,7 @@ import type {
 } from 'node:http';
 import type * as https from 'node:https';
 import type { LookupFunction, Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { connect as tlsConnect, createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { TooLargeError } from '../files/read-limited.js';
@@ -180,7 +181,10 @@ async function openRequest(
       signal,
       options,
     );
-    const createConnection = (): Socket => tlsConnect({ socket, ...tls });
+    // Recent Node versions fail a request with "socket hang up" if its socket already has unread
+    // bytes, as it does after a quick TLS handshake response. A plain stream has no such check.
+    const stream = Duplex.from({ readable: socket, writable: socket });
+    const createConnection = (): Socket => tlsConnect({ socket: stream, ...tls });
     // An agent would dial the target itself instead of using the tunnel.
     const tunnelOptions = { ...base, agent: undefined, path, createConnection };
     return send(httpsRequest(tunnelOptions), body);
