@@ -100,15 +100,19 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
     .catch(() => undefined);
   if (fleetStatus === undefined || fleetStatus.nodes.length > 0) return;
   const { nodes } = await cluster.status({ fresh: true });
-  const runsFleet = ({ units }: (typeof nodes)[number]): boolean =>
-    units.some((unit) => unit.name === 'fleet.service' && unit.state === 'active');
-  if (nodes.some(runsFleet)) return;
+  const fleetUnits = nodes.flatMap(({ name: node, units }) =>
+    units.filter((unit) => unit.name === 'fleet.service').map((unit) => ({ ...unit, node })),
+  );
+  if (fleetUnits.some(({ state }) => state === 'active')) return;
+  const [unit] = fleetUnits;
+  const cause =
+    unit === undefined ? '' : `. On ${unit.node}, fleet.service is ${unit.state}: ${unit.reason}`;
   const runningNodes = nodes
     .flatMap((node) => (node.state === 'running' ? [node.name] : []))
     .join(' ');
   const startCommand =
     `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
-  throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet`, {
+  throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet${cause}`, {
     remedies: [
       `for node in ${runningNodes}; do ${startCommand}; done  # lasts until the nodes restart`,
       'start fleet.service in the cloud-configs',

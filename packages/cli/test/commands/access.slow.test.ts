@@ -98,7 +98,7 @@ describe.each(namespaceDenials())('on a host where $cause', ({ wrapper }) => {
     expect([forced.code, existsSync(file)]).toEqual([0, false]);
   });
 
-  it('`corral up` reports the limits once, on stderr', async () => {
+  it('`corral up` reports the limits once, and `fleetctl` why fleet cannot run', async () => {
     const otherHome = createTempHome(onTestFinished);
     const run = (...args: readonly string[]): Promise<RunResult> =>
       runAsSubprocess(args, { home: otherHome, command: [...wrapper, launcher] });
@@ -117,6 +117,9 @@ describe.each(namespaceDenials())('on a host where $cause', ({ wrapper }) => {
       ),
     ]);
     expect(unchanged.stdout + unchanged.stderr).not.toContain('namespaces');
+    await run('exec', 'w1', '--', 'systemctl', 'start', 'fleet.service');
+    const { stderr } = await run('fleetctl', 'list-machines');
+    expect(stderr).toMatch(/runs fleet\. On w1, fleet\.service is skipped: .*namespaces/);
   });
 });
 

@@ -222,7 +222,7 @@ export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
 
 export const unitLimitsWithoutNamespaces =
   "units are not isolated from this machine: executables in the node's directory run with " +
-  'your permissions, and units that need other executables are skipped';
+  'your permissions, and fleet and units that need other executables are skipped';
 
 /**
  * Describes what process nodes cannot do on this host, and how to allow it. Returns undefined if
