@@ -60,8 +60,8 @@ function findDiscoveryProblem(
 export function storeVariables(node: NodePlan): Variables | undefined {
   const { enabledBy, variables } = storeSettings(node);
   if (enabledBy === undefined) return undefined;
-  const overrides = { ...node.store, ...node.environment };
-  return new Map([...variables, ...Object.entries(overrides)].filter(([, value]) => value !== ''));
+  const merged = { ...Object.fromEntries(variables), ...node.store, ...node.environment };
+  return new Map(Object.entries(merged).filter(([, value]) => value !== ''));
 }
 
 /** Returns the `Environment=` variables of a unit and its drop-ins, as they would be on the node. */
