@@ -154,6 +154,16 @@ export {
 } from './net/dial.js';
 export type { DialMap, DialOptions } from './net/dial.js';
 export {
+  findOutsideAddresses,
+  keepOutsideEtcdOption,
+  readLocalEtcd,
+  redirectEndpoints,
+  replaceOutsideUrls,
+  toHostEntry,
+  toLocalEtcdVariables,
+} from './net/local-etcd.js';
+export type { LocalEtcd, Redirection } from './net/local-etcd.js';
+export {
   bracketHost,
   listenBacklog,
   clientNetworkKey,

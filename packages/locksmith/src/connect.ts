@@ -7,6 +7,7 @@ import {
   parseNodeAddress,
   resolveLocalHost,
   readClientTls,
+  redirectEndpoints,
   withoutPassword,
 } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -15,7 +16,7 @@ import type { Options } from './options.js';
 export type ConnectDependencies = {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
-  /** Receives the request trace that -debug enables. */
+  /** Receives warnings, and the request trace that -debug enables. */
   readonly stderr: (text: string) => void;
 };
 
@@ -32,17 +33,22 @@ export function connect(
     certFile: options.get('etcd-certfile'),
     keyFile: options.get('etcd-keyfile'),
   };
+  const { endpoints, ignoresTlsFiles } = redirectEndpoints(
+    parseEndpointList(options.get('endpoint') ?? defaultEndpoints),
+    environment,
+    (text) => stderr(`Warning: ${text}\n`),
+  );
   const dialSetting = environment[dialVariable];
   const dialMap = createDialMap(dialSetting);
   const trace = options.has('debug') ? stderr : (): undefined => undefined;
   return new EtcdClient({
-    endpoints: parseEndpointList(options.get('endpoint') ?? defaultEndpoints),
+    endpoints,
     timeoutMs,
     clock,
     dialMap: (host) => dialMap(resolveLocalHost(host, parseNodeAddress(dialSetting))),
     username: options.get('etcd-username'),
     password: options.get('etcd-password'),
-    ...readClientTls(files, environment),
+    ...(ignoresTlsFiles ? {} : readClientTls(files, environment)),
     onRequest: (endpoint, { method, path }) =>
       trace(`${method} ${withoutPassword(endpoint)}${path}\n`),
   });

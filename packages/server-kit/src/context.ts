@@ -1,5 +1,5 @@
 // The dependencies that a server receives from its process. Tests inject their own.
-import type { Clock, DialMap, DialOptions, Logger, Prng } from '@corral/kit';
+import type { Clock, DialMap, DialOptions, LocalEtcd, Logger, Prng } from '@corral/kit';
 import type { DnsResolver } from './srv.js';
 
 export type ServerContext = {
@@ -8,6 +8,8 @@ export type ServerContext = {
   readonly logger: Logger;
   readonly dialMap: DialMap;
   readonly dialPorts?: DialOptions['dialPorts'];
+  /** Set in the units of a node, whose etcd must not join another cluster. */
+  readonly localEtcd?: LocalEtcd | undefined;
   /** Returns the certificates to trust for https, used for discovery and when no CA file is given. */
   readonly trusted: () => readonly string[];
   /** The DNS resolver. Defaults to the system's. */

@@ -1,6 +1,8 @@
 // Finds the members of a new cluster from the bootstrap settings. The discovery and DNS clients are
 // loaded lazily, because a restarting server does not need them.
 import { join } from 'node:path';
+import { findOutsideAddresses, keepOutsideEtcdOption } from '@corral/kit';
+import { BootstrapError } from './bootstrap-error.js';
 import type { ServerContext } from './context.js';
 import type { DiscoveryOptions } from './discovery-client.js';
 import type { DnsResolver } from './srv.js';
@@ -19,10 +21,29 @@ export type BootstrapConfig = {
 
 type Options = ServerContext & { readonly config: BootstrapConfig };
 
-/** Returns the members from the SRV records of `-discovery-srv`, or else from `-initial-cluster`. */
+/**
+ * Returns the members from the SRV records of `-discovery-srv`, or else from `-initial-cluster`.
+ * Throws BootstrapError.
+ */
 export async function lookUpInitialCluster(
   options: Options,
 ): Promise<BootstrapConfig['initialCluster']> {
+  const { discovery, discoverySrv, initialAdvertisePeerUrls } = options.config;
+  const members = await findMembers(options);
+  // With a discovery URL, `-initial-cluster` has only its default value.
+  if (discovery !== undefined) return members;
+  const peerUrls = [...members.values()]
+    .flat()
+    .filter((url) => !initialAdvertisePeerUrls.includes(url));
+  rejectOutsideUrls(
+    options,
+    discoverySrv === undefined ? 'initial-cluster' : 'discovery-srv',
+    peerUrls,
+  );
+  return members;
+}
+
+async function findMembers(options: Options): Promise<BootstrapConfig['initialCluster']> {
   const { config, logger } = options;
   const { discoverySrv: domain, discoverySrvName: suffix, name } = config;
   if (domain === undefined) return config.initialCluster;
@@ -42,7 +63,9 @@ export function discoveryStateFile(config: BootstrapConfig): string {
   return join(config.dataDir, 'discovery.json');
 }
 
+/** Throws BootstrapError. */
 export function discoveryOptions(options: Options, url: string): DiscoveryOptions {
+  rejectOutsideUrls(options, 'discovery', [url]);
   const { config, dialMap, trusted, clock, prng, logger, signal } = options;
   return {
     url,
@@ -58,4 +81,18 @@ export function discoveryOptions(options: Options, url: string): DiscoveryOption
     logger,
     signal,
   };
+}
+
+/**
+ * The planner replaces outside addresses in a cloud-config's `etcd2` section and `Environment=`
+ * lines. It cannot override a flag or an environment file.
+ */
+function rejectOutsideUrls({ localEtcd }: Options, flag: string, urls: readonly string[]): void {
+  const outside = localEtcd === undefined ? [] : findOutsideAddresses(urls, localEtcd);
+  if (outside.length === 0) return;
+  throw new BootstrapError(
+    'E_DISCOVERY',
+    `${flag} names ${outside.join(', ')}, which is outside this cluster. Move the setting to the ` +
+      `etcd2 section of the cloud-config, where Corral replaces it, or boot the cluster with ${keepOutsideEtcdOption}`,
+  );
 }

@@ -1,5 +1,5 @@
 // Runs one v2 etcdctl command against a cluster. Messages and exit codes match the original.
-import { createDialMap, dialVariable, errorMessage, systemClock } from '@corral/kit';
+import { errorMessage, redirectEndpoints, systemClock } from '@corral/kit';
 import { splitUserPassword } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
 import { formatStartError, etcd2Program } from '../command-line/etcd2-executable.js';
@@ -63,12 +63,16 @@ async function run(args: readonly string[], io: Io): Promise<number> {
     return 0;
   }
   if (commands[command] === undefined) throw noSuchTopicError(command);
-  const endpoints = await readEndpoints(parsed, io);
+  const { endpoints, dialMap, ignoresTlsFiles } = redirectEndpoints(
+    await readEndpoints(parsed, io),
+    io.environment,
+    (text) => io.stderr(`Warning: ${text}\n`),
+  );
   const connection = {
     dialTimeoutMs: headerTimeoutMs,
-    dialMap: createDialMap(io.environment[dialVariable]),
+    dialMap,
     ...(await readCredentials(parsed, io)),
-    ...readTls(parsed, io.environment),
+    ...(ignoresTlsFiles ? {} : readTls(parsed, io.environment)),
   };
   const trace = global.has('debug') ? io.stderr : () => undefined;
   const client = new EtcdClient({

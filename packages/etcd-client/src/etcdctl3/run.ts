@@ -10,7 +10,7 @@ import { etcdctl, dualApiEtcdctl } from './cli/command-set.js';
 import type { CommandSet } from './cli/command-set.js';
 import { commandFlags, lookUpCommand, commands, isOffline } from './cli/command-table.js';
 import type { CommandName } from './cli/command-table.js';
-import { readConnectionOptions, resolveEndpoints } from './cli/connection-settings.js';
+import { readConnection } from './cli/connection-settings.js';
 import { errorText, formatEndpointErrors } from '../command-line/error-text.js';
 import { ExitError, exitCodes } from './cli/exit-error.js';
 import type { CommandContext } from './cli/context.js';
@@ -153,8 +153,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     io.stderr(`Warning: unrecognized variable ${variable} is ignored\n`);
   }
   const printer = createPrinter(flags.text('write-out'), flags.bool('hex'), io.stdout);
-  const connection = await readConnectionOptions(flags, io);
-  const resolvedEndpoints = await resolveEndpoints(flags, io);
+  const { endpoints: resolvedEndpoints, connection } = await readConnection(flags, io);
   const callers: Etcd3Caller[] = [];
   const createCaller = (urls: readonly string[]): Etcd3Caller => {
     const caller = new Etcd3Caller({ ...connection, endpoints: urls });

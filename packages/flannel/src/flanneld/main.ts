@@ -1,7 +1,6 @@
 // The entry point of flanneld, which handles settings, signals and readiness notification.
 import { EtcdClient, parseEndpointList } from '@corral/etcd-client';
 import {
-  createDialMap,
   dialVariable,
   errorMessage,
   connectToOwner,
@@ -10,8 +9,10 @@ import {
   localMachineId,
   randomPrng,
   readClientTls,
+  redirectEndpoints,
   systemClock,
 } from '@corral/kit';
+import type { Logger } from '@corral/kit';
 import { rejectingRunner, runProgram } from '../backend/run-program.js';
 import { LeaseRegistry } from '../lease-registry.js';
 import { resetHostNetwork, startFlanneld } from './daemon.js';
@@ -34,18 +35,23 @@ function readSettingsOrExit(): FlanneldSettings {
   process.exit(result.code);
 }
 
-function connect(settings: FlanneldSettings): EtcdClient {
+function connect(settings: FlanneldSettings, logger: Logger): EtcdClient {
+  const { endpoints, dialMap, ignoresTlsFiles } = redirectEndpoints(
+    parseEndpointList(settings['etcd-endpoints']),
+    process.env,
+    (text) => logger.warn(text),
+  );
   const files = {
     certFile: settings['etcd-certfile'] || undefined,
     keyFile: settings['etcd-keyfile'] || undefined,
     caFile: settings['etcd-cafile'] || undefined,
   };
   return new EtcdClient({
-    endpoints: parseEndpointList(settings['etcd-endpoints']),
+    endpoints,
     username: settings['etcd-username'] || undefined,
     password: settings['etcd-password'] || undefined,
-    dialMap: createDialMap(process.env[dialVariable]),
-    ...readClientTls(files, process.env),
+    dialMap,
+    ...(ignoresTlsFiles ? {} : readClientTls(files, process.env)),
   });
 }
 
@@ -62,7 +68,10 @@ async function main(): Promise<void> {
     ifaceRegex: settings['iface-regex'],
     publicIp: settings['public-ip'],
   });
-  const registry = new LeaseRegistry({ etcd: connect(settings), prefix: settings['etcd-prefix'] });
+  const registry = new LeaseRegistry({
+    etcd: connect(settings, logger),
+    prefix: settings['etcd-prefix'],
+  });
   // The dial variable is set for nodes that run as local processes. They share the host's network,
   // so flanneld must not change it.
   const run = process.env[dialVariable] === undefined ? runProgram : rejectingRunner;

@@ -5,6 +5,7 @@ import {
   parseGoBoolean,
   parseGoFlags,
   readPemFile,
+  redirectEndpoints,
 } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
@@ -111,15 +112,22 @@ function loadConfig(file: string | undefined, environment: Environment): FleetdC
       ? []
       : ['units_directory is ignored: units are kept in /run/fleet/units/']),
   ];
+  const { endpoints, ignoresTlsFiles } = redirectEndpoints(
+    parseUrls(values.etcd_servers),
+    environment,
+    (warning) => extraNotices.push(`${values.etcd_servers.source}: ${warning}`),
+  );
+  const pem = (key: SettingKey): string | undefined =>
+    ignoresTlsFiles ? undefined : readPem(values[key]);
   return {
     isVerbose: parseNumber(values.verbosity, 'a number') > 0,
     etcd: {
-      endpoints: parseUrls(values.etcd_servers),
+      endpoints,
       username: text('etcd_username'),
       password: text('etcd_password'),
-      key: readPem(values.etcd_keyfile),
-      cert: readPem(values.etcd_certfile),
-      ca: readPem(values.etcd_cafile),
+      key: pem('etcd_keyfile'),
+      cert: pem('etcd_certfile'),
+      ca: pem('etcd_cafile'),
       headerTimeoutMs: seconds('etcd_request_timeout'),
     },
     keyPrefix: values.etcd_key_prefix.text,

@@ -1,6 +1,7 @@
 // Builds the connection settings of a v3 command (endpoints, TLS and credentials) from flags and
 // environment variables.
-import { createDialMap, dialVariable, errorMessage, readLazyClientTls } from '@corral/kit';
+import { errorMessage, readLazyClientTls, redirectEndpoints } from '@corral/kit';
+import type { Redirection } from '@corral/kit';
 import { discoverEndpoints, splitUserPassword } from '../../command-line/connection.js';
 import type { EtcdClientOptions } from '../../sender.js';
 import { ExitError, badArguments } from './exit-error.js';
@@ -12,7 +13,23 @@ export type Endpoint = { readonly name: string; readonly url: string };
 
 export type ClientSettings = Omit<EtcdClientOptions, 'endpoints'>;
 
-export async function resolveEndpoints(flags: Flags, io: Io): Promise<readonly Endpoint[]> {
+export async function readConnection(
+  flags: Flags,
+  io: Io,
+): Promise<{ readonly endpoints: readonly Endpoint[]; readonly connection: ClientSettings }> {
+  const requested = await resolveEndpoints(flags, io);
+  const requestedUrls = requested.map(({ url }) => url);
+  const redirection = redirectEndpoints(requestedUrls, io.environment, (text) =>
+    io.stderr(`Warning: ${text}\n`),
+  );
+  const isUnchanged = redirection.endpoints.join() === requestedUrls.join();
+  return {
+    endpoints: isUnchanged ? requested : redirection.endpoints.map((url) => ({ name: url, url })),
+    connection: await readConnectionOptions(flags, io, redirection),
+  };
+}
+
+async function resolveEndpoints(flags: Flags, io: Io): Promise<readonly Endpoint[]> {
   const domain = flags.text('discovery-srv');
   if (domain !== '') {
     const urls = await discoverEndpoints(
@@ -41,17 +58,23 @@ export function parseEndpoint(name: string, flags: Flags): readonly Endpoint[] {
   return [{ name, url: name.includes('://') ? name : `${scheme}://${name}` }];
 }
 
-export async function readConnectionOptions(flags: Flags, io: Io): Promise<ClientSettings> {
+async function readConnectionOptions(
+  flags: Flags,
+  io: Io,
+  { dialMap, ignoresTlsFiles }: Redirection,
+): Promise<ClientSettings> {
   const options = {
     timeoutMs: flags.duration('command-timeout'),
     dialTimeoutMs: flags.duration('dial-timeout'),
-    dialMap: createDialMap(io.environment[dialVariable]),
+    dialMap,
     takesAnyCertificate: flags.bool('insecure-skip-tls-verify'),
-    ...readTlsOptions(
-      io,
-      (name) => flags.text(name),
-      (name) => flags.isGiven(name),
-    ),
+    ...(ignoresTlsFiles
+      ? {}
+      : readTlsOptions(
+          io,
+          (name) => flags.text(name),
+          (name) => flags.isGiven(name),
+        )),
     ...(await readCredentials(flags, io)),
   };
   if (!flags.bool('debug')) return options;

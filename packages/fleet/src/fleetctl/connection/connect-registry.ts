@@ -1,6 +1,6 @@
 // Connects directly to the registry in etcd, for --driver=etcd.
 import { EtcdClient, defaultEndpoints } from '@corral/etcd-client';
-import { createDialMap, dialVariable, jsonLogger } from '@corral/kit';
+import { jsonLogger, redirectEndpoints } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { Registry } from '../../registry/registry.js';
 import type { Flags } from '../cli/command-line.js';
@@ -9,14 +9,18 @@ import type { FleetDriver } from '../drivers/driver.js';
 import { RegistryDriver } from '../drivers/registry-driver.js';
 
 export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): FleetDriver {
-  const endpoints = (flags.given('endpoint') ?? defaultEndpoints).split(',');
+  const { endpoints, dialMap } = redirectEndpoints(
+    (flags.given('endpoint') ?? defaultEndpoints).split(','),
+    io.environment,
+    (text) => io.stderr(`WARNING: ${text}\n`),
+  );
   const trace = flags.isOn('debug') ? io.stderr : (): undefined => undefined;
   const timeoutMs = flags.number('request-timeout') * 1_000;
   const etcd = new EtcdClient({
     endpoints,
     rounds: 1,
     headerTimeoutMs: timeoutMs,
-    dialMap: createDialMap(io.environment[dialVariable]),
+    dialMap,
     ...tls,
     onRequest: (endpoint, { method, path }) => trace(`${method} ${endpoint}${path}\n`),
   });
