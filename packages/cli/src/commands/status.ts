@@ -1,7 +1,7 @@
 // Implements `corral status` and `corral ls`.
 import { Cluster, formatAge, recoverClusters } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
-import { errorMessage, systemClock } from '@corral/kit';
+import { errorMessage, escapeControls, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
@@ -32,6 +32,8 @@ export async function runStatus(
 ): Promise<void> {
   const format = readOutputFormat(flags, listFormats);
   const cluster = await openCluster(name, flags, context);
+  for (const text of cluster.outsideEtcdWarnings)
+    printErr(context, `warning: ${escapeControls(text)}\n`);
   if (flags.watch !== true) {
     await printStatus(
       await withFleet(cluster, await loadStatusView(cluster)),

@@ -130,6 +130,11 @@ function addUpCommand(program: Command, context: Context): void {
       'behavior when the leader is lost. etcd: as in etcd, requests in flight fail and the election waits ' +
         'for its timeout; quick: requests are retried and a killed leader is replaced immediately (default: etcd)',
     )
+    .option(
+      '--outside-etcd <mode>',
+      'if a cloud-config points fleet, flannel, locksmith or etcdctl at an etcd outside the cluster. redirect: they ' +
+        "use the cluster's own etcd; keep: they connect to the outside one (default: redirect)",
+    )
     .option(...portOption)
     .option('--ignore-unknown', 'treat unknown keys in a cloud-config as warnings')
     .option(

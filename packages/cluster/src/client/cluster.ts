@@ -80,6 +80,7 @@ import { unknownClusterError } from './unknown-cluster.js';
 import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
+import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
 import { formatUpCommand } from '../model/planner/up-command.js';
 import type { Progress, UpOptions } from '../model/planner/up-options.js';
 
@@ -194,7 +195,10 @@ export class Cluster extends FaultShorthands {
       ? { plan: undefined, warnings: listChangedFileWarnings(spec, cluster.plan) }
       : withCloudConfigs(cluster.plan, spec);
     await cluster.#checkPorts(spec);
-    for (const text of warnings) onProgress({ kind: 'warning', text });
+    // `start` prints the warnings about kept addresses.
+    const startWarnings = keptAddressWarnings(plan ?? cluster.plan);
+    for (const text of warnings)
+      if (!startWarnings.includes(text)) onProgress({ kind: 'warning', text });
     try {
       if (plan !== undefined) cluster.#state.writePlan(plan);
     } catch (error) {
@@ -259,6 +263,14 @@ export class Cluster extends FaultShorthands {
     return this.#state.readPlan();
   }
 
+  /**
+   * Warnings about addresses of an outside etcd that the nodes use although nobody chose to keep
+   * them, as in a cluster that an older version created.
+   */
+  get outsideEtcdWarnings(): readonly string[] {
+    return keptAddressWarnings(this.plan);
+  }
+
   /** Whether the cluster ends with the process that booted it, as that of `corral run` does. */
   get isTemporary(): boolean {
     return this.#state.isTemporary;
@@ -295,6 +307,7 @@ export class Cluster extends FaultShorthands {
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
+    for (const text of this.outsideEtcdWarnings) onProgress({ kind: 'warning', text });
     await this.#start(onProgress, signal).catch((error: unknown) => {
       throw explainFullDisk(error, this.folder);
     });

@@ -9,7 +9,7 @@ import {
 } from '@corral/cluster';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
 import { UsageError } from '../../render/error.js';
-import { readFailover, readSettings, readStore } from '../../options/options.js';
+import { readChoice, readFailover, readSettings, readStore } from '../../options/options.js';
 import { readPorts } from '../../options/ports.js';
 import { rejectUncopiedExample } from '../../options/shipped-examples.js';
 
@@ -21,6 +21,7 @@ export type SpecFlags = {
   readonly store?: string;
   readonly enableV3?: boolean;
   readonly failover?: string;
+  readonly outsideEtcd?: string;
   readonly set?: readonly string[];
   readonly from?: string;
   readonly port?: readonly string[];
@@ -73,6 +74,10 @@ export function readSpec(
     store: readStore(flags.store) ?? (existing?.etcd === undefined ? undefined : 'etcd'),
     enableV3: flags.enableV3,
     failover: readFailover(flags.failover) ?? (existing && requestedFailover(existing)),
+    outsideEtcd:
+      flags.outsideEtcd === undefined
+        ? existing?.outsideEtcd
+        : readChoice('--outside-etcd', flags.outsideEtcd, ['redirect', 'keep'] as const),
     set: { ...(existing && requestedSettings(existing)), ...readSettings(flags.set) },
     from: flags.from,
     ports: readPorts(flags.port) ?? existing?.ports,

@@ -44,6 +44,11 @@ export type ClusterSpec = {
   readonly enableV3?: boolean | undefined;
   /** How a leader failure appears to clients. Defaults to `etcd`, the only mode that a real etcd supports. */
   readonly failover?: Failover | undefined;
+  /**
+   * What Corral's programs on the nodes do with the address of an etcd outside the cluster. A new
+   * cluster defaults to `redirect`, and an existing one keeps its mode.
+   */
+  readonly outsideEtcd?: OutsideEtcd | undefined;
   /** etcd settings for all members, by flag or variable name, such as `{ 'max-txn-ops': 64 }`. */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
   /**
@@ -122,6 +127,8 @@ export type ClusterPlan = {
   readonly size: number;
   /** How the members found each other. Absent in plans from older versions. */
   readonly meeting?: Bootstrap;
+  /** Absent in plans from older versions, whose nodes keep outside addresses, with a warning. */
+  readonly outsideEtcd?: OutsideEtcd;
   readonly nodes: readonly NodePlan[];
   readonly createdAt: string;
   /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
@@ -165,6 +172,9 @@ export type StoreKind = 'corral' | 'etcd';
  * requests are retried, and elections start without waiting.
  */
 export type Failover = 'etcd' | 'quick';
+
+/** `redirect` replaces the address of an outside etcd with the cluster's own, and `keep` uses it. */
+export type OutsideEtcd = 'redirect' | 'keep';
 
 export type RealEtcd = { readonly file: string; readonly version: string };
 

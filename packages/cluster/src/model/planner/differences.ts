@@ -9,6 +9,7 @@ import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
 import { withCloudConfig } from './reload.js';
 import { findChangedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
+import { outsideEtcdCommand } from '../store-settings/outside-etcd.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
 import { formatPortOptions, formatUpCommand } from './up-command.js';
 import type {
@@ -51,6 +52,13 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (running && failover !== undefined && failover !== currentFailover) {
     const remedy = failoverCommand(name, failover);
     diffs.push({ text: `failover: ${currentFailover} -> ${failover}`, remedy });
+  }
+  const { outsideEtcd: currentMode = 'keep' } = plan;
+  if (spec.outsideEtcd !== undefined && spec.outsideEtcd !== currentMode) {
+    const text = `outside etcd: ${currentMode} -> ${spec.outsideEtcd}`;
+    const remedy = outsideEtcdCommand(plan, spec.outsideEtcd);
+    if (remedy === undefined) diffs.push({ text });
+    else if (running) diffs.push({ text, remedy });
   }
   const [ports, currentPorts] = [spec.ports, plan.ports ?? []].map((list) =>
     list?.toSorted((a, b) => a - b).join(' '),

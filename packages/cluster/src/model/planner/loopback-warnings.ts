@@ -1,7 +1,8 @@
 // Warns about units that connect to etcd on the loopback address. On process nodes, that address
 // belongs to the host and not to the node. Does no I/O.
 import { parseUserData } from '@corral/cloudinit';
-import type { NodePlan } from '../plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
+import { setsEndpoint } from '../store-settings/endpoint-settings.js';
 
 const loopbackPattern = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
 /**
@@ -12,7 +13,11 @@ const mappedSettingPattern = /[-_]urls\b|initial[-_]cluster/i;
 /** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
 
-export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): readonly string[] {
+export function loopbackWarnings(
+  { runtime, outsideEtcd }: ClusterPlan,
+  { cloudConfig: { file, text } }: NodePlan,
+): readonly string[] {
+  if (runtime !== 'process') return [];
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') return [];
   const lines = text.split('\n');
@@ -20,6 +25,8 @@ export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): rea
     [content, ...dropIns.map((dropIn) => dropIn.content)]
       .flatMap((unitText) => unitText.split('\n'))
       .filter((line) => !/^\s*[#;]/.test(line) && !mappedSettingPattern.test(line))
+      // Programs that redirect outside addresses also take the loopback address for the node's.
+      .filter((line) => outsideEtcd !== 'redirect' || !setsEndpoint(line))
       .flatMap((line) => {
         const [address] = loopbackPattern.exec(line) ?? [];
         return address === undefined ? [] : [{ unitLine, line: line.trim(), address }];

@@ -16,6 +16,7 @@ import {
   withSettings,
 } from '../store-settings/requested-settings.js';
 import { withInheritedDefaults, withInitialDefaults } from '../store-settings/defaults-setting.js';
+import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
 import { planBootstrap, planStore } from '../store-settings/store-plan.js';
 import { requestedFailover, withFailover } from '../store-settings/failover-setting.js';
 import { isV3Requested, getsV3ByDefault, withV3 } from '../store-settings/v3-setting.js';
@@ -25,6 +26,7 @@ import type {
   CloudConfigFile,
   ClusterSpec,
   NodePlan,
+  OutsideEtcd,
   PublicPort,
   ClusterPlan,
   PlanWarning,
@@ -62,7 +64,7 @@ export function makePlan(
       text: `${spec.central} central nodes tolerate no more failures than ${oddCount}: an odd number is recommended`,
     });
   }
-  const runtime = spec.runtime ?? 'process';
+  const { runtime = 'process', outsideEtcd = 'redirect' } = spec;
   const shared = { ...allocation, runtime };
   const nodes: NodePlan[] = [];
   for (let i = 1; i <= spec.central; i += 1) {
@@ -80,6 +82,7 @@ export function makePlan(
     namedNodes,
     buildDiscoveryUrl(shared),
     allocation.etcd !== undefined,
+    outsideEtcd,
   );
   warnings.push(...stores.warnings, ...validateSettings(stores.nodes, spec));
   const token = bootstrap.by === 'discovery' ? parsePublicToken(bootstrap.url) : undefined;
@@ -94,11 +97,14 @@ export function makePlan(
     publicTokens: token === undefined || token === allocation.token ? [] : [token],
     size: spec.central,
     meeting: bootstrap,
+    outsideEtcd,
     nodes: stores.nodes,
     createdAt: allocation.createdAt,
     ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
     ...(spec.ports === undefined ? {} : { ports: spec.ports }),
   };
+  for (const node of plan.nodes)
+    warnings.push(...outsideEtcdWarnings(plan, node).map((text) => ({ text })));
   return { plan, warnings: unique(warnings) };
 }
 
@@ -128,18 +134,27 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
     ignoreUnknown: true,
   };
   const node = withInheritedDefaults(plan, planNode(spec, role, index, plan));
-  return withStoreOverrides(node, getBootstrap(plan), centralNodes([...plan.nodes, node])).node;
+  return withStoreOverrides(
+    node,
+    getBootstrap(plan),
+    centralNodes([...plan.nodes, node]),
+    plan.outsideEtcd,
+  ).node;
 }
 
 /** Plans from older versions do not record the bootstrap, so it is then derived from the central nodes. */
 export function getBootstrap(plan: ClusterPlan): Bootstrap {
-  return plan.meeting ?? planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan)).bootstrap;
+  return (
+    plan.meeting ??
+    planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan), 'keep').bootstrap
+  );
 }
 
 function planStores(
   nodes: readonly NodePlan[],
   localDiscoveryUrl: string,
   isEtcd: boolean,
+  outsideEtcd: OutsideEtcd,
 ): {
   readonly nodes: readonly NodePlan[];
   readonly bootstrap: Bootstrap;
@@ -148,8 +163,8 @@ function planStores(
   const central = centralNodes(nodes);
   const { bootstrap, warnings } = isEtcd
     ? { bootstrap: { by: 'names' } as const, warnings: [] }
-    : planBootstrap(central, localDiscoveryUrl);
-  const planned = nodes.map((node) => withStoreOverrides(node, bootstrap, central));
+    : planBootstrap(central, localDiscoveryUrl, outsideEtcd);
+  const planned = nodes.map((node) => withStoreOverrides(node, bootstrap, central, outsideEtcd));
   return {
     nodes: planned.map(({ node }) => node),
     bootstrap,
@@ -162,8 +177,9 @@ export function withStoreOverrides(
   node: NodePlan,
   bootstrap: Bootstrap,
   central: readonly NodePlan[],
+  outsideEtcd: OutsideEtcd = 'keep',
 ): { readonly node: NodePlan; readonly warnings: readonly PlanWarning[] } {
-  const { store, warnings } = planStore(node, bootstrap, central);
+  const { store, warnings } = planStore(node, bootstrap, central, outsideEtcd);
   return { node: { ...node, store }, warnings };
 }
 

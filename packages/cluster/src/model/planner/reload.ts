@@ -23,6 +23,7 @@ import { loopbackWarnings } from './loopback-warnings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
 import { validateSettings, withSettings } from '../store-settings/requested-settings.js';
 import { effectiveFailover } from '../store-settings/failover-setting.js';
+import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
 import { planToSpec, formatUpCommand } from './up-command.js';
 
@@ -62,7 +63,12 @@ export function withCloudConfig(
   const central = centralNodes(plan.nodes).map((other) =>
     other.name === node.name ? withHostname : other,
   );
-  const configured = withStoreOverrides(withHostname, getBootstrap(plan), central);
+  const configured = withStoreOverrides(
+    withHostname,
+    getBootstrap(plan),
+    central,
+    plan.outsideEtcd,
+  );
   if (node.role === 'central') checkCentralNodes({ nodes: [configured.node] });
   checkPortsPublished(configured.node, plan);
   const preserved = node.role === 'central' ? findPreservedSettings(node, configured.node) : {};
@@ -70,7 +76,8 @@ export function withCloudConfig(
     node: { ...configured.node, store: { ...configured.node.store, ...preserved } },
     warnings: [
       ...[...warnings, ...configured.warnings].map(({ text }) => text),
-      ...(plan.runtime === 'process' ? loopbackWarnings(changed) : []),
+      ...outsideEtcdWarnings(plan, configured.node),
+      ...loopbackWarnings(plan, changed),
       ...Object.keys(preserved).map(
         (name) =>
           `${locateSetting(withHostname, name)} a member that already has data keeps its ${name}`,
@@ -113,11 +120,12 @@ function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
 
 /** Applies the requested files and settings to the plan of a stopped cluster. Throws ClusterError. */
 export function withCloudConfigs(
-  plan: ClusterPlan,
+  storedPlan: ClusterPlan,
   spec: ClusterSpec,
 ): { readonly plan: ClusterPlan; readonly warnings: readonly string[] } {
   const warnings = new Set<string>();
-  const { failover } = spec;
+  const { failover, outsideEtcd } = spec;
+  const plan = { ...storedPlan, ...(outsideEtcd && { outsideEtcd }) };
   const requested = {
     enableV3: spec.enableV3 === true && !servesV3(plan),
     failover: failover === effectiveFailover(plan) ? undefined : failover,
@@ -141,5 +149,10 @@ export function withCloudConfigs(
   for (const { text } of validateSettings(nodes, { ...spec, from: plan.data?.path }))
     warnings.add(text);
   const { ports } = spec;
-  return { plan: { ...plan, nodes, ...(ports && { ports }) }, warnings: [...warnings] };
+  const newPlan = { ...plan, nodes, ...(ports && { ports }) };
+  if (plan.outsideEtcd !== storedPlan.outsideEtcd) {
+    for (const text of nodes.flatMap((node) => outsideEtcdWarnings(newPlan, node)))
+      warnings.add(text);
+  }
+  return { plan: newPlan, warnings: [...warnings] };
 }

@@ -1,6 +1,6 @@
 // Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
 // differently.
-import { shellQuote } from '@corral/kit';
+import { keepOutsideEtcdOption, shellQuote } from '@corral/kit';
 import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
@@ -44,6 +44,7 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
     ...(store === 'etcd' ? ['--store etcd'] : []),
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
+    ...(spec.outsideEtcd === 'keep' ? [keepOutsideEtcdOption] : []),
     ...formatSetOptions(spec.set ?? {}),
     ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
     ...formatPortOptions(spec.ports),
@@ -62,7 +63,7 @@ export function formatPortOptions(ports: readonly number[] = []): readonly strin
 
 /** Returns a spec that would create a cluster like the existing one. */
 export function planToSpec(plan: ClusterPlan): ClusterSpec {
-  const { name, runtime, nodes, etcd, data, ports } = plan;
+  const { name, runtime, nodes, etcd, data, ports, outsideEtcd } = plan;
   const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
     nodes.filter((node) => node.role === role);
   const cloudConfigs = Object.fromEntries(
@@ -84,6 +85,7 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
     ...(failover === undefined ? {} : { failover }),
     ...(data === undefined ? {} : { from: data.path }),
     ...(ports === undefined ? {} : { ports }),
+    ...(outsideEtcd === 'keep' ? { outsideEtcd } : {}),
     set: requestedSettings(plan),
     ignoreUnknown: nodes.some(hasUnknownKeys),
   };

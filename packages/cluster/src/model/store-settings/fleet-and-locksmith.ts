@@ -1,7 +1,10 @@
 // Points a node's fleet and locksmith at the node's own etcd, unless the cloud-config overrides
 // that. Does no I/O.
 import type { CloudConfig } from '@corral/cloudinit';
-import type { NodePlan } from '../plan/cluster-plan.js';
+import { parseEndpointList } from '@corral/etcd-client';
+import { replaceOutsideUrls } from '@corral/kit';
+import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
+import { findLocalEtcd } from './outside-etcd.js';
 import { nodeUrls } from './store-urls.js';
 import { getUserData } from '../plan/cloud-config.js';
 
@@ -23,13 +26,21 @@ export function locksmithSettings(node: NodePlan): CloudConfig['locksmith'] {
 }
 
 /** The options in locksmithd's own unit override these variables. */
-export function locksmithVariables(node: NodePlan): Readonly<Record<string, string>> {
+export function locksmithVariables(
+  plan: ClusterPlan,
+  node: NodePlan,
+): Readonly<Record<string, string>> {
+  const local = findLocalEtcd(plan, node);
   const [endpoint] = nodeUrls(node).client;
   // Pass locksmithd's settings to locksmithctl too. Leave out the password, because every program
   // on the node can see these variables.
   const shared = locksmithSettings(node).flatMap(({ variable, value }) => {
     const [, option] = /^LOCKSMITHD_(ENDPOINT|GROUP|ETCD_\w+FILE)$/.exec(variable) ?? [];
-    return option === undefined ? [] : [[`LOCKSMITHCTL_${option}`, value] as const];
+    if (option === undefined) return [];
+    // In a shell, locksmithctl does not redirect its endpoint itself.
+    const isRedirected = option === 'ENDPOINT' && local !== undefined;
+    const text = isRedirected ? replaceOutsideUrls(parseEndpointList(value), local).join() : value;
+    return [[`LOCKSMITHCTL_${option}`, text] as const];
   });
   return {
     ...(endpoint === undefined

@@ -2,6 +2,7 @@
 // cloud-config. These settings supply missing values and replace unusable ones, such as an unfilled
 // discovery token. They go into etcd's environment, so the file is never modified. Mistakes in the
 // user's file produce warnings. Does no I/O.
+import { keepOutsideEtcdOption } from '@corral/kit';
 import { locateSetting } from '../plan/cloud-config.js';
 import { findExternalHost } from '../plan/discovery-url.js';
 import { planEtcd } from './etcd-plan.js';
@@ -12,13 +13,15 @@ import {
   findForeignHosts,
   withHost,
   mapLocalHosts,
+  nodeUrls,
   checkStoreUrls,
 } from './store-urls.js';
-import type { NodePlan, PlanWarning, Bootstrap } from '../plan/cluster-plan.js';
+import type { NodePlan, OutsideEtcd, PlanWarning, Bootstrap } from '../plan/cluster-plan.js';
 import { storeSettings } from './store-settings.js';
 import type { StoreSettings, Variables } from './store-settings.js';
 
 const discoveryVariable = 'ETCD_DISCOVERY';
+const srvVariable = 'ETCD_DISCOVERY_SRV';
 const initialClusterVariable = 'ETCD_INITIAL_CLUSTER';
 const advertiseVariables = [
   'ETCD_ADVERTISE_CLIENT_URLS',
@@ -35,6 +38,7 @@ const urlVariables = [
 export function planBootstrap(
   central: readonly NodePlan[],
   localDiscoveryUrl: string,
+  outsideEtcd: OutsideEtcd,
 ): { readonly bootstrap: Bootstrap; readonly warnings: readonly PlanWarning[] } {
   const localDiscovery = { by: 'discovery', url: localDiscoveryUrl } as const;
   const [first] = central;
@@ -44,18 +48,23 @@ export function planBootstrap(
   if (first === undefined || enabledBy === undefined || isProxyMode(variables)) {
     return { bootstrap: localDiscovery, warnings: [] };
   }
-  if (isSet(variables, 'ETCD_DISCOVERY_SRV')) return { bootstrap: { by: 'file' }, warnings: [] };
+  const fallbackText = "the nodes use this cluster's own discovery token instead";
+  const outside = outsideEtcd === 'redirect' ? describeOutsideDiscovery(first) : undefined;
+  if (outside !== undefined) {
+    const text = `${outside}: ${fallbackText}. To keep the address, use ${keepOutsideEtcdOption}`;
+    return { bootstrap: localDiscovery, warnings: [{ text }] };
+  }
+  if (isSet(variables, srvVariable)) return { bootstrap: { by: 'file' }, warnings: [] };
   const url = variables.get(discoveryVariable) ?? '';
   const list = resolveNodeNames(variables.get(initialClusterVariable) ?? '', central);
   if (hasUsableDiscovery(settings)) {
-    return { bootstrap: { by: 'discovery', url }, warnings: externalDiscoveryWarnings(first, url) };
+    return { bootstrap: { by: 'discovery', url }, warnings: [] };
   }
   if (url === '' && list !== '' && listsAllMembers(central)) {
     return { bootstrap: { by: 'members', list }, warnings: [] };
   }
   if (url === '' && listsOnlyItself(first)) return { bootstrap: { by: 'file' }, warnings: [] };
   const reason = explainUnusableBootstrap(first, { url, list, nodes: central });
-  const fallbackText = "the nodes use this cluster's own discovery token instead";
   return { bootstrap: localDiscovery, warnings: [{ text: `${reason}: ${fallbackText}` }] };
 }
 
@@ -66,6 +75,7 @@ export function planStore(
   node: NodePlan,
   bootstrap: Bootstrap,
   central: readonly NodePlan[],
+  outsideEtcd: OutsideEtcd,
 ): {
   readonly store: Readonly<Record<string, string>>;
   readonly warnings: readonly PlanWarning[];
@@ -81,7 +91,7 @@ export function planStore(
     if (value !== undefined) settings.set(name, resolveNodeNames(value, [...central, node]));
   }
   const context = { node, bootstrap, central, settings, warnings };
-  if (node.role === 'worker') joinAsWorker(context);
+  if (node.role === 'worker') joinAsWorker(context, outsideEtcd);
   else joinAsMember(context);
   fillUrls(context);
   if (!isProxyMode(settings)) fixAdvertisedUrls(context);
@@ -105,6 +115,7 @@ type JoinContext = {
 function joinAsMember({ node, bootstrap, central, settings, warnings }: JoinContext): void {
   if (bootstrap.by !== 'discovery') return;
   settings.delete(initialClusterVariable);
+  settings.delete(srvVariable);
   settings.set(discoveryVariable, bootstrap.url);
   const name = getMemberName(node);
   if (!central.some((member) => member.name !== node.name && getMemberName(member) === name))
@@ -114,11 +125,10 @@ function joinAsMember({ node, bootstrap, central, settings, warnings }: JoinCont
   warnings.push({ text: `${locateSetting(node, 'ETCD_NAME')} ${text}` });
 }
 
-/**
- * Points a worker at the central nodes, even if its own file refers to another cluster. Does
- * nothing if the bootstrap is left to the cloud-config.
- */
-function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinContext): void {
+/** Points a worker at the central nodes, even if its own file refers to another cluster. */
+function joinAsWorker(context: JoinContext, outsideEtcd: OutsideEtcd): void {
+  const { node, central, settings, warnings } = context;
+  const bootstrap = chooseWorkerBootstrap(context, outsideEtcd);
   if (bootstrap.by === 'file') return;
   const list = settings.get(initialClusterVariable) ?? '';
   const url = settings.get(discoveryVariable) ?? '';
@@ -134,6 +144,7 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
   }
   settings.delete(initialClusterVariable);
   settings.delete(discoveryVariable);
+  settings.delete(srvVariable);
   if (bootstrap.by === 'discovery') settings.set(discoveryVariable, bootstrap.url);
   else {
     settings.set(initialClusterVariable, mapLocalHosts(bootstrap.list, central[0]?.address ?? ''));
@@ -142,14 +153,39 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
   // Do not warn about a built-in file. The user did not write it, and its token differs only
   // because the central nodes' file sets another.
   if (usesBuiltInConfig(node)) return;
+  const outside = describeOutsideDiscovery(node);
   const hasValidToken = hasUsableDiscovery(storeSettings(node));
   // Do not warn if the central nodes use the built-in file. Their token is generated, so the user
   // could not have put it in this file.
-  if (hasValidToken && central.every(usesBuiltInConfig)) return;
+  if (outside === undefined && hasValidToken && central.every(usesBuiltInConfig)) return;
   const reason = hasValidToken
     ? `${locateSetting(node, discoveryVariable)} has a different discovery token than the central nodes`
     : explainUnusableBootstrap(node, { url, list, nodes: central });
-  warnings.push({ text: `${reason}: the node connects to this cluster's central nodes instead` });
+  warnings.push({
+    text: `${outside ?? reason}: the node connects to this cluster's central nodes instead`,
+  });
+}
+
+/**
+ * Where the central nodes bootstrap as their file says, so does a worker, unless its file leads to
+ * another cluster. It then becomes a proxy of the first central node.
+ */
+function chooseWorkerBootstrap(
+  { node, bootstrap, central, settings }: JoinContext,
+  outsideEtcd: OutsideEtcd,
+): JoinContext['bootstrap'] {
+  const [first] = central;
+  if (bootstrap.by !== 'file' || outsideEtcd === 'keep' || first === undefined) return bootstrap;
+  const urls = parseInitialCluster(settings.get(initialClusterVariable) ?? '').map(
+    ({ url }) => url,
+  );
+  const leadsOutside =
+    findForeignHosts(urls, [...central, node], node).length > 0 ||
+    describeOutsideDiscovery(node) !== undefined;
+  const list = nodeUrls(first)
+    .peer.map((url) => `${first.name}=${url}`)
+    .join();
+  return leadsOutside ? { by: 'members', list } : bootstrap;
 }
 
 /** The planner sets ETCD_NAME for nodes with a built-in cloud-config. */
@@ -214,15 +250,15 @@ function explainUnusableBootstrap(
     : `${location} initial-cluster lists hosts that are not nodes of this cluster (${foreignHosts.join(', ')})`;
 }
 
-function externalDiscoveryWarnings(node: NodePlan, url: string): readonly PlanWarning[] {
-  const host = findExternalHost(url);
-  if (host === undefined) return [];
-  const text = `uses the external discovery service ${host}; remove the line`;
-  return [
-    {
-      text: `${locateSetting(node, discoveryVariable)} ${text} to use the cluster's own discovery service`,
-    },
-  ];
+/** An outside discovery service or DNS domain lists the members of a real cluster, which a node would join. */
+function describeOutsideDiscovery(node: NodePlan): string | undefined {
+  const settings = storeSettings(node);
+  const domain = settings.variables.get(srvVariable) ?? '';
+  if (domain !== '')
+    return `${locateSetting(node, srvVariable)} discovery-srv names a domain outside this cluster (${domain})`;
+  const host = findExternalHost(settings.variables.get(discoveryVariable) ?? '');
+  if (host === undefined) return undefined;
+  return `${locateSetting(node, discoveryVariable)} discovery names a service outside this cluster (${host})`;
 }
 
 /** Whether every node's `initial-cluster` lists exactly the central nodes, each under its member name. */

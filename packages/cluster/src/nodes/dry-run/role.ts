@@ -52,7 +52,7 @@ function dryRunSpec(spec: ClusterSpec, role: Role): RoleDryRun {
   const nodes = plan.nodes.filter((node) => node.role === role);
   const findings = nodes.flatMap((node) => validateCloudConfig(node, spec)).map(({ text }) => text);
   const planWarnings = warnings.map(({ text }) => text).filter((text) => !findings.includes(text));
-  const processWarnings = plan.runtime === 'process' ? nodes.flatMap(loopbackWarnings) : [];
+  const processWarnings = nodes.flatMap((node) => loopbackWarnings(plan, node));
   const variables = nodes.flatMap(({ store = {} }) => Object.keys(store));
   return {
     warnings: [...new Set([...planWarnings, ...processWarnings])],

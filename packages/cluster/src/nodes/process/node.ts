@@ -30,6 +30,7 @@ import type {
   NodeHandle,
   NodeState,
 } from '../../model/runtime/runtime.js';
+import { redirectVariables } from '../../model/store-settings/outside-etcd.js';
 import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
 import { clientProxyUrls } from '../client-proxy/proxy-plan.js';
 import { StartCoordinator } from '../lifecycle/start-coordinator.js';
@@ -416,14 +417,16 @@ export class ProcessNode implements NodeHandle {
   }
 
   #baseEnvironment(): Record<string, string> {
-    const { hostPath, discoveryProxy } = this.#options;
+    const { node, nodes, clusterDir, hostPath, discoveryProxy } = this.#options;
+    const plan = { ...this.#options.plan, nodes: nodes() };
     return {
       PATH: hostPath,
       HOME: '/root',
       ...this.#markerEnvironment,
       ETCD_DISCOVERY_PROXY: discoveryProxy(),
       [controlSocketEnvVar]: controlSocketPath(this.#root),
-      ...nodeEnvironment(this.#options),
+      ...nodeEnvironment({ plan, node, clusterDir }),
+      ...redirectVariables(plan, node),
     };
   }
 }

@@ -37,7 +37,9 @@ export class ProcessProvider implements ClusterProvider {
     for (const number of candidateClusterNumbers(`${home}/${spec.name}`)) {
       const candidate = makePlan(spec, { ...commonInputs, number });
       if (usedNumbers.has(number) || !(await this.#tryLockNumber(number))) continue;
-      const loopbackTexts = new Set(candidate.plan.nodes.flatMap(loopbackWarnings));
+      const loopbackTexts = new Set(
+        candidate.plan.nodes.flatMap((node) => loopbackWarnings(candidate.plan, node)),
+      );
       const warnings = [...candidate.warnings, ...[...loopbackTexts].map((text) => ({ text }))];
       return { ...candidate, warnings };
     }

@@ -26,7 +26,7 @@ it('warns about lines in unit files that address etcd through the loopback inter
   const cloudConfigs = { central: { file: 'a.yaml', text: cloudConfig } };
   const plan = testPlan({ cloudConfigs });
 
-  expect(plan.nodes.flatMap(loopbackWarnings)).toEqual([
+  expect(plan.nodes.flatMap((node) => loopbackWarnings(plan, node))).toEqual([
     "a.yaml:16 localhost:2379 refers to the host, not to the node's store: " +
       'use $private_ipv4:2379, or --runtime docker',
     "a.yaml:17 127.0.0.1:4001 refers to the host, not to the node's store: " +
@@ -41,7 +41,9 @@ it('lists the first 100 loopback warnings of a file and counts the rest', () => 
   );
   const central = { file: 'a.yaml', text: cloudConfig + extraLines.join('') };
 
-  const warnings = testPlan({ cloudConfigs: { central } }).nodes.flatMap(loopbackWarnings);
+  const plan = testPlan({ cloudConfigs: { central } });
+
+  const warnings = plan.nodes.flatMap((node) => loopbackWarnings(plan, node));
 
   expect(warnings.slice(99)).toEqual([
     expect.stringMatching(/^a\.yaml:116 localhost:2379 /),

@@ -96,6 +96,7 @@ export class NodeContainerFactory {
   async #configFiles(): Promise<ReturnType<typeof nodeFiles>> {
     const { node, nodes, plan, getCaCert, publicKey } = this.#options;
     const files = nodeFiles({
+      plan: { ...plan, nodes: nodes() },
       node: withAdvertisedProxy(node),
       command: this.#command,
       preStartCommand: this.#preStartCommand,

@@ -5,7 +5,8 @@ import { quoteUnitFileWord, withMarkerVariables } from '@corral/kit';
 import { planCloudConfig } from '@corral/cloudinit';
 import { getUserData } from '../../../model/plan/cloud-config.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
-import type { NodePlan } from '../../../model/plan/cluster-plan.js';
+import { redirectVariables } from '../../../model/store-settings/outside-etcd.js';
+import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import {
   locksmithVariables,
   fleetSettings,
@@ -15,6 +16,7 @@ import { storeDropIn, storeDropInPath } from '../../../model/store-settings/stor
 import type { ArchiveFile } from '../archive/tar.js';
 
 export type NodeFilesOptions = {
+  readonly plan: ClusterPlan;
   readonly node: NodePlan;
   /** The command that starts etcd, if the node does not run Corral's builtin store. */
   readonly command?: readonly string[];
@@ -28,13 +30,14 @@ export type NodeFilesOptions = {
 const caBundlePath = '/etc/ssl/certs/ca-certificates.crt';
 
 export function nodeFiles({
+  plan,
   node,
   command = [],
   preStartCommand = '',
   caCert,
   publicKey,
 }: NodeFilesOptions): readonly ArchiveFile[] {
-  const environment = nodeVariables(node);
+  const environment = nodeVariables(plan, node);
   const { address } = node;
   return [
     // The standard location of user data on an installed CoreOS machine.
@@ -50,7 +53,10 @@ export function nodeFiles({
     { path: fleetSettingsPath, text: fleetSettings(node) },
     { path: '/etc/corral/ca.pem', text: caCert },
     { path: '/etc/corral/authorized_keys', text: `${publicKey.trim()}\n` },
-    { path: '/etc/systemd/system.conf.d/50-corral.conf', text: systemdManagerConfig(environment) },
+    {
+      path: '/etc/systemd/system.conf.d/50-corral.conf',
+      text: systemdManagerConfig({ ...environment, ...redirectVariables(plan, node) }),
+    },
     { path: '/etc/profile.d/corral.sh', text: shellProfile(environment) },
     ...unitTrackingFiles(node),
     { path: '/etc/systemd/system/docker.service.d/20-flannel.conf', text: dockerDropIn(node) },
@@ -112,7 +118,7 @@ export function unitFiles(node: NodePlan): readonly ArchiveFile[] {
 }
 
 /** Returns the environment variables of every unit and login shell on the node. */
-function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
+function nodeVariables(plan: ClusterPlan, node: NodePlan): Readonly<Record<string, string>> {
   const [storeUrl] = nodeUrls(node).client;
   return {
     // The system CA bundle includes the cluster's CA. Node.js needs its own variable, because it
@@ -125,7 +131,7 @@ function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
           ...withMarkerVariables({ ETCDCTL_ENDPOINTS: storeUrl }),
           FLANNELD_ETCD_ENDPOINTS: storeUrl,
         }),
-    ...locksmithVariables(node),
+    ...locksmithVariables(plan, node),
   };
 }
 

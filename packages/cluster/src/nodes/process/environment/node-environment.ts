@@ -44,7 +44,7 @@ export function nodeEnvironment(options: {
           ...withMarkerVariables({ ETCDCTL_ENDPOINTS: storeUrl }),
           FLANNELD_ETCD_ENDPOINTS: storeUrl,
         }),
-    ...locksmithVariables(node),
+    ...locksmithVariables(plan, node),
   };
 }
 

@@ -4,10 +4,16 @@ import { nodeFiles, unitFiles } from '../../../../src/nodes/docker/container/nod
 import type { NodePlan } from '../../../../src/model/plan/cluster-plan.js';
 import { testPlan } from '../../../support/plan.js';
 
-const [node] = testPlan({ runtime: 'docker' }).nodes;
+const plan = testPlan({ runtime: 'docker' });
+const [node] = plan.nodes;
 
 function generateFiles(overrides: Partial<NodePlan> = {}): Map<string, string> {
-  const options = { node: { ...node!, ...overrides }, caCert: 'CA', publicKey: 'ssh-ed25519 A\n' };
+  const options = {
+    plan,
+    node: { ...node!, ...overrides },
+    caCert: 'CA',
+    publicKey: 'ssh-ed25519 A\n',
+  };
   return new Map(nodeFiles(options).map(({ path, text }) => [path, text]));
 }
 
@@ -32,17 +38,19 @@ describe('nodeFiles', () => {
         '"ETCDCTL_ENDPOINTS=http://10.212.14.1:2379" ' +
         '"CORRAL_ETCDCTL_ENDPOINTS=http://10.212.14.1:2379" ' +
         '"FLANNELD_ETCD_ENDPOINTS=http://10.212.14.1:2379" ' +
-        '"LOCKSMITHD_ENDPOINT=http://10.212.14.1:2379" "LOCKSMITHCTL_ENDPOINT=http://10.212.14.1:2379"\n',
+        '"LOCKSMITHD_ENDPOINT=http://10.212.14.1:2379" "LOCKSMITHCTL_ENDPOINT=http://10.212.14.1:2379" ' +
+        '"CORRAL_LOCAL_ETCD=http://10.212.14.1:2379;10.212.14.,127.,localhost,n1,n1.corral,discovery.etcd.io,discovery.etcd.io:"\n',
     );
     expect(files.get('/etc/profile.d/corral.sh')).toContain(
       "export ETCDCTL_ENDPOINTS='http://10.212.14.1:2379'\n",
     );
+    expect(files.get('/etc/profile.d/corral.sh')).not.toContain('CORRAL_LOCAL_ETCD');
     expect(files.get('/etc/corral/authorized_keys')).toBe('ssh-ed25519 A\n');
   });
 
-  it('passes the locksmithd settings to locksmithctl, except for the password', () => {
+  it('passes the locksmithd settings to locksmithctl, except for the password and outside addresses', () => {
     const options =
-      '{endpoint: "https://lock:2379", group: web, etcd-cafile: /ca.pem, etcd-password: secret}';
+      '{endpoint: "https://n1:2379,https://lock:2379", group: web, etcd-cafile: /ca.pem, etcd-password: secret}';
     const text = `#cloud-config\ncoreos: {locksmith: ${options}}\n`;
 
     const profile = generateFiles({ cloudConfig: { file: 'x.yaml', text } }).get(
@@ -50,7 +58,7 @@ describe('nodeFiles', () => {
     );
 
     expect(profile).toContain(
-      "export LOCKSMITHCTL_ENDPOINT='https://lock:2379'\nexport LOCKSMITHCTL_ETCD_CAFILE='/ca.pem'\n" +
+      "export LOCKSMITHCTL_ENDPOINT='https://n1:2379,http://10.212.14.1:2379'\nexport LOCKSMITHCTL_ETCD_CAFILE='/ca.pem'\n" +
         "export LOCKSMITHCTL_GROUP='web'\n",
     );
     expect(profile).not.toContain('secret');
