@@ -601,6 +601,8 @@ export class Controller {
   }
 
   async #waitForWrite(handle: NodeHandle, signal: AbortSignal): Promise<void> {
+    // A worker whose cloud-config runs no etcd has no URL to write through.
+    if (handle.clientUrls.length === 0) return;
     const { clock, prng } = this.#options;
     const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
     const write = writeTestKeyThrough(
