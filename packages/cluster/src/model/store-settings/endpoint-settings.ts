@@ -35,6 +35,9 @@ const flag = (names: string): RegExp =>
 /** With any other port, fleetctl's endpoint is a fleetd and not an etcd. */
 const fleetctlUsesEtcd = String.raw`(?::(?:2379|4001)\b|driver[= ]etcd)`;
 
+/** Part of every match of `sources`. It saves splitting large files that set no endpoint. */
+const candidatePattern = /endpoint|etcd_servers|etcdctl/i;
+
 const sources: readonly Source[] = [
   {
     program: 'fleetd',
@@ -79,22 +82,25 @@ export function findEndpointSettings(node: NodePlan): readonly EndpointSetting[]
   if (data.kind !== 'cloud-config') return [];
   const { config } = data;
   const files = planCloudConfig(config, {}, { onFailure: () => undefined }).flatMap((step) =>
-    step.kind === 'file' ? [{ start: step.line ?? 1, commands: splitCommands(step.bytes) }] : [],
+    step.kind === 'file' ? [{ start: step.line ?? 1, text: String(step.bytes) }] : [],
   );
   files.sort((a, b) => a.start - b.start);
-  const variables = collectVariables(files.flatMap(({ commands }) => commands));
-  return files.flatMap(({ start, commands }) =>
-    commands.flatMap(matchSources).map(({ source: { program, section }, name, value }) => {
-      const isGenerated =
-        section !== undefined && config.lines.get(`coreos.${section[0]}`) === start;
-      const key = isGenerated ? section[1] : name;
-      return {
-        program,
-        name: isGenerated ? section.join('.') : name,
-        urls: parseUrls(value, variables),
-        locate: (address: string) => locate(node, start, key, address),
-      };
-    }),
+  const variables = collectVariables(files.map(({ text }) => text));
+  const candidates = files.filter(({ text }) => candidatePattern.test(text));
+  return candidates.flatMap(({ start, text }) =>
+    splitCommands(text)
+      .flatMap(matchSources)
+      .map(({ source: { program, section }, name, value }) => {
+        const isGenerated =
+          section !== undefined && config.lines.get(`coreos.${section[0]}`) === start;
+        const key = isGenerated ? section[1] : name;
+        return {
+          program,
+          name: isGenerated ? section.join('.') : name,
+          urls: parseUrls(value, variables),
+          locate: (address: string) => locate(node, start, key, address),
+        };
+      }),
   );
 }
 
@@ -104,8 +110,8 @@ export function setsEndpoint(line: string): boolean {
 }
 
 /** Joins continued lines, drops comments, and splits shell lists and substitutions so that a flag belongs to one program. */
-function splitCommands(bytes: Buffer): readonly string[] {
-  return String(bytes)
+function splitCommands(text: string): readonly string[] {
+  return text
     .replaceAll('\\\n', ' ')
     .split('\n')
     .map((line) => line.trim())
@@ -113,9 +119,11 @@ function splitCommands(bytes: Buffer): readonly string[] {
     .flatMap((line) => line.split(/&&|[;|()`]/));
 }
 
-function collectVariables(commands: readonly string[]): ReadonlyMap<string, string> {
+function collectVariables(texts: readonly string[]): ReadonlyMap<string, string> {
   const pattern = variable(String.raw`[A-Z_][A-Z\d_]*`);
-  const matches = commands.flatMap((command) => [...command.matchAll(pattern)]);
+  const matches = texts.flatMap((text) => [
+    ...text.replace(/^[ \t]*[#;].*/gm, '').matchAll(pattern),
+  ]);
   return new Map(matches.map(([, name = '', value = '']) => [name, value]));
 }
 

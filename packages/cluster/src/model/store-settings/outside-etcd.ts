@@ -76,6 +76,10 @@ export function outsideEtcdCommand(
 
 /** etcd stores the peers that it has found, so only a new cluster can bootstrap differently. */
 function keptBootstrapWarnings(plan: ClusterPlan, node: NodePlan): readonly string[] {
+  // With any other bootstrap, the planner has replaced all outside addresses. Skip parsing the file then.
+  const { meeting = { by: 'file' } } = plan;
+  const isExternal = meeting.by === 'discovery' && findExternalHost(meeting.url) !== undefined;
+  if (!isExternal && meeting.by !== 'file') return [];
   const read = (name: string): string => storeVariables(node)?.get(name) ?? '';
   const peerUrls = isProxy(node) ? listPeerUrls(read('ETCD_INITIAL_CLUSTER')) : [];
   const addresses = {
