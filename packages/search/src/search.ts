@@ -1,9 +1,11 @@
 // Runs a whole search: lists the tests, tries faults until none is left or time is up, and collects the findings.
 import { rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { systemClock } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import { ConnectionMonitor } from './execution/connection-monitor.js';
 import { Deadline } from './execution/deadline.js';
+import { DisplacedFiles } from './execution/displaced-files.js';
 import { rejectEmptySearch } from './execution/empty-search.js';
 import { checkWholeCommand, rejectFailingSuite } from './execution/failing-suite.js';
 import { listTests, wholeCommand } from './execution/list-tests.js';
@@ -12,6 +14,7 @@ import type { SearchOptions, Suite } from './execution/options.js';
 import { guardOutputs } from './execution/output-guard.js';
 import { describeChangedOutputs, listChangedOutputs } from './execution/project-outputs.js';
 import { summarizeSearch } from './execution/results.js';
+import type { FileStorage } from './execution/saved-files.js';
 import { createWrapper, searchWrapper } from './execution/search-wrapper.js';
 import { WorkerPool } from './execution/worker-pool.js';
 import type { CommandSearch } from './execution/wrapper-pass.js';
@@ -25,9 +28,19 @@ import type { TestState } from './state/test-state.js';
 export async function runSearch(options: SearchOptions): Promise<Findings> {
   const scratchDir = makeTempDir(options.tempDir);
   const deadline = new Deadline(options.timeMs, options.signal);
+  const { displacedDir = tmpdir(), suite, say: print, warn = print } = options;
+  const displaced = new DisplacedFiles(displacedDir, suite?.cwd ?? '/');
+  const printNotice = (): void => {
+    const notice = displaced.formatNotice();
+    if (notice !== undefined) warn(notice);
+  };
+  // A second Ctrl-C exits at once, possibly after files were restored.
+  process.once('exit', printNotice);
   try {
-    return await searchUntil(deadline, options, scratchDir);
+    return await searchUntil(deadline, options, { scratchDir, displaced });
   } finally {
+    process.off('exit', printNotice);
+    printNotice();
     deadline.close();
     rmSync(scratchDir, { recursive: true, force: true });
   }
@@ -36,8 +49,9 @@ export async function runSearch(options: SearchOptions): Promise<Findings> {
 async function searchUntil(
   deadline: Deadline,
   options: SearchOptions,
-  scratchDir: string,
+  storage: FileStorage,
 ): Promise<Findings> {
+  const { scratchDir } = storage;
   const { shard, signal, say: print, warn = print } = options;
   const wrapper = createWrapper(options, scratchDir);
   const open = async (): Promise<TestEnvironment> => {
@@ -63,11 +77,10 @@ async function searchUntil(
       const typed = suite ?? options.suite;
       if (typed === undefined) return work();
       const calls = suite === undefined ? (wrapper?.calls ?? []) : [];
-      const restore = guardOutputs([{ ...typed, words: typed.command }, ...calls], scratchDir);
+      const restore = guardOutputs([{ ...typed, words: typed.command }, ...calls], storage);
       const startedAt = systemClock.wallTime();
       return work().finally(() => {
-        const notice = restore();
-        if (notice !== undefined) warn(notice);
+        restore();
         const warning = describeChangedOutputs(listChangedOutputs(typed, startedAt), typed.cwd);
         if (warning !== undefined) warn(warning);
       });
@@ -87,7 +100,7 @@ async function searchUntil(
   const { suite } = options;
   const result = await (wrapper === undefined || suite === undefined
     ? search(suite, wholeCommand)
-    : searchWrapper({ ...options, suite }, { wrapper, monitor, deadline, scratchDir, search }));
+    : searchWrapper({ ...options, suite }, { ...storage, wrapper, monitor, deadline, search }));
   rejectFailingSuite(result.state, options, monitor);
   rejectEmptySearch(result.state, options, monitor, deadline);
   return summarizeSearch(result, {

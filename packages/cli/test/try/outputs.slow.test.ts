@@ -6,6 +6,7 @@ import { afterAll, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
+const corral = join(import.meta.dirname, '../../bin/corral');
 
 it('restores the report of a whole command, and redirects its coverage data', async () => {
   const cwd = mkdtempSync(join(home, 'project-'));
@@ -21,6 +22,29 @@ it('restores the report of a whole command, and redirects its coverage data', as
   expect(code).toBe(9);
   expect(readFileSync(join(cwd, 'junit.xml'), 'utf8')).toBe('old');
   expect(readdirSync(join(cwd, 'coverage'))).toEqual([]);
+});
+
+it.each([
+  ['ends', '', 0],
+  ['is interrupted', 'kill -INT "$CORRAL_PID"; exec sleep 600', 130],
+])("keeps the user's edit of a file that it restores when the search %s", async (_, end, code) => {
+  const cwd = mkdtempSync(join(home, 'project-'));
+  mkdirSync(join(cwd, 'sub'));
+  writeFileSync(join(cwd, 'junit.xml'), 'draft');
+  // The command stands in for the user, because its flag names sub/junit.xml.
+  const script = `echo edited >junit.xml; cd sub; curl -s -XPUT "$CORRAL_URL/v2/keys/a"; ${end}\nexit 0`;
+  const options = ['--central', '1', '--only', 'PUT /v2/keys/a#1=refused'];
+  const args = ['try', ...options, '--', 'sh', '-c', script, 'sh', '--junitxml', 'junit.xml'];
+  const env = { ...process.env, CORRAL_HOME: home };
+
+  const line = 'CORRAL_PID=$$ exec "$0" "$@"';
+  const result = spawnSync('sh', ['-c', line, corral, ...args], { cwd, env, encoding: 'utf8' });
+  await runInProcess(['gc'], { home });
+
+  expect(result.status, result.stderr).toBe(code);
+  const copies = result.stderr.match(/(?<=displaced version: )[^)]+/g) ?? [];
+  expect(copies).toEqual([expect.stringContaining(join(home, 'displaced'))]);
+  expect(copies.map((path) => readFileSync(path, 'utf8'))).toEqual(['edited\n']);
 });
 
 it.each([
@@ -43,6 +67,7 @@ it.each([
 
     expect(readFileSync(join(cwd, 'junit.xml'), 'utf8')).toBe('old');
     expect(stderr).toContain('files that Corral cannot restore: configured.xml. ');
+    expect(stderr.match(/^Corral undoes changes/gm)).toHaveLength(1);
   },
   300_000,
 );
@@ -57,7 +82,6 @@ it.each(['>test.log 2>&1', '2>&1 | cat | tee test.log'])(
       'curl -sSf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1',
     ];
     writeFileSync(join(cwd, 'test.sh'), script.join('\n'));
-    const corral = join(import.meta.dirname, '../../bin/corral');
     const line = `"$0" try --central 1 --only 'PUT /v2/keys/a#1=refused' -- sh test.sh ${redirection}`;
 
     spawnSync('sh', ['-c', line, corral], { cwd, env: { ...process.env, CORRAL_HOME: home } });

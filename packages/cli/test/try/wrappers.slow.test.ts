@@ -238,7 +238,7 @@ it('restores what the wrapper has emptied or removed, but not the reports of its
 
   const texts = [...names, 'cpu.out'].map((name) => readFileSync(join(cwd, name), 'utf8'));
   expect(texts).toEqual(['user', 'user', 'old', 'old', 'user']);
-  expect(stderr).toContain('restored: piped.txt, report.tap\n');
+  expect(stderr.match(/restored: \S+/g)).toEqual(['restored: piped.txt', 'restored: report.tap']);
 });
 
 it("prefers --env to the wrapper's variables", async () => {

@@ -22,6 +22,11 @@ export type SearchOptions = {
   readonly suite?: Suite | undefined;
   /** Where to put temporary files, which include programs. The default is the system's temporary directory. */
   readonly tempDir?: string;
+  /**
+   * Where to keep the versions of files that a restore overwrites or removes. They are never deleted. The default is
+   * the system's temporary directory.
+   */
+  readonly displacedDir?: string;
   /** The maximum number of test environments. */
   readonly jobs: number;
   /** If not empty, only these faults are injected, and every failed test is a finding. */

@@ -6,7 +6,7 @@ import { findReportFiles, findSnapshotFlag } from './command-outputs.js';
 import type { Command } from './command-outputs.js';
 import { listSnapshotFiles } from './project-outputs.js';
 import { saveFiles } from './saved-files.js';
-import type { Restore } from './saved-files.js';
+import type { FileStorage, Restore } from './saved-files.js';
 import { listScriptLines } from './script-lines.js';
 
 /** Also matches a variable such as `$(CORRAL)`. */
@@ -23,11 +23,8 @@ export function rejectSnapshotUpdate(command: Command): void {
   );
 }
 
-/** Prepares for runs of the commands with faults. The notice shows paths relative to the first one's directory. */
-export function guardOutputs(
-  commands: readonly [Command, ...Command[]],
-  scratchDir: string,
-): Restore {
+/** Prepares for runs of the commands with faults. */
+export function guardOutputs(commands: readonly Command[], storage: FileStorage): Restore {
   for (const command of commands) rejectSnapshotUpdate(command);
   const guessed = commands.flatMap((command) => {
     const lines = listTestLines(command);
@@ -36,26 +33,25 @@ export function guardOutputs(
     const reports = lines.flatMap(findReportFiles);
     return mayUpdate ? [...reports, ...listSnapshotFiles(command)] : reports;
   });
-  const certain = commands.flatMap(findReportFiles);
-  return saveFiles({ certain, guessed, cwd: commands[0].cwd }, scratchDir);
+  return saveFiles([...commands.flatMap(findReportFiles), ...guessed], storage);
 }
 
 export type WrapperReports = {
   /** For a wrapper that has run as a whole, and may therefore have written any of its reports. */
-  restoreAll(): string | undefined;
+  restoreAll(): void;
   /**
    * For a wrapper whose test commands were all searched through shims. No run with a fault has written a report, so
    * this only restores what the wrapper's own steps may have destroyed.
    */
-  restoreAround(calls: readonly ShimCall[]): string | undefined;
+  restoreAround(calls: readonly ShimCall[]): void;
 };
 
 /** Saves the reports that a wrapper and its scripts name. */
-export function saveReports(command: Command, scratchDir: string): WrapperReports {
+export function saveReports(command: Command, storage: FileStorage): WrapperReports {
   const lines = listTestLines(command);
   const [certain, guessed] = [findReportFiles(command), lines.flatMap(findReportFiles)];
   const pipelineFiles = lines.filter(hasPipe).flatMap(findReportFiles);
-  const restore = saveFiles({ certain, guessed, cwd: command.cwd }, scratchDir);
+  const restore = saveFiles([...certain, ...guessed], storage);
   return {
     restoreAll: () => restore(),
     restoreAround(calls) {
@@ -63,7 +59,7 @@ export function saveReports(command: Command, scratchDir: string): WrapperReport
       const redirected = calls.flatMap(({ output }) => output.files);
       // A shim cannot tell where its pipe leads.
       const isPiped = calls.some(({ output }) => output.isCaptured && output.files.length === 0);
-      return restore((path, current) => {
+      restore((path, current) => {
         if (certain.includes(path) || (isPiped && pipelineFiles.includes(path))) return true;
         if (current === 'missing') return reports.includes(path) || redirected.includes(path);
         return current.size === 0 || redirected.includes(path);

@@ -1,40 +1,29 @@
-// Saves files and puts them back. Where a change may be the user's own, it keeps the displaced version and says so.
+// Saves files and puts them back. Any change may be the user's own, so a file is only restored after its current
+// version has been copied.
 import { randomUUID } from 'node:crypto';
-import {
-  copyFileSync,
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  utimesSync,
-} from 'node:fs';
+import { copyFileSync, lstatSync, mkdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
+import { errorMessage, tryOrUndefined } from '@corral/kit';
+import type { DisplacedFiles } from './displaced-files.js';
 import { isSameFile } from './file-stats.js';
 import { listOwnOutputs } from './own-outputs.js';
 
 export type FileState = Stats | 'missing';
 
-export type FilesToSave = {
-  /** The paths that the command itself names. Any change to them is presumed to come from the search. */
-  readonly certain: readonly string[];
-  /** The paths that the command may not write at all, such as those of a Makefile's other targets. */
-  readonly guessed: readonly string[];
-  /** The notice shows paths relative to this directory. */
-  readonly cwd: string;
+export type FileStorage = {
+  /** Holds the saved versions, and is removed after the search. */
+  readonly scratchDir: string;
+  readonly displaced: DisplacedFiles;
 };
 
-/** Restores the changed files that `isSelected` accepts. Returns a notice if the user must know about them. */
-export type Restore = (
-  isSelected?: (path: string, current: FileState) => boolean,
-) => string | undefined;
+/** Restores the changed files that `isSelected` accepts, and records each outcome in the `DisplacedFiles`. */
+export type Restore = (isSelected?: (path: string, current: FileState) => boolean) => void;
 
 type Backup = { readonly path: string; readonly copy: string; readonly before: FileState };
 
-/** Displaced versions go into a new directory next to `scratchDir`, because they must outlive the search. */
-export function saveFiles({ certain, guessed, cwd }: FilesToSave, scratchDir: string): Restore {
-  const backups = [...new Set([...certain, ...guessed])].flatMap((path) => {
+export function saveFiles(paths: readonly string[], { scratchDir, displaced }: FileStorage): Restore {
+  const backups = [...new Set(paths)].sort().flatMap((path) => {
     const copy = join(scratchDir, `report-${randomUUID()}`);
     const before = inspect(path);
     if (typeof before === 'object') copyFileSync(path, copy);
@@ -42,26 +31,34 @@ export function saveFiles({ certain, guessed, cwd }: FilesToSave, scratchDir: st
   });
   return (isSelected = () => true) => {
     const ownOutputs = backups.length === 0 ? [] : listOwnOutputs();
-    const names = { restored: [] as string[], removed: [] as string[] };
-    let displacedDir: string | undefined;
     for (const backup of backups) {
-      const { path, before } = backup;
-      const after = inspect(path);
-      if (after === undefined || !isSelected(path, after) || !hasChanged(backup, after)) continue;
+      const after = inspect(backup.path);
+      if (after === undefined || !isSelected(backup.path, after)) continue;
       if (after !== 'missing' && ownOutputs.some((output) => isSameFile(output, after))) continue;
-      if (!certain.includes(path)) {
-        const name = path.startsWith(join(cwd, '/')) ? relative(cwd, path) : path;
-        names[before === 'missing' ? 'removed' : 'restored'].push(name);
-        if (after !== 'missing' && after.size > 0) {
-          displacedDir ??= mkdtempSync(join(dirname(scratchDir), 'corral-displaced-'));
-          copyInPlace(path, join(displacedDir, name), after);
-        }
-      }
-      if (before === 'missing') rmSync(path, { force: true });
-      else copyInPlace(backup.copy, path, before);
+      restoreFile(backup, after, displaced);
     }
-    return formatNotice(names, displacedDir);
   };
+}
+
+function restoreFile(backup: Backup, after: FileState, displaced: DisplacedFiles): void {
+  const { path, copy, before } = backup;
+  const details: string[] = [];
+  let step = 'cannot keep a copy';
+  try {
+    if (!hasChanged(backup, after)) return;
+    if (after === 'missing') details.push('it was missing');
+    else details.push(`displaced version: ${displaced.keep(path)}`);
+    if (isModifiedSince(path, after)) throw new Error('the file is still being written');
+    step = 'cannot write';
+    if (before === 'missing') rmSync(path, { force: true });
+    else copyInPlace(copy, path, before);
+    displaced.record(before === 'missing' ? 'removed' : 'restored', path, details.join('; '));
+  } catch (error) {
+    // The saved version would otherwise be removed with the scratch directory.
+    const original = before === 'missing' ? undefined : tryOrUndefined(() => displaced.keep(path, copy));
+    if (original !== undefined) details.push(`earlier version: ${original}`);
+    displaced.record('not restored', path, [`${step}: ${errorMessage(error)}`, ...details].join('; '));
+  }
 }
 
 function hasChanged({ path, copy, before }: Backup, after: FileState): boolean {
@@ -70,23 +67,17 @@ function hasChanged({ path, copy, before }: Backup, after: FileState): boolean {
   return after.ctimeMs !== before.ctimeMs && !readFileSync(path).equals(readFileSync(copy));
 }
 
+function isModifiedSince(path: string, earlier: FileState): boolean {
+  const current = inspect(path);
+  if (typeof current !== 'object' || earlier === 'missing') return current !== earlier;
+  return current.ctimeMs !== earlier.ctimeMs || current.size !== earlier.size;
+}
+
 /** Unlike `cpSync`, this keeps the inode of the target, which another process may have open. */
 function copyInPlace(source: string, target: string, { atime, mtime }: Stats): void {
   mkdirSync(dirname(target), { recursive: true });
   copyFileSync(source, target);
   utimesSync(target, atime, mtime);
-}
-
-function formatNotice(
-  names: Readonly<Record<string, readonly string[]>>,
-  displacedDir: string | undefined,
-): string | undefined {
-  const lines = Object.entries(names).flatMap(([action, list]) =>
-    list.length === 0 ? [] : `  ${action}: ${list.toSorted().join(', ')}\n`,
-  );
-  if (lines.length === 0) return undefined;
-  if (displacedDir !== undefined) lines.push(`  displaced versions: ${displacedDir}\n`);
-  return `Corral has undone changes to reports or snapshots, because the search may have caused them\n${lines.join('')}`;
 }
 
 /** Returns undefined for anything but a regular file, such as /dev/stdout, which is left alone. */

@@ -10,12 +10,13 @@ import type { SearchOptions, Suite } from './options.js';
 import { saveReports } from './output-guard.js';
 import { tryStat } from './file-stats.js';
 import { describeChangedOutputs, listChangedOutputs } from './project-outputs.js';
+import type { FileStorage } from './saved-files.js';
 import { hasPassingRun, isSettled, runPass } from './wrapper-pass.js';
 import type { CommandSearch, Pass, PassDependencies } from './wrapper-pass.js';
 import { isBuildTool, usesStore } from './wrapper-steps.js';
 
 type Options = SearchOptions & { readonly suite: Suite };
-type Dependencies = PassDependencies & { readonly scratchDir: string };
+type Dependencies = PassDependencies & FileStorage;
 
 /** With one of these flags, a runner runs no tests, and the wrapper may need its output. */
 const queryFlag = /^(-h|--(help|version|collect-only|co|listTests|showConfig|clearCache))$/;
@@ -46,7 +47,7 @@ export async function searchWrapper(
   const { suite, signal, say: print, warn = print } = options;
   const startedAt = systemClock.wallTime();
   // A shell empties the file of a redirection before it starts the shim, so the files must be saved now.
-  const reports = saveReports({ ...suite, words: suite.command }, dependencies.scratchDir);
+  const reports = saveReports({ ...suite, words: suite.command }, dependencies);
   let code = 1;
   let pass: Pass | undefined;
   const progress = { hasRunAsWhole: false };
@@ -62,11 +63,8 @@ export async function searchWrapper(
   } finally {
     await dependencies.wrapper.close(signal.aborted ? interruptedExitCode : code);
     const { calls } = dependencies.wrapper;
-    const notice =
-      progress.hasRunAsWhole || calls.length === 0
-        ? reports.restoreAll()
-        : reports.restoreAround(calls);
-    if (notice !== undefined) warn(notice);
+    if (progress.hasRunAsWhole || calls.length === 0) reports.restoreAll();
+    else reports.restoreAround(calls);
     const paths = pass === undefined ? [] : listIncompleteFiles(pass, suite, startedAt);
     const warning = describeChangedOutputs(paths, suite.cwd);
     if (warning !== undefined) warn(warning);

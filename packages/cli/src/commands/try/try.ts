@@ -1,5 +1,6 @@
 // Implements `corral try`, which reruns a project's tests with one fault at a time, to find the
 // faults that the project does not survive.
+import { resolve } from 'node:path';
 import { chooseTempDir } from '@corral/cluster';
 import { exitCodes } from '@corral/kit';
 import type { RunProcesses } from '@corral/kit';
@@ -66,6 +67,7 @@ export async function runTry(
       ...tryOptions,
       suite,
       tempDir,
+      displacedDir: resolve(context.home, 'displaced'),
       jobs,
       protocol,
       open,
