@@ -121,7 +121,7 @@ export {
   snapshotConnections,
 } from './sockets/socket-table.js';
 export type { ConnectionSnapshot } from './system/operating-system.js';
-export { daemonLock, shortenSocketPath } from './sockets/unix-sockets.js';
+export { daemonLock, mayBeListening, shortenSocketPath } from './sockets/unix-sockets.js';
 export { createPrivateSocketPath } from './system/private-directory.js';
 export { isOpenElsewhere } from './system/lsof.js';
 export { canonicalPath } from './system/canonical-path.js';
@@ -129,6 +129,12 @@ export { RunProcesses, terminationGraceMs } from './processes/run-processes.js';
 export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
 export { HeldPipeError, ownerPipeVariable, connectToOwner } from './machine/held-pipe.js';
+export {
+  hasFreeDescriptors,
+  isOutOfDescriptors,
+  requireSpawned,
+  tryUnlessExhausted,
+} from './machine/descriptors.js';
 export { spawnGuarded } from './machine/spawn-guarded.js';
 export type { ReadinessReporter } from './machine/held-pipe.js';
 export {

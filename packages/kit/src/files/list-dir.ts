@@ -1,7 +1,8 @@
 // Lists a directory that may be missing or unreadable.
 import { readdirSync } from 'node:fs';
-import { tryOrUndefined } from '../errors/try-or-undefined.js';
+import { tryUnlessExhausted } from '../machine/descriptors.js';
 
+/** Throws if no file descriptor is free. */
 export function listDirOrEmpty(dir: string): readonly string[] {
-  return tryOrUndefined(() => readdirSync(dir)) ?? [];
+  return tryUnlessExhausted(() => readdirSync(dir)) ?? [];
 }

@@ -1,6 +1,7 @@
 // Starts processes that do not outlive this one, no matter how it exits.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { requireSpawned } from './descriptors.js';
 import { ownerPipeVariable } from './held-pipe.js';
 
 /**
@@ -27,12 +28,14 @@ export function spawnGuarded(
   output: 'inherit' | number,
   { cwd, env, onReady }: GuardedOptions = {},
 ): ChildProcess {
-  const child = spawn('/bin/sh', ['-c', guardScript, 'sh', ...args], {
-    cwd,
-    env: onReady === undefined ? env : { ...env, [ownerPipeVariable]: String(ownerPipeFd) },
-    detached: true,
-    stdio: ['ignore', output, output, 'pipe', onReady === undefined ? 'ignore' : 'pipe'],
-  });
+  const child = requireSpawned(
+    spawn('/bin/sh', ['-c', guardScript, 'sh', ...args], {
+      cwd,
+      env: onReady === undefined ? env : { ...env, [ownerPipeVariable]: String(ownerPipeFd) },
+      detached: true,
+      stdio: ['ignore', output, output, 'pipe', onReady === undefined ? 'ignore' : 'pipe'],
+    }),
+  );
   child.stdio[ownerPipeFd]?.on('data', () => onReady?.()).on('error', () => undefined);
   child.once('exit', () => child.stdio[3]?.destroy());
   return child;

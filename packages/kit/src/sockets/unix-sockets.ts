@@ -1,4 +1,7 @@
-// The addresses of Unix sockets, and the lock of a daemon. `UnixSockets` documents both functions.
+// The addresses and listeners of Unix sockets, and the lock of a daemon. `UnixSockets` documents `daemonLock` and
+// `shortenSocketPath`.
+import { connect } from 'node:net';
+import { systemErrorCode } from '../errors/errors.js';
 import { currentSystem } from '../system/current-system.js';
 import type { DaemonLock, SocketPath } from '../system/operating-system.js';
 
@@ -8,4 +11,20 @@ export function daemonLock(dir: string): DaemonLock {
 
 export function shortenSocketPath(path: string): SocketPath {
   return currentSystem().unixSockets.shortenPath(path);
+}
+
+/**
+ * False only if a connection attempt proves that nothing listens at `path`. Other errors, such as a full backlog, denied
+ * permission or a lack of file descriptors, prove nothing. macOS reports a full backlog as ECONNREFUSED.
+ */
+export function mayBeListening(path: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ path }, () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.once('error', (error) => {
+      resolve(!['ECONNREFUSED', 'ENOENT', 'ENOTSOCK'].includes(systemErrorCode(error) ?? ''));
+    });
+  });
 }

@@ -1,5 +1,5 @@
 // The process table of Linux, from /proc.
-import { tryOrUndefined } from '../errors/try-or-undefined.js';
+import { tryUnlessExhausted } from '../machine/descriptors.js';
 import { listPipelineFiles } from './linux-pipelines.js';
 import type {
   ProcessCommand,
@@ -22,7 +22,7 @@ export const linuxProcesses: ProcessTable = {
     listPids().flatMap((pid) => {
       const variable = readEnvironment(pid).find((entry) => entry.startsWith(`${name}=`));
       if (variable === undefined) return [];
-      const status = tryOrUndefined(() => readStatus(pid));
+      const status = tryUnlessExhausted(() => readStatus(pid));
       if (status?.isZombie !== false) return [];
       return { pid, startTime: status.startTime, value: variable.slice(name.length + 1) };
     }),
@@ -41,7 +41,11 @@ function readArgs(pid: number): readonly string[] | undefined {
 
 function listAncestry(pid: number): readonly ProcessCommand[] {
   const chain: ProcessCommand[] = [];
-  for (let next = pid; next > 0; next = tryOrUndefined(() => readStatus(next))?.parentPid ?? 0) {
+  for (
+    let next = pid;
+    next > 0;
+    next = tryUnlessExhausted(() => readStatus(next))?.parentPid ?? 0
+  ) {
     const args = readArgs(next);
     if (args !== undefined) chain.push({ pid: next, args });
   }
@@ -58,7 +62,7 @@ function listSince(startTime: number): readonly ProcessEntry[] {
     if (pids.length === 0) break;
     for (const pid of pids) {
       visited.add(pid);
-      const status = tryOrUndefined(() => readStatus(pid));
+      const status = tryUnlessExhausted(() => readStatus(pid));
       if (status === undefined || status.hasExited || status.startTime < startTime) continue;
       entries.push({
         ...status,

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { systemErrorCode } from '../errors/errors.js';
 import { tryOrUndefined } from '../errors/try-or-undefined.js';
+import { tryUnlessExhausted } from '../machine/descriptors.js';
 
 /** The fields of /proc/PID/stat that Corral uses. */
 export type ProcStat = {
@@ -41,13 +42,13 @@ export function listFdPaths(pid: number): readonly string[] {
   return tryOrUndefined(() => readdirSync(dir))?.map((fd) => `${dir}/${fd}`) ?? [];
 }
 
-/** Returns undefined if the process has exited or belongs to another user. */
+/** Returns undefined if the process has exited or belongs to another user. Throws if no file descriptor is free. */
 export function readProcFile(
   pid: number,
   name: string,
   encoding: BufferEncoding = 'utf8',
 ): string | undefined {
-  return tryOrUndefined(() => readFileSync(`/proc/${pid}/${name}`, encoding));
+  return tryUnlessExhausted(() => readFileSync(`/proc/${pid}/${name}`, encoding));
 }
 
 /**

@@ -12,10 +12,10 @@ import {
   statfsSync,
   writeFileSync,
 } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { shortenSocketPath, systemErrorCode } from '@corral/kit';
+import { shortenSocketPath, mayBeListening } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
 /** Indicates that a process is alive, until `close` is called or the process exits. */
@@ -158,17 +158,8 @@ function tryListen(server: Server, path: string): Promise<Error | undefined> {
 async function isSocketAlive(dir: string, name: string): Promise<boolean> {
   const address = shortenSocketPath(join(dir, name));
   try {
-    return await new Promise((resolve) => {
-      const socket = connect(address.path, () => {
-        socket.destroy();
-        resolve(true);
-      });
-      socket.once('error', (error) => {
-        // Other errors, such as a full backlog or denied permission, do not prove that the owner is
-        // dead. macOS reports a full backlog as ECONNREFUSED, where the PID lock still applies.
-        resolve(!['ECONNREFUSED', 'ENOENT', 'ENOTSOCK'].includes(systemErrorCode(error) ?? ''));
-      });
-    });
+    // On macOS, a full backlog looks like a dead owner, but the PID lock still applies.
+    return await mayBeListening(address.path);
   } finally {
     address.release();
   }

@@ -6,7 +6,14 @@
 // processes cannot both succeed.
 import { constants, copyFileSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { identifyProcess, isAlive as isPidAlive, isRunning, systemErrorCode } from '@corral/kit';
+import {
+  identifyProcess,
+  isAlive as isPidAlive,
+  isRunning,
+  systemErrorCode,
+  tryOrUndefined,
+  tryUnlessExhausted,
+} from '@corral/kit';
 import { inUseError, isLinkUnsupported, isOutOfSpace } from './errors.js';
 import type { DiskError } from './errors.js';
 
@@ -56,7 +63,8 @@ function lockHandle(path: string, self: LockHolder): { release(): void } {
   return {
     release() {
       // Compare all fields, because a process in another container may have the same PID.
-      if (JSON.stringify(readHolder(path)) === JSON.stringify(self)) rmSync(path, { force: true });
+      const holder = tryOrUndefined(() => readHolder(path));
+      if (JSON.stringify(holder) === JSON.stringify(self)) rmSync(path, { force: true });
     },
   };
 }
@@ -88,11 +96,13 @@ function throwIfHeld(dir: string, path: string): void {
   if (holder !== undefined && isAlive(holder)) throw lockedError(dir, holder);
 }
 
+/** Returns undefined if the file is missing or damaged. Other errors are thrown, because the holder may be alive. */
 function readHolder(path: string): LockHolder | undefined {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as LockHolder;
-  } catch {
-    return undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError || systemErrorCode(error) === 'ENOENT') return undefined;
+    throw error;
   }
 }
 
@@ -109,11 +119,9 @@ function isAlive(holder: LockHolder): boolean {
 
 /** Empty on systems other than Linux, whose start times do not restart with each boot. */
 function readBootId(): string {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return (
+    tryUnlessExhausted(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()) ?? ''
+  );
 }
 
 function lockedError(dir: string, holder: LockHolder | undefined): DiskError {

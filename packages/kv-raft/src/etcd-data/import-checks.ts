@@ -2,7 +2,7 @@
 // instead.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { systemErrorCode, listDirOrEmpty } from '@corral/kit';
+import { systemErrorCode, listDirOrEmpty, tryUnlessExhausted } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { parseSnapshotName } from '../disk/snapshot-file.js';
@@ -191,9 +191,5 @@ function listWalFiles(walDir: string): readonly string[] {
 
 /** Whether any WAL file is locked, which means that etcd is running. */
 function isWalLocked(walDir: string): boolean {
-  try {
-    return listWalFiles(walDir).some(isLocked);
-  } catch {
-    return false;
-  }
+  return tryUnlessExhausted(() => listWalFiles(walDir).some(isLocked)) ?? false;
 }

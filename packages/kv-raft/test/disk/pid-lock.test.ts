@@ -199,3 +199,22 @@ describe('createPidLock on a limited file system', () => {
     },
   );
 });
+
+it.each([lockName, 'boot_id'])('does not take over a lock if it cannot read %s', (name) => {
+  const dir = createTestDir();
+  createPidLock(dir, livePid);
+  let readCount = 0;
+  replaceBuiltin(
+    fs,
+    'readFileSync',
+    (read) =>
+      ((path: string, options: 'utf8') => {
+        // The first read of the boot ID is for the new lock file.
+        const fails = path.endsWith(name) && (name === lockName || (readCount += 1) > 1);
+        if (fails) throw Object.assign(new Error('EMFILE'), { code: 'EMFILE' });
+        return read(path, options);
+      }) as typeof read,
+  );
+
+  expect(() => createPidLock(dir, process.pid)).toThrow('EMFILE');
+});
