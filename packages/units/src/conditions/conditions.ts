@@ -1,5 +1,6 @@
 // Evaluates a unit's Condition… and Assert… options against the node's root directory.
 // (systemd.unit(5), CONDITIONS AND ASSERTS)
+import { tryUnlessExhausted } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
@@ -68,7 +69,8 @@ function evaluateAssignment(
     ? resolveInRoot(root, subject)
     : resolveWithHostFallback(subject, root);
   const { hostname } = specifiers;
-  const isMet = tryCheck(() => check.isMet({ hostPath, subject, root, hostname }));
+  const isMet =
+    tryUnlessExhausted(() => check.isMet({ hostPath, subject, root, hostname })) ?? false;
   if (isMet !== isNegated) return undefined;
   const description = check.describe(subject, isNegated ? 'is' : 'is not');
   return isFromVendorUnit
@@ -88,12 +90,4 @@ export function isVendorUnit({ assignments }: Unit): boolean {
 export function resolveWithHostFallback(path: string, root: string): string {
   const nodePath = resolveInRoot(root, path);
   return pathExists(nodePath) || !isHostSystemPath(path) ? nodePath : path;
-}
-
-function tryCheck(check: () => boolean): boolean {
-  try {
-    return check();
-  } catch {
-    return false;
-  }
 }

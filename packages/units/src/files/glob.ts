@@ -1,5 +1,6 @@
 // Matches glob patterns against the paths under a root directory. (glob(7))
 import { readdirSync } from 'node:fs';
+import { tryUnlessExhausted } from '@corral/kit';
 import { pathExists, resolveInRoot } from './root-paths.js';
 
 export function globMatchesInRoot(root: string, pattern: string): boolean {
@@ -14,14 +15,10 @@ export function globMatchesInRoot(root: string, pattern: string): boolean {
 function matchingNames(root: string, dir: string, segment: string): readonly string[] {
   if (!/[*?[\\]/.test(segment)) return [segment];
   const regExp = globToRegExp(segment);
-  try {
-    const names = readdirSync(resolveInRoot(root, dir));
-    return names.filter(
-      (name) => regExp.test(name) && name.startsWith('.') === segment.startsWith('.'),
-    );
-  } catch {
-    return [];
-  }
+  const names = tryUnlessExhausted(() => readdirSync(resolveInRoot(root, dir))) ?? [];
+  return names.filter(
+    (name) => regExp.test(name) && name.startsWith('.') === segment.startsWith('.'),
+  );
 }
 
 /** Converts a glob pattern to a regular expression that matches entire names. */

@@ -2,7 +2,7 @@
 // (systemd.unit(5))
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
-import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
+import { TextEncodingError, decodeText, errorMessage, isOutOfDescriptors } from '@corral/kit';
 import { readFileWithLimit } from './size-limit.js';
 import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
@@ -21,12 +21,15 @@ export const searchPath = [
   '/usr/lib/systemd/system',
 ];
 
-/** Loads a unit together with its drop-ins. Throws UnitError if a file is unreadable or invalid. */
+/**
+ * Loads a unit together with its drop-ins. Throws UnitError if a file is unreadable or invalid, and the system's error
+ * if no file descriptor is free.
+ */
 export function loadUnit(root: string, name: string): LoadedUnit {
   try {
     return readUnit(root, name);
   } catch (cause) {
-    if (cause instanceof UnitError) throw cause;
+    if (cause instanceof UnitError || isOutOfDescriptors(cause)) throw cause;
     // For example, the path is a directory, a symlink loop or a file without read permission.
     const message = `${name} cannot be read: ${errorMessage(cause)}`;
     throw new UnitError('E_UNIT_FILE', message, { cause });

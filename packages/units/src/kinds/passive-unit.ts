@@ -24,7 +24,10 @@ export type UnitRunHistory = {
 export interface TriggeredUnit {
   readonly name: string;
   readonly runHistory: UnitRunHistory;
-  /** Starts the unit. Resolves with an error message if the unit cannot be started. Never rejects. */
+  /**
+   * Starts the unit. Resolves with an error message if the unit cannot be started. Rejects only if no file descriptor
+   * is free.
+   */
   start(): Promise<string | undefined>;
   /** Calls `listener` whenever the unit's state may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;

@@ -2,7 +2,7 @@
 // (systemd.path(5))
 import { lstatSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { listDirOrEmpty } from '@corral/kit';
+import { listDirOrEmpty, tryOrUndefined, tryUnlessExhausted } from '@corral/kit';
 import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
@@ -84,8 +84,10 @@ class PathEventSource implements PolledEventSource {
   /** Records the current state of each path, so that only later changes fire. */
   reset(): void {
     for (const path of this.#paths) {
-      const current = this.#fingerprint(path);
-      this.#fingerprints.set(path, { last: current, stable: current });
+      const current = tryOrUndefined(() => this.#fingerprint(path));
+      // Without a fingerprint, the next poll records the state.
+      if (current === undefined) this.#fingerprints.delete(path);
+      else this.#fingerprints.set(path, { last: current, stable: current });
     }
   }
 
@@ -142,18 +144,17 @@ class PathEventSource implements PolledEventSource {
 
   /**
    * Returns a string that changes whenever the path is replaced or modified. For a directory, it
-   * also covers the direct children.
+   * also covers the direct children. Throws if no file descriptor is free.
    */
   #fingerprint(watched: WatchedPath): string {
     if (isLevelTriggered(watched)) return '';
-    try {
+    const fingerprint = tryUnlessExhausted(() => {
       const hostPath = resolveWithHostFallback(watched.path, this.#root);
       return [hostPath, ...listDirOrEmpty(hostPath).map((name) => join(hostPath, name))]
         .map(fileFingerprint)
         .join('\n');
-    } catch {
-      return '';
-    }
+    });
+    return fingerprint ?? '';
   }
 }
 

@@ -1,5 +1,6 @@
 // Polls for an event on behalf of an active unit, and starts the triggered unit when the event
 // occurs. Polling is suspended while the triggered unit runs.
+import { isOutOfDescriptors } from '@corral/kit';
 import type { Timer } from '@corral/kit';
 import type { InheritedSocket } from '../services/command-builder.js';
 import type { TriggerWatcher, TriggerWatcherContext } from './passive-unit.js';
@@ -100,7 +101,11 @@ export class PollingWatcher implements TriggerWatcher {
     const { state, triggered } = this.#context;
     state.set('active', 'running', { reason: undefined });
     this.#isStarting = true;
-    const startError = await triggered.start();
+    const startError = await triggered.start().catch((error: unknown) => {
+      if (!isOutOfDescriptors(error)) throw error;
+      // The next poll tries again.
+      return undefined;
+    });
     this.#isStarting = false;
     if (state.active !== 'active' || triggered.runHistory.isUp) return;
     if (startError === undefined || this.#source.wouldFireAgain?.() === false) {

@@ -4,6 +4,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { requireSpawned } from '@corral/kit';
 
 export type NotifySocket = { close(): void };
 
@@ -46,11 +47,13 @@ export function openNotifySocket(
   onNotification: (text: string) => void,
 ): Promise<NotifySocket> {
   mkdirSync(dirname(path), { recursive: true });
-  const child = spawn(perl ?? 'perl', ['-e', listenerScript, basename(path)], {
-    cwd: dirname(path),
-    env: {},
-    stdio: ['pipe', 'pipe', 'pipe'],
-  });
+  const child = requireSpawned(
+    spawn(perl ?? 'perl', ['-e', listenerScript, basename(path)], {
+      cwd: dirname(path),
+      env: {},
+      stdio: ['pipe', 'pipe', 'pipe'],
+    }),
+  );
   const close = (): void => void child.stdin.end();
   child.stdin.on('error', () => undefined);
   let stderr = '';

@@ -1,7 +1,13 @@
 // Reads the host's process table from /proc. This finds a unit's processes even after they have
 // left its process group, and gives their IDs inside the unit's PID namespace. (proc(5))
 import { readlinkSync } from 'node:fs';
-import { listPids, readProcFile, readProcStat, tryOrUndefined } from '@corral/kit';
+import {
+  listPids,
+  readProcFile,
+  readProcStat,
+  tryOrUndefined,
+  tryUnlessExhausted,
+} from '@corral/kit';
 import type { ProcStat } from '@corral/kit';
 
 /** The two IDs of a running program: `pid` on the host, and `inside` in the program's PID namespace. */
@@ -100,6 +106,6 @@ function readPidNamespace(pid: number): string | undefined {
 
 /** Returns undefined if the process has exited, even if it is still a zombie. */
 function readLiveStat(pid: number): ProcStat | undefined {
-  const stat = tryOrUndefined(() => readProcStat(pid));
+  const stat = tryUnlessExhausted(() => readProcStat(pid));
   return stat?.state === 'Z' || stat?.state === 'X' ? undefined : stat;
 }

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
-import { errorMessage, listPids } from '@corral/kit';
+import { errorMessage, listPids, hasFreeDescriptors, isAlive, requireSpawned } from '@corral/kit';
 import type { Account } from './accounts.js';
 import { ExecError } from './exec-error.js';
 import { openNotifySocket } from './notify-socket.js';
@@ -79,6 +79,8 @@ export type StartedProcess = {
 
 export interface ProcessManager {
   start(request: ProcessRequest): StartedProcess;
+  /** False while a start would probably fail for lack of file descriptors. */
+  canStart?(): boolean;
   /**
    * Given the ID of a wrapper process, returns the IDs of the program that it runs. Returns
    * undefined if there is no wrapper, or the program is not running yet.
@@ -92,7 +94,7 @@ export interface ProcessManager {
   isGroupAlive(group: number): boolean;
   /** Whether the process is still running. A zombie does not count. */
   isProcessAlive(pid: number): boolean;
-  /** Lists the running processes of one invocation of a unit, regardless of their group. */
+  /** Lists the running processes of one invocation of a unit, regardless of their group. Throws if no file descriptor is free. */
   processesOf?(invocationId: string): readonly ProcessInfo[];
   /**
    * Finds a process by its ID in the units' PID namespace. Not implemented if units run in the
@@ -105,6 +107,9 @@ export interface ProcessManager {
 
 /** What systemd reports for a program that could not be executed (EXIT_EXEC). */
 export const execFailedExitCode = 203;
+
+/** Enough for the log, the pipes and the helper processes of one service. */
+const descriptorsPerStart = 16;
 
 export const hostProcessManager: ProcessManager = {
   start(request) {
@@ -121,7 +126,8 @@ export const hostProcessManager: ProcessManager = {
     }
     return hasLiveMember(group);
   },
-  isProcessAlive: (pid) => readParentAndGroup(pid) !== undefined,
+  isProcessAlive: isAlive,
+  canStart: () => hasFreeDescriptors(descriptorsPerStart),
   processesOf: findInvocationProcesses,
   listen: openNotifySocket,
 };
@@ -165,19 +171,21 @@ export function startProcess(
         ? openLog()
         : openOutput('STDERR', stdio.errors);
     const { file, words: args, argv0 } = buildCommand(request);
-    const child = spawn(file, args, {
-      env: { ...environment },
-      cwd: workingDirectory,
-      detached: true,
-      ...(argv0 === undefined ? {} : { argv0 }),
-      stdio: [
-        input,
-        output,
-        errors,
-        ...sockets,
-        ...(onPipe === undefined ? [] : ['pipe' as const]),
-      ],
-    });
+    const child = requireSpawned(
+      spawn(file, args, {
+        env: { ...environment },
+        cwd: workingDirectory,
+        detached: true,
+        ...(argv0 === undefined ? {} : { argv0 }),
+        stdio: [
+          input,
+          output,
+          errors,
+          ...sockets,
+          ...(onPipe === undefined ? [] : ['pipe' as const]),
+        ],
+      }),
+    );
     onPipe?.(child.stdio.at(-1) as Duplex);
     const exited = new Promise<ProcessExit>((resolve) => {
       child.once('error', (error) =>

@@ -32,6 +32,8 @@ type RunningServiceOptions = {
   readonly onChange: OnServiceChange;
 };
 
+const postponedRestartMs = 500;
+
 export class RunningService {
   readonly state: ServiceState;
   readonly #options: RunningServiceOptions;
@@ -338,10 +340,12 @@ export class RunningService {
     if (signal === 'SIGCONT' && this.state.sub === 'auto-restart') this.#scheduleRestart();
   }
 
-  #scheduleRestart(): void {
-    const { clock, service } = this.#options;
-    this.#restartTimer = clock.setTimer(service.restartMs, () => {
-      void this.start();
+  #scheduleRestart(delayMs = this.#options.service.restartMs): void {
+    const { clock, processes } = this.#options;
+    this.#restartTimer = clock.setTimer(delayMs, () => {
+      // Starts that fail through no fault of the service would use up its start limit.
+      if (processes.canStart?.() === false) this.#scheduleRestart(postponedRestartMs);
+      else void this.start();
     });
   }
 

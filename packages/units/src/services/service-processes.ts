@@ -1,5 +1,6 @@
 // Tracks, signals and terminates all processes of one service, including those that have left its
 // process groups. (systemd.kill(5))
+import { isOutOfDescriptors } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Service } from '../options/service.js';
 import type { ProcessInfo, NamespacedPid } from '../processes/process-table.js';
@@ -102,21 +103,21 @@ export class ServiceProcesses {
 
   allExited(): Promise<ProcessExit> {
     const isDone = (): boolean => {
-      this.#discoverGroups();
-      return this.#liveGroups().length === 0;
+      const running = this.#tryList();
+      this.#discoverGroups(running ?? []);
+      return running !== undefined && this.#liveGroups().length === 0;
     };
     return this.#pollUntil(isDone, allExitedPollMs);
   }
 
-  /** Lists the running processes of the last invocation. */
+  /** Lists the running processes of the last invocation. Empty if no file descriptor is free. */
   list(): readonly ProcessInfo[] {
-    if (this.#invocationId === '') return [];
-    return this.#processes.processesOf?.(this.#invocationId) ?? [];
+    return this.#tryList() ?? [];
   }
 
   /** Whether no process of the last invocation is running. False if processes cannot be listed. */
   get isEmpty(): boolean {
-    return this.#processes.processesOf?.(this.#invocationId).length === 0;
+    return this.#processes.processesOf !== undefined && this.#tryList()?.length === 0;
   }
 
   /**
@@ -126,7 +127,7 @@ export class ServiceProcesses {
   find(namespacePid: number): ProcessInfo | undefined {
     return (
       this.list().find((entry) => entry.inside === namespacePid) ??
-      this.#processes.find?.(namespacePid)
+      undefinedIfExhausted(() => this.#processes.find?.(namespacePid))
     );
   }
 
@@ -209,6 +210,12 @@ export class ServiceProcesses {
     return true;
   }
 
+  /** Returns undefined if no file descriptor is free to read the process table. */
+  #tryList(): readonly ProcessInfo[] | undefined {
+    if (this.#invocationId === '') return [];
+    return undefinedIfExhausted(() => this.#processes.processesOf?.(this.#invocationId) ?? []);
+  }
+
   #signalGroups(signal: NodeJS.Signals): void {
     for (const group of this.#groups.keys()) this.#processes.signalGroup(group, signal);
   }
@@ -224,11 +231,11 @@ export class ServiceProcesses {
   }
 
   /** Finds processes that have created their own group, and returns the new groups. */
-  #discoverGroups(): readonly number[] {
+  #discoverGroups(running = this.list()): readonly number[] {
     const knownGroups = new Set<number | undefined>(
       [...this.#groups.keys()].flatMap((group) => [group, this.#processes.programOf?.(group)?.pid]),
     );
-    const currentGroups = new Set(this.list().map(({ group }) => group));
+    const currentGroups = new Set(running.map(({ group }) => group));
     const newGroups = [...currentGroups].filter((group) => !knownGroups.has(group));
     for (const group of newGroups) this.#groups.set(group, Promise.resolve());
     return newGroups;
@@ -249,5 +256,14 @@ export class ServiceProcesses {
     const isInTime = await Promise.race([promise.then(() => true), timeout]);
     controller.abort();
     return isInTime;
+  }
+}
+
+function undefinedIfExhausted<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (isOutOfDescriptors(error)) return undefined;
+    throw error;
   }
 }

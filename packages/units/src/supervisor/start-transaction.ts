@@ -1,7 +1,7 @@
 // Starts a set of units and their dependencies. Each unit's job waits for its predecessors,
 // inspects the unit again, and then either starts or rejects it. (systemd.unit(5))
 import { join } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, isOutOfDescriptors } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { PassiveUnit } from '../kinds/passive-unit.js';
 import type { PassiveUnitConfig, TriggeredUnit, TriggerWatcher } from '../kinds/passive-unit.js';
@@ -192,7 +192,10 @@ function createTriggeredUnit(
     },
     async start() {
       const { startCount } = units.runHistory.get(name);
-      const result = await start(name).catch(errorMessage);
+      const result = await start(name).catch((error: unknown) => {
+        if (isOutOfDescriptors(error)) throw error;
+        return errorMessage(error);
+      });
       const { isUp, startCount: newCount } = units.runHistory.get(name);
       if (isUp || newCount > startCount || result === 'canceled') return undefined;
       const reason =

@@ -2,7 +2,7 @@
 // systemd.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, tryOrUndefined } from '@corral/kit';
 import { disableUnit, enableUnit } from '../files/enable.js';
 import { resolveAlias } from '../files/load.js';
 import { resolveInRoot } from '../files/root-paths.js';
@@ -145,8 +145,11 @@ export class SupervisedUnits implements UnitManager {
   }
 
   #getStatus(name: string): UnitStatus {
-    const loadInfo = getNodeUnitLoadInfo(this.#node, name);
     const running = this.#units.started.get(name)?.running;
+    const load = (): UnitLoadInfo => getNodeUnitLoadInfo(this.#node, name);
+    // A started unit must be able to report a change of its state while no file descriptor is free.
+    const loadInfo: UnitLoadInfo =
+      running === undefined ? load() : (tryOrUndefined(load) ?? { loadState: 'loaded' });
     const baseStatus: UnitStatus = {
       ...notFoundStatus(name),
       loadState: loadInfo.loadState,

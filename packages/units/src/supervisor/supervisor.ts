@@ -2,7 +2,7 @@
 // their ordering and dependencies. Units that a plain process cannot emulate (mounts, slices,
 // Docker's units) are skipped with a reason, and never fail the boot.
 import { mkdirSync } from 'node:fs';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, tryOrUndefined } from '@corral/kit';
 import type { Timer } from '@corral/kit';
 import { enableUnit } from '../files/enable.js';
 import { findUnitFiles, resolveAlias } from '../files/load.js';
@@ -286,7 +286,7 @@ export class Supervisor {
       (other) => {
         if (!this.#units.isUp(other) || this.#units.dependents(other, dependencyOptions).length > 0)
           return false;
-        const { unit } = getNodeUnitLoadInfo(this.#options, other);
+        const unit = tryOrUndefined(() => getNodeUnitLoadInfo(this.#options, other).unit);
         return parseBoolean(unit?.get('Unit', 'StopWhenUnneeded')) === true;
       },
     );
