@@ -11,6 +11,7 @@ import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { setPauseAwareTimer, systemErrorCode } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { getFileDescriptor } from '../relay/descriptor-reserve.js';
 
 type Address = { readonly host: string; readonly port: number };
 
@@ -89,9 +90,4 @@ function moveToChildProcess(server: Server): ListenerProcess {
     // Close this process's copy. The child has inherited the socket by now, unless spawning failed.
     server.close();
   }
-}
-
-function getFileDescriptor(server: Server): number {
-  const { _handle: handle } = server as unknown as { readonly _handle: { readonly fd: number } };
-  return handle.fd;
 }

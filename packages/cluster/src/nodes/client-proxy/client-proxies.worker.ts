@@ -2,7 +2,8 @@
 // client traffic cannot delay the links between nodes, which run on the daemon's main thread.
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
-import { errorMessage, randomPrng, systemClock } from '@corral/kit';
+import { errorMessage, fileLogWriter, jsonLogger, randomPrng, systemClock } from '@corral/kit';
+import { DescriptorReserve } from '../relay/descriptor-reserve.js';
 import { ClientProxy } from './client-proxy.js';
 import type { ClientProxyPlan } from './client-proxy.js';
 import { LazyFaultProxy } from './lazy-fault-proxy.js';
@@ -23,9 +24,11 @@ const faultProxy = new LazyFaultProxy(
   () => [...proxies.values()].flatMap(({ urls }) => urls),
   killLeader,
 );
+const logger = jsonLogger({ clock: systemClock, write: fileLogWriter(2) });
 const dependencies = {
   clock: systemClock,
   prng: randomPrng(),
+  admit: new DescriptorReserve({ clock: systemClock, logger }).admit,
   intercept: faultProxy.intercept.bind(faultProxy),
 };
 

@@ -4,10 +4,17 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { listenBacklog, resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
+import {
+  isOutOfDescriptors,
+  listenBacklog,
+  setPauseAwareTimer,
+  systemErrorCode,
+} from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
+import { connectTarget, listenRetryMs } from '../relay/connect-target.js';
+import type { Admit } from '../relay/connect-target.js';
 import type { Endpoint } from '../relay/shaped-pipe.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
 import { listenBlackhole, connectTimeoutMs } from './blackhole-listener.js';
@@ -31,6 +38,7 @@ export type ClientProxyState = {
 export type ClientProxyDependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
+  readonly admit: Admit;
   /**
    * Lets the fault proxy intercept a connection to the member at `url`. Returns the endpoint to
    * relay the client's traffic to, or undefined to relay it directly to `member`.
@@ -120,12 +128,7 @@ export class ClientProxy {
       this.#clientSockets.delete(accepted);
       this.#wasUsed ||= accepted.bytesRead > 0;
     });
-    const target = connect({ ...address, allowHalfOpen: true, noDelay: true });
-    accepted.on('error', () => target.destroy());
-    target.once('error', () => resetConnection(accepted));
-    target.once('connect', () => {
-      target.removeAllListeners('error');
-      accepted.removeAllListeners('error');
+    connectTarget(accepted, address, this.#dependencies.admit, (target) => {
       const intercepted = this.#dependencies.intercept(target, toUrl(address));
       const options = { accepted, target: intercepted ?? target, ...this.#dependencies };
       const connection = new RelayedConnection(options, () => {
@@ -173,7 +176,11 @@ class PortListener {
   setMode(mode: ListenerMode): Promise<void> {
     this.#desiredMode = mode;
     const transition = this.#transition.then(() => this.#applyMode());
-    this.#transition = transition.catch(() => undefined);
+    this.#transition = transition.catch((error: unknown) => {
+      if (!isOutOfDescriptors(error)) return;
+      const retry = (): void => void this.setMode(this.#desiredMode).catch(() => undefined);
+      this.#clock.setTimer(listenRetryMs, retry, { background: true });
+    });
     return transition;
   }
 

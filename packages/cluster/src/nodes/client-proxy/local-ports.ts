@@ -6,11 +6,13 @@ import type { Socket } from 'node:net';
 import { Listener, localhostAddresses, resetConnection, unbracketHost } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
+import type { Admit } from '../relay/connect-target.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
 
 type Dependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
+  readonly admit: Admit;
   /** Returns the members' client URLs in order of preference. */
   readonly route: () => Promise<readonly string[]>;
 };
@@ -24,8 +26,11 @@ export async function serveLocalPorts(
   listener.serve((accepted) => void forward(accepted, dependencies));
 }
 
-async function forward(accepted: Socket, { clock, prng, route }: Dependencies): Promise<void> {
-  for (const url of await route()) {
+async function forward(
+  accepted: Socket,
+  { clock, prng, admit, route }: Dependencies,
+): Promise<void> {
+  for (const url of admit(accepted) ? await route() : []) {
     const { hostname, port } = new URL(url);
     const address = { host: unbracketHost(hostname), port: Number(port) };
     const target = connect({ ...address, allowHalfOpen: true, noDelay: true });
@@ -33,6 +38,10 @@ async function forward(accepted: Socket, { clock, prng, route }: Dependencies): 
       await once(target, 'connect');
     } catch {
       continue;
+    }
+    if (!admit(target)) {
+      target.destroy();
+      break;
     }
     const connection = new RelayedConnection({ accepted, target, clock, prng }, () => undefined);
     connection.setRules(healthyLinkRule, healthyLinkRule);

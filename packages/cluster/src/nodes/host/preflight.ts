@@ -9,6 +9,7 @@ import {
   systemErrorCode,
   unbracketHost,
   findWildcardConflict,
+  isOutOfDescriptors,
 } from '@corral/kit';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
@@ -153,6 +154,7 @@ async function findListenFailure(host: string, port: number): Promise<ListenFail
   for (let attempt = 1; ; attempt += 1) {
     const error = await tryListen(host, port);
     if (error === undefined) return undefined;
+    if (isOutOfDescriptors(error)) throw error;
     const shouldRetry = systemErrorCode(error) === 'EADDRINUSE' && attempt < listenAttemptsMax;
     if (!shouldRetry) return { error, owner: findListenerOwner(host, port) };
     await systemClock.sleep(listenRetryMs);

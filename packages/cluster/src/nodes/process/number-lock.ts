@@ -2,8 +2,9 @@
 // in different Corral home directories share those addresses, but do not know of each other. The
 // lock is an abstract Unix socket: like the addresses it belongs to the network namespace, and it
 // disappears when its process exits.
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import type { Server } from 'node:net';
+import { mayBeListening } from '@corral/kit';
 
 /**
  * Who holds the lock. `maker` is the command that creates the cluster, and holds the number until
@@ -16,20 +17,13 @@ export function lockClusterNumber(number: number, owner: LockOwner): Promise<Ser
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.unref();
-    server.once('error', () => resolve(undefined));
+    server.on('error', () => resolve(undefined));
     server.listen({ path: lockSocketName(number, owner) }, () => resolve(server));
   });
 }
 
 export function isLockedByDaemon(number: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ path: lockSocketName(number, 'keeper') });
-    socket.once('error', () => resolve(false));
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-  });
+  return mayBeListening(lockSocketName(number, 'keeper'));
 }
 
 /** Padded to the maximum length, because Node.js 20 pads shorter names with zeros and later versions do not. */

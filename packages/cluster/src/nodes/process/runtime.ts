@@ -15,6 +15,7 @@ import type {
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
 import type { ClusterState } from '../../model/state/cluster-state.js';
+import { DescriptorReserve } from '../relay/descriptor-reserve.js';
 import { ClientProxies } from '../client-proxy/client-proxies.js';
 import { ClusterDiscovery } from './discovery/discovery.js';
 import { unitLimitsWithoutNamespaces } from './sandbox/namespaces.js';
@@ -57,7 +58,12 @@ export class ProcessRuntime implements NodeRuntime {
     const { plan, clock, prng, state } = options;
     this.#discovery = new ClusterDiscovery({ ...options, clusterDir: state.dir });
     this.discovery = this.#discovery;
-    this.#links = new ProcessLinks({ plan, clock, prng });
+    this.#links = new ProcessLinks({
+      plan,
+      clock,
+      prng,
+      admit: new DescriptorReserve(options).admit,
+    });
     this.#clientProxies = new ClientProxies(options);
   }
 

@@ -13,6 +13,7 @@ import type {
   ClientProxyDependencies,
   ClientProxyState,
 } from '../../../src/nodes/client-proxy/client-proxy.js';
+import { failNextListen } from '../../support/fail-next-listen.js';
 
 const openState: ClientProxyState = { isUp: true, there: healthyLinkRule, back: healthyLinkRule };
 const cutRule = { ...healthyLinkRule, cut: true };
@@ -57,7 +58,12 @@ describe.each([
       host: proxyAddress.host,
       targets: [{ port: proxyAddress.port, to: serverAddress }],
     };
-    const proxy = new ClientProxy(plan, { clock: systemClock, prng: seededPrng(1), intercept });
+    const proxy = new ClientProxy(plan, {
+      clock: systemClock,
+      prng: seededPrng(1),
+      admit: () => true,
+      intercept,
+    });
     await proxy.setState(openState);
     onTestFinished(async () => {
       await proxy.close();
@@ -83,6 +89,16 @@ describe.each([
       socket.on('error', (error) => resolve((error as NodeJS.ErrnoException).code ?? ''));
       socket.on('end', () => resolve('end'));
     });
+
+  it('listens again after it had no descriptor to listen with', async () => {
+    const { proxy } = await startEchoBehindProxy();
+    await proxy.setState(refusingState);
+    failNextListen();
+
+    await expect(proxy.setState(openState)).rejects.toThrow('EMFILE');
+
+    await expect.poll(() => proxy.probe()).toBe('passes');
+  });
 
   it('relays data and closes the connection when the client does', async () => {
     const { dial } = await startEchoBehindProxy();

@@ -66,7 +66,7 @@ export async function startDiscoveryProxy(options: {
     socket.on('close', () => upstream.destroy());
   });
   await new Promise<void>((resolve, reject) => {
-    proxy.once('error', reject);
+    proxy.on('error', reject);
     proxy.listen({ host: '127.0.0.1', port: options.port }, resolve);
   });
   return {

@@ -7,6 +7,7 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 import { nodeUrls, listPorts } from '../../../model/store-settings/store-urls.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
+import type { Admit } from '../../relay/connect-target.js';
 import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 import { bareRelayPort } from '../../../model/plan/bare-ports.js';
@@ -18,16 +19,23 @@ const linkedServices = ['store', 'fleet'] as const satisfies readonly LinkedServ
 export class ProcessLinks {
   readonly #clock: Clock;
   readonly #prng: Prng;
+  readonly #admit: Admit | undefined;
   readonly #relays = new Map<string, LinkRelay>();
   readonly #rules = new Map<string, LinkRule>();
   /** Keyed by `endpointKey`. */
   readonly #upEndpoints = new Set<string>();
   #plan: ClusterPlan;
 
-  constructor(options: { readonly plan: ClusterPlan; readonly clock: Clock; readonly prng: Prng }) {
+  constructor(options: {
+    readonly plan: ClusterPlan;
+    readonly clock: Clock;
+    readonly prng: Prng;
+    readonly admit?: Admit;
+  }) {
     this.#plan = options.plan;
     this.#clock = options.clock;
     this.#prng = options.prng;
+    this.#admit = options.admit;
     this.#syncRelays();
   }
 
@@ -149,6 +157,8 @@ export class ProcessLinks {
         : { listenHost: address, listenPorts: [bareRelayPort(source.number, barePorts)] }),
       targetHost: address,
       ports,
+      admit: this.#admit,
+      peerPorts: listPorts({ ...nodeUrls(target), client: [] }),
       clock: this.#clock,
       prng: this.#prng.fork(`${source.name}>${target.name}`),
     });

@@ -4,10 +4,17 @@
 // nothing, so the stream is intact after healing.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
+import {
+  isOutOfDescriptors,
+  resetConnection,
+  setPauseAwareTimer,
+  systemErrorCode,
+} from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
+import { connectTarget, listenRetryMs } from '../../relay/connect-target.js';
+import type { Admit } from '../../relay/connect-target.js';
 import { RelayedConnection } from '../../relay/relayed-connection.js';
 
 /** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
@@ -27,6 +34,9 @@ export type RelayOptions = {
   readonly ports: readonly number[];
   /** The relay's own port for each of `ports`. Defaults to the same ports. */
   readonly listenPorts?: readonly number[];
+  /** Limits the connections to all ports but `peerPorts`. */
+  readonly admit?: Admit | undefined;
+  readonly peerPorts?: readonly number[];
   readonly clock: Clock;
   readonly prng: Prng;
 };
@@ -147,7 +157,7 @@ export class LinkRelay {
       this.#servers.map(
         (server, i) =>
           new Promise<void>((resolve, reject) => {
-            server.once('error', reject);
+            server.on('error', reject);
             // Also resolve on 'close', because the listen callback never fires if the server is
             // closed first.
             server.once('close', resolve);
@@ -156,8 +166,16 @@ export class LinkRelay {
       ),
     ).catch((error: unknown) => {
       this.#closeServers();
+      if (isOutOfDescriptors(error)) this.#scheduleListen();
       throw error;
     });
+  }
+
+  #scheduleListen(): void {
+    const retry = (): void => {
+      if (this.#isTargetUp) this.#listen().catch(() => undefined);
+    };
+    this.#options.clock.setTimer(listenRetryMs, retry, { background: true });
   }
 
   #closeServers(): void {
@@ -176,20 +194,21 @@ export class LinkRelay {
           accepted.on('close', () => this.#stalledSockets.delete(accepted));
           return;
         }
-        const { targetHost, clock, prng } = this.#options;
-        const target = connect({ host: targetHost, port, allowHalfOpen: true, noDelay: true });
-        accepted.on('error', () => target.destroy());
-        target.once('error', () => resetConnection(accepted));
-        target.once('connect', () => {
-          target.removeAllListeners('error');
-          accepted.removeAllListeners('error');
-          const connection = new RelayedConnection({ accepted, target, clock, prng }, () =>
-            this.#connections.delete(connection),
-          );
-          this.#connections.add(connection);
-          connection.setRules(this.#forward, this.#backward);
-          connection.start();
-        });
+        const { targetHost, peerPorts = [], admit, clock, prng } = this.#options;
+        const isExempt = admit === undefined || peerPorts.includes(port);
+        connectTarget(
+          accepted,
+          { host: targetHost, port },
+          isExempt ? () => true : admit,
+          (target) => {
+            const connection = new RelayedConnection({ accepted, target, clock, prng }, () =>
+              this.#connections.delete(connection),
+            );
+            this.#connections.add(connection);
+            connection.setRules(this.#forward, this.#backward);
+            connection.start();
+          },
+        );
       },
     );
   }

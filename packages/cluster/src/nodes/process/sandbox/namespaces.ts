@@ -11,6 +11,8 @@ import {
   systemErrorCode,
   describeProcess,
   listPids,
+  isOutOfDescriptors,
+  requireSpawned,
 } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
@@ -67,12 +69,14 @@ export async function createNamespaces(options: NamespaceOptions): Promise<Names
   // Create the user namespace first, and wait until its ID mapping has been written. Only then is
   // the shell root, which it must be to create the other namespaces.
   const bootstrap = `echo mapped >&3; read -r go; exec unshare ${unshareFlags[kind].join(' ')} sh "$@"`;
-  const child = spawn('unshare', ['--user', 'sh', '-c', bootstrap, 'sh', script, ...args], {
-    env: { ...environment, PATH: systemPath },
-    cwd: '/',
-    detached: true,
-    stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
-  });
+  const child = requireSpawned(
+    spawn('unshare', ['--user', 'sh', '-c', bootstrap, 'sh', script, ...args], {
+      env: { ...environment, PATH: systemPath },
+      cwd: '/',
+      detached: true,
+      stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
+    }),
+  );
   const exited = new Promise<void>((resolve) => {
     child.once('error', () => resolve());
     child.once('exit', () => resolve());
@@ -82,7 +86,8 @@ export async function createNamespaces(options: NamespaceOptions): Promise<Names
     await waitUntilReady(child, progress);
   } catch (error) {
     child.kill('SIGKILL');
-    throw progress.text.includes('given') ? error : new NamespacesDeniedError(error);
+    const isDenied = !progress.text.includes('given') && !isOutOfDescriptors(error);
+    throw isDenied ? new NamespacesDeniedError(error) : error;
   }
   const unsharePid = child.pid ?? 0;
   const pid = kind === 'unit' ? (findFirstChild(unsharePid) ?? unsharePid) : unsharePid;

@@ -4,6 +4,7 @@
 // own session.
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { errorMessage } from '@corral/kit';
 import {
   execFailedExitCode,
   findInSameNamespace,
@@ -108,6 +109,10 @@ export class UnitProcesses implements ProcessManager {
       return rejection === undefined ? exit : { ...exit, refusal: rejection };
     });
     return { pid: child.pid, exited, begun: programStarted };
+  }
+
+  canStart(): boolean {
+    return hostProcessManager.canStart?.() ?? true;
   }
 
   programOf(pid: number): NamespacedPid | undefined {
@@ -258,8 +263,14 @@ function runHandshake(
       if (keyword === 'run') handlers.onRun();
       if (keyword === 'problem') handlers.onProblem(rest.join(' '));
       if (keyword !== 'pid') continue;
-      handlers.onPid(Number(rest[0]));
-      pipe.end(script);
+      try {
+        handlers.onPid(Number(rest[0]));
+        pipe.end(script);
+      } catch (error) {
+        // A program whose host PID is unknown could not be stopped.
+        handlers.onProblem(errorMessage(error));
+        pipe.end(`exit ${execFailedExitCode}`);
+      }
     }
   });
 }

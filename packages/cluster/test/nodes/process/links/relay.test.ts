@@ -9,6 +9,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { LinkRelay } from '../../../../src/nodes/process/links/relay.js';
 import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
+import { failNextListen } from '../../../support/fail-next-listen.js';
 
 const cutRule = { ...healthyLinkRule, cut: true };
 
@@ -352,4 +353,14 @@ describe('LinkRelay', () => {
 
     expect(client.closeState).toBe('reset');
   });
+});
+
+it('listens again after it had no descriptor to listen with', async () => {
+  const { relay } = await startEchoBehindRelay();
+  relay.markDown();
+  failNextListen();
+
+  await expect(relay.markUp()).rejects.toThrow('EMFILE');
+
+  await expect.poll(() => relay.probe()).toBe('passes');
 });
