@@ -70,6 +70,7 @@ import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
 import { killAsLeader } from '../daemon/controller/kill-as-leader.js';
 import { RequestFaultClient } from './request-fault-client.js';
+import { explainDaemonExit } from '../daemon/exit-log.js';
 import { startDaemon } from '../daemon/start-daemon.js';
 import type { ClusterUpdate, EventHistory } from '../model/events/events.js';
 import { EventReader, watchDaemon } from './event-reader.js';
@@ -380,7 +381,8 @@ export class Cluster extends FaultShorthands {
     const stopped = stoppedStatus(plan);
     const membership = readMembership(this.#state.membershipFile);
     const nodes = stopped.nodes.map((node) => withMembership(node, membership));
-    return { ...stopped, nodes, ...getStoreInfo(plan) };
+    const note = explainDaemonExit(this.#state);
+    return { ...stopped, nodes, ...getStoreInfo(plan), ...(note && { notes: [note] }) };
   }
 
   /** Streams the cluster's status changes and events. */

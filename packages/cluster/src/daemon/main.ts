@@ -14,10 +14,13 @@ import {
   prependToSearchPath,
   randomPrng,
   systemClock,
+  isOutOfDescriptors,
 } from '@corral/kit';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { Controller } from './controller/controller.js';
 import { findComponent } from './dev/components.js';
+import { ExitLog } from './exit-log.js';
+import type { ExitCause } from './exit-log.js';
 import { ClusterState } from '../model/state/cluster-state.js';
 import { dispatchCall, parseCallName } from './rpc/calls.js';
 import type { CallHandlers } from './rpc/calls.js';
@@ -34,8 +37,9 @@ import { httpProbe } from '../model/store-adapters/http-probe.js';
 import { SharedBoot } from './rpc/shared-boot.js';
 
 const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
-const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
 const logger = jsonLogger({ clock: systemClock, write: streamLogWriter(process.stderr) });
+const exitLog = new ExitLog(logger, (code) => process.exit(code));
+const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
 const prng = randomPrng();
 const plan = state.readPlan();
 const { owner } = state;
@@ -78,7 +82,8 @@ const boot = new SharedBoot(async (context) => {
     // Do not shut down adopted nodes, which were running before this daemon started.
     if (mode === 'adopt') throw error;
     if (keepOnFailure && isNew) state.markKept();
-    await shutDown(!keepOnFailure, false);
+    const reason = `the boot failed: ${errorMessage(error)}`;
+    await shutDown({ reason, level: 'warn' }, !keepOnFailure, false);
     throw error;
   }
 });
@@ -128,14 +133,14 @@ async function createDockerRuntime(): Promise<NodeRuntime> {
  * Shuts down the cluster and then this process. Concurrent calls share one shutdown. With `remove`,
  * the cluster is also deleted.
  */
-function shutDown(remove: boolean, orderly: boolean, warn?: Warn): Promise<void> {
+function shutDown(cause: ExitCause, remove: boolean, orderly: boolean, warn?: Warn): Promise<void> {
   // A forced shutdown interrupts a graceful one by killing all nodes. A cluster that is being
   // deleted has no data to save.
   if (shutdownPromise !== undefined && !orderly) void controller.killAll().catch(() => undefined);
   shutdownPromise ??= (async () => {
     await controller.shutdown({ orderly, remove }, warn);
     if (remove) state.remove();
-    systemClock.setTimer(20, () => process.exit(0));
+    systemClock.setTimer(20, () => exitLog.exit(cause));
   })();
   // Allow a failed shutdown to be retried.
   shutdownPromise.catch(() => {
@@ -148,15 +153,6 @@ function shutDown(remove: boolean, orderly: boolean, warn?: Warn): Promise<void>
 function isShuttingDown(): boolean {
   if (shutdownPromise !== undefined || bootCallerSignal?.aborted === true) return true;
   return mode === 'up' && !boot.isRequested && !isAlive(state.creatorPid);
-}
-
-/** Returns undefined if the state directory is gone. */
-function tryReadSecret(): string | undefined {
-  try {
-    return state.secret();
-  } catch {
-    return undefined;
-  }
 }
 
 /**
@@ -230,7 +226,8 @@ const handlers: CallHandlers = {
     return undefined;
   },
   async shutdown({ remove, orderly }, context) {
-    await shutDown(remove, orderly, warningEmitter(context));
+    const reason = `a command ${remove ? 'removed' : 'stopped'} the cluster`;
+    await shutDown({ reason, level: 'info' }, remove, orderly, warningEmitter(context));
     return true;
   },
 };
@@ -279,9 +276,40 @@ async function openDashboard(): Promise<void> {
 }
 
 /** Container nodes keep running without the daemon, while process nodes are stopped. */
-function exitDaemon(orderly: boolean): void {
-  if (plan.runtime === 'docker') process.exit(0);
-  void shutDown(false, orderly);
+function exitDaemon(reason: string, orderly: boolean): void {
+  if (plan.runtime === 'docker') exitLog.exit({ reason, level: 'warn' });
+  shutDownUnattended(reason, false, orderly);
+}
+
+/** No command would retry this shutdown, so the daemon also exits if it fails. */
+function shutDownUnattended(reason: string, remove: boolean, orderly: boolean): void {
+  shutDown({ reason, level: 'warn' }, remove, orderly).catch((error: unknown) => {
+    const failure = `the shutdown failed: ${errorMessage(error)}`;
+    exitLog.exit({ reason: `${reason}, and ${failure}`, level: 'error' });
+  });
+}
+
+/**
+ * Exits if the state directory is deleted or replaced, since this daemon then has no cluster to manage. A failed read
+ * proves neither, and is logged once.
+ */
+function watchStateDir(secret: string): void {
+  let isFailing = false;
+  systemClock.every(500, () => {
+    if (shutdownPromise !== undefined) return;
+    try {
+      if (!state.matchesSecret(secret) || !state.matchesPlan(plan))
+        exitDaemon(`its directory ${state.dir} was deleted or replaced`, false);
+      else if (isFailing) logger.info("the cluster's directory is readable again");
+      isFailing = false;
+    } catch (error) {
+      const message = isOutOfDescriptors(error)
+        ? 'the cluster daemon has run out of file descriptors. Close unused connections, or raise "ulimit -n" and restart the cluster'
+        : "cannot read the cluster's directory";
+      if (!isFailing) logger.warn(message, { error: errorMessage(error) });
+      isFailing = true;
+    }
+  });
 }
 
 /** Removes a temporary cluster once its owner has been killed, and ends the commands that the owner ran. */
@@ -289,13 +317,19 @@ function watchOwner(identity: ProcessIdentity): void {
   const timer = systemClock.every(500, () => {
     if (isRunning(identity)) return;
     timer.cancel();
+    const reason = `process ${identity.pid}, which owns this temporary cluster, has exited`;
     void RunProcesses.ownedBy(identity)
       .stop()
-      .then(() => shutDown(true, false));
+      .then(() => shutDownUnattended(reason, true, false));
   });
 }
 
 async function main(): Promise<void> {
+  const terminated = 'it received SIGTERM';
+  let onTerminate = (): void => exitLog.exit({ reason: terminated, level: 'warn' });
+  process.on('SIGTERM', () => onTerminate());
+  process.on('SIGINT', () => undefined);
+  process.on('SIGHUP', () => undefined);
   controller = new Controller({
     ...dependencies,
     writePlan: (newPlan) => state.writePlan(newPlan),
@@ -303,31 +337,20 @@ async function main(): Promise<void> {
     recordEvent: (event, at) => monitor.record(event, at),
     runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),
   });
-  process.on('SIGTERM', () => exitDaemon(true));
-  process.on('SIGINT', () => undefined);
-  process.on('SIGHUP', () => undefined);
-  try {
-    await serveControlSocket(state, handleCall);
-    await openDashboard();
-    if (mode === 'adopt') await controller.adopt();
-    markReady();
-  } catch (error) {
-    process.stderr.write(`${errorMessage(error)}\n`);
-    process.exit(1);
-  }
+  onTerminate = () => exitDaemon(terminated, true);
+  const { secret } = await serveControlSocket(state, handleCall);
+  exitLog.markStarted();
+  await openDashboard();
+  if (mode === 'adopt') await controller.adopt();
+  markReady();
   if (owner !== undefined) watchOwner(owner);
-  // Exit if the state directory is deleted or replaced, since this daemon then has no cluster to
-  // manage.
-  const secret = tryReadSecret();
-  systemClock.every(500, () => {
-    if (shutdownPromise === undefined && !(state.matchesPlan(plan) && tryReadSecret() === secret))
-      exitDaemon(false);
-  });
+  watchStateDir(secret);
   // Shut down if no boot request arrives in time. That happens if the command that started this
   // daemon was killed early.
   systemClock.setTimer(Number(bootRequestTimeoutMs), () => {
-    if (!boot.isRequested && mode !== 'adopt') void shutDown(isNew, false);
+    if (!boot.isRequested && mode !== 'adopt')
+      shutDownUnattended('the command that started it requested no boot', isNew, false);
   });
 }
 
-void main();
+main().catch((error: unknown) => exitLog.exit({ reason: errorMessage(error), level: 'error' }));

@@ -6,6 +6,7 @@ import { ClusterError, poll, systemClock } from '@corral/kit';
 import { findInstallation, requirePrograms } from '../model/installation/installation.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { bootTimeoutMs } from '../model/runtime/boot-timeout.js';
+import { readExitReason } from './exit-log.js';
 import { isDaemonListening } from './rpc/control-socket.js';
 
 /**
@@ -16,7 +17,7 @@ type DaemonMode = 'up' | 'start' | 'adopt';
 
 /**
  * Resolves when a daemon is listening for the cluster. Throws ClusterError E_INSTALLATION, or
- * E_FAILED with the end of the daemon's log.
+ * E_FAILED with the reason from the daemon's log.
  */
 export async function startDaemon(state: ClusterState, mode: DaemonMode): Promise<void> {
   if (state.readPlan().runtime === 'process') requirePrograms();
@@ -28,8 +29,8 @@ export async function startDaemon(state: ClusterState, mode: DaemonMode): Promis
   closeSync(log);
   let exitMessage: string | undefined;
   child.once('exit', (code) => {
-    const logTail = state.lastDaemonLogLines(3).join('\n');
-    exitMessage = `the cluster daemon exited with ${code ?? 'a signal'}: ${logTail}`;
+    const reason = readExitReason(state, child.pid) ?? state.lastDaemonLogLines(3).join('\n');
+    exitMessage = `the cluster daemon exited with ${code ?? 'a signal'}: ${reason}`;
   });
   await poll(
     async () => {

@@ -22,7 +22,10 @@ export type Restore = (isSelected?: (path: string, current: FileState) => boolea
 
 type Backup = { readonly path: string; readonly copy: string; readonly before: FileState };
 
-export function saveFiles(paths: readonly string[], { scratchDir, displaced }: FileStorage): Restore {
+export function saveFiles(
+  paths: readonly string[],
+  { scratchDir, displaced }: FileStorage,
+): Restore {
   const backups = [...new Set(paths)].sort().flatMap((path) => {
     const copy = join(scratchDir, `report-${randomUUID()}`);
     const before = inspect(path);
@@ -55,9 +58,14 @@ function restoreFile(backup: Backup, after: FileState, displaced: DisplacedFiles
     displaced.record(before === 'missing' ? 'removed' : 'restored', path, details.join('; '));
   } catch (error) {
     // The saved version would otherwise be removed with the scratch directory.
-    const original = before === 'missing' ? undefined : tryOrUndefined(() => displaced.keep(path, copy));
+    const original =
+      before === 'missing' ? undefined : tryOrUndefined(() => displaced.keep(path, copy));
     if (original !== undefined) details.push(`earlier version: ${original}`);
-    displaced.record('not restored', path, [`${step}: ${errorMessage(error)}`, ...details].join('; '));
+    displaced.record(
+      'not restored',
+      path,
+      [`${step}: ${errorMessage(error)}`, ...details].join('; '),
+    );
   }
 }
 

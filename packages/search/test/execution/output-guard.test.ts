@@ -27,7 +27,10 @@ function createDisplaced(cwd: string): DisplacedFiles {
 function readNotice(displaced: DisplacedFiles): readonly string[] {
   const notice = displaced.formatNotice() ?? '';
   const text = notice.replace(/(?<=version: )[^;)]+/g, (path) => `"${readFileSync(path, 'utf8')}"`);
-  return text.split('\n').slice(1, -1).map((line) => line.trim());
+  return text
+    .split('\n')
+    .slice(1, -1)
+    .map((line) => line.trim());
 }
 
 it.each([
@@ -135,7 +138,9 @@ describe('a report that the command names', () => {
     nextSearch.restore();
 
     expect([displaced, nextSearch.displaced].flatMap(readNotice)).toEqual(
-      ['first', 'second', 'third'].map((text) => `restored: a/report (displaced version: "${text}")`),
+      ['first', 'second', 'third'].map(
+        (text) => `restored: a/report (displaced version: "${text}")`,
+      ),
     );
   });
 
@@ -146,7 +151,9 @@ describe('a report that the command names', () => {
     restore();
 
     expect(readFileSync(path, 'utf8')).toBe('edited');
-    expect(displaced.formatNotice()).toContain('not restored: a/report (cannot keep a copy: EEXIST');
+    expect(displaced.formatNotice()).toContain(
+      'not restored: a/report (cannot keep a copy: EEXIST',
+    );
   });
 
   it('stays as it is if it changes during the copy', () => {

@@ -3,7 +3,6 @@
 // daemon does. Both sides therefore authenticate each other with a secret, which each new daemon
 // writes to the state directory.
 import { randomBytes } from 'node:crypto';
-import { connect } from 'node:net';
 import {
   CallError,
   ClusterError,
@@ -17,6 +16,9 @@ import {
   serveCalls,
   systemClock,
   systemErrorCode,
+  tryOrUndefined,
+  isOutOfDescriptors,
+  mayBeListening,
 } from '@corral/kit';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
@@ -24,6 +26,8 @@ import type { ClusterState } from '../../model/state/cluster-state.js';
 /** A healthy daemon authenticates itself well within this time, even on a busy host. */
 const authTimeoutMs = 10_000;
 const reconnectIntervalMs = 50;
+/** An exiting process closes its listener at most this long after its connections. */
+const exitTimeoutMs = 2_000;
 /** An upper bound on the space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
 
@@ -31,7 +35,7 @@ const secretLengthMax = 64;
 export async function serveControlSocket(
   state: ClusterState,
   handler: CallHandler,
-): Promise<CallServer> {
+): Promise<CallServer & { readonly secret: string }> {
   const handleCall: CallHandler = async (call, context) => {
     try {
       return await handler(call, context);
@@ -56,7 +60,7 @@ export async function serveControlSocket(
     await close();
     throw error;
   }
-  return { close };
+  return { close, secret };
 }
 
 type CallOptions = Pick<NonNullable<Parameters<typeof sendCall>[2]>, 'onEvent' | 'signal'>;
@@ -81,7 +85,8 @@ export async function sendControlCall(
   const readSecret = (): string => {
     try {
       return state.secret();
-    } catch {
+    } catch (error) {
+      if (isOutOfDescriptors(error)) throw error;
       // The cluster's directory is being removed, so the daemon is about to exit.
       throw daemonGoneError(state);
     }
@@ -112,9 +117,22 @@ export async function sendControlCall(
       if (message === `the keeper knows no method ${method}`) throw unknownCallError(method);
       throw new ClusterError(code as ClusterErrorCode, message, { remedies, details });
     }
-    const disconnectCodes = ['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE'];
-    throw disconnectCodes.includes(systemErrorCode(error) ?? '') ? daemonGoneError(state) : error;
+    const errorCode = systemErrorCode(error) ?? '';
+    if (['ECONNRESET', 'EPIPE'].includes(errorCode))
+      throw (await keepsRunning(state)) ? droppedCallError(state) : daemonGoneError(state);
+    throw ['ECONNREFUSED', 'ENOENT'].includes(errorCode) ? daemonGoneError(state) : error;
   }
+}
+
+/** A daemon drops connections when it exits, but also when it has no file descriptor to accept them with. */
+async function keepsRunning(state: ClusterState): Promise<boolean> {
+  const secret = tryOrUndefined(() => state.secret());
+  const deadline = systemClock.now() + exitTimeoutMs;
+  while (secret !== undefined && state.matchesSecret(secret) && (await isDaemonListening(state))) {
+    if (systemClock.now() >= deadline) return true;
+    await systemClock.sleep(reconnectIntervalMs);
+  }
+  return false;
 }
 
 /** Retries a refused connection while a daemon holds the lock. That daemon is starting, exiting or overloaded. */
@@ -143,18 +161,10 @@ function findTrustedDaemonSocket({ dir }: ClusterState): string | undefined {
   return daemonLock(dir).verifyListener((pid) => readProcessArgs(pid)?.[2] === dir);
 }
 
-/** Also true if the listener is some other program, or if the daemon refuses connections at the moment. */
+/** Also true if the listener is some other program, or if a daemon may be there but cannot be reached at the moment. */
 export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   const lock = daemonLock(state.dir);
-  const isConnected = await new Promise<boolean>((resolve) => {
-    const socket = connect({ path: lock.socketPath });
-    socket.on('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.on('error', () => resolve(false));
-  });
-  return isConnected || lock.findUnreachableHolder() !== undefined;
+  return (await mayBeListening(lock.socketPath)) || lock.findUnreachableHolder() !== undefined;
 }
 
 export function unknownCallError(name: string): ClusterError {
@@ -189,6 +199,19 @@ function unreachableDaemonError(state: ClusterState, pid: number): ClusterError 
     `the cluster daemon of "${state.name}" (process ${pid}) accepts no connections at ${state.socketPath()}: ` +
       'it is suspended or overloaded, or the socket was deleted',
     { remedies: [`stop process ${pid}, and then repeat the command`] },
+  );
+}
+
+function droppedCallError(state: ClusterState): ClusterError {
+  return new ClusterError(
+    'E_FAILED',
+    `the cluster daemon of "${state.name}" is running, but closed the connection: it may have run out of file descriptors`,
+    {
+      details: { log: state.lastDaemonLogLines(3) },
+      remedies: [
+        'stop the program that holds many connections to the cluster, and then repeat the command',
+      ],
+    },
   );
 }
 

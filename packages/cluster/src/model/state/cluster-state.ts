@@ -25,6 +25,7 @@ import {
   removeTree,
   systemErrorCode,
   tryOrUndefined,
+  isOutOfDescriptors,
 } from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
@@ -119,13 +120,27 @@ export class ClusterState {
     return join(this.nodeDir(node), 'log');
   }
 
-  /** Whether the directory exists and still belongs to the same cluster, even if nodes were added or removed. */
+  /**
+   * Whether the directory exists and still belongs to the same cluster, even if nodes were added or removed. Throws
+   * if the plan is unreadable or damaged.
+   */
   matchesPlan({ createdAt, token }: Pick<ClusterPlan, 'createdAt' | 'token'>): boolean {
     try {
       const current = this.readPlan();
       return current.createdAt === createdAt && current.token === token;
-    } catch {
-      return false;
+    } catch (error) {
+      if (isMissingError((error as Error).cause)) return false;
+      throw error;
+    }
+  }
+
+  /** Whether the last daemon to start has this secret. Throws if the file is unreadable. */
+  matchesSecret(secret: string): boolean {
+    try {
+      return this.secret() === secret;
+    } catch (error) {
+      if (isMissingError(error)) return false;
+      throw error;
     }
   }
 
@@ -135,6 +150,7 @@ export class ClusterState {
     try {
       return parsePlan(readFileSync(path, 'utf8'));
     } catch (error) {
+      if (isOutOfDescriptors(error)) throw error;
       const name = basename(this.dir);
       const isLost = systemErrorCode(error) === undefined || isMissingError(error);
       throw new ClusterError(

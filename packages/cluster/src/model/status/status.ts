@@ -133,7 +133,10 @@ export type ClusterStatus = {
   readonly v3?: true;
   /** Set if the cluster uses quick failover, which hides most of a leader failure from clients. */
   readonly failover?: 'quick';
-  /** Features that the host cannot provide to any node, each with a remedy. Omitted if there are none. */
+  /**
+   * Features that the host cannot provide to any node, each with a remedy. For a stopped cluster, why its daemon
+   * exited, unless a command requested that. Omitted if there are none.
+   */
   readonly notes?: readonly string[];
 };
 

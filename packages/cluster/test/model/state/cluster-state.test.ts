@@ -39,7 +39,7 @@ describe('the cluster state directory', () => {
           remedies: ['corral down demo  # removes the cluster, with its data'],
         }),
       );
-      expect(state.matchesPlan(plan)).toBe(false);
+      expect(() => state.matchesPlan(plan)).toThrow('cannot be read');
     },
   );
 
