@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
-import { isEngineInVm } from './engine/host-system.js';
+import { readEngineInfo, runsInVm } from './engine/engine-info.js';
 
 const mebibyte = 1_048_576;
 /** Space for Corral's programs and Node, including the unpacked build context. */
@@ -21,10 +21,8 @@ export async function checkDiskSpace(
   { buildsRoot }: { readonly buildsRoot: boolean },
 ): Promise<void> {
   if (buildsRoot) requireFreeSpace(tmpdir(), await freeBytes(tmpdir()), rootBytes);
-  if (!engine.isLocal || isEngineInVm()) return;
-  const { DockerRootDir: dir } = (await engine.docker.info()) as {
-    readonly DockerRootDir: string;
-  };
+  if (!engine.isLocal || runsInVm()) return;
+  const { DockerRootDir: dir } = await readEngineInfo(engine);
   requireFreeSpace(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
 }
 

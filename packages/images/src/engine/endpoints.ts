@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { ClusterError, homeDirectory, currentUserId, systemErrorCode } from '@corral/kit';
 import { readDockerCliFile } from './docker-cli-files.js';
 import { outerDockerHost } from './docker-host.js';
-import { isEngineInVm, processRuntimeRemedy } from './host-system.js';
+import { isLinuxHost, processRuntimeRemedy } from './host-system.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -46,9 +46,9 @@ export function candidateEndpoints(
   const runtimeDir = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${currentUserId()}`;
   const sockets = [
     { source: 'socket', address: 'unix:///var/run/docker.sock' },
-    ...(isEngineInVm()
-      ? vmSockets(environment, home)
-      : [{ source: 'rootless socket', address: `unix://${join(runtimeDir, 'docker.sock')}` }]),
+    ...(isLinuxHost()
+      ? [{ source: 'rootless socket', address: `unix://${join(runtimeDir, 'docker.sock')}` }]
+      : vmSockets(environment, home)),
   ];
   const settings = readSettings(environment, '', home);
   return sockets.map((socket) => ({ ...socket, settings }));

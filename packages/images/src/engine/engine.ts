@@ -15,7 +15,7 @@ import {
 import { readDockerCliFile } from './docker-cli-files.js';
 import { queryMinApiVersion, queryVersions } from './engine-version.js';
 import type { EngineVersions } from './engine-version.js';
-import { isEngineInVm, processRuntimeRemedy } from './host-system.js';
+import { isLinuxHost, processRuntimeRemedy } from './host-system.js';
 import { candidateEndpoints } from './endpoints.js';
 import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 
@@ -29,8 +29,8 @@ export type Engine = {
   readonly apiVersion: string;
   readonly isPodman: boolean;
   /**
-   * Whether the daemon runs on this machine, so that its published ports are reachable. It shares
-   * the host's file system and networks too, unless `isEngineInVm`.
+   * Whether the daemon runs on this machine, so that its published ports are reachable. It may still
+   * have a file system and networks of its own. See engine-info.ts.
    */
   readonly isLocal: boolean;
 };
@@ -210,13 +210,13 @@ function createConnectError(
       `${path} exists (${describeOwner(path)}), but ${user} has no permission to use it (EACCES)`,
       {
         details: { tried },
-        remedies: isEngineInVm()
-          ? ['start Docker Desktop, Colima or OrbStack as this user', processRuntimeRemedy]
-          : [
+        remedies: isLinuxHost()
+          ? [
               `sudo usermod -aG docker ${shellQuote(user)}  # then log in again`,
               'use rootless Docker',
               processRuntimeRemedy,
-            ],
+            ]
+          : ['start Docker Desktop, Colima or OrbStack as this user', processRuntimeRemedy],
       },
     );
   }
@@ -224,7 +224,7 @@ function createConnectError(
   return new ClusterError('E_NO_DOCKER', `cannot connect to a Docker daemon. Tried: ${tried}`, {
     details: { tried },
     remedies: [
-      isEngineInVm() ? 'install or start Docker Desktop, Colima or OrbStack' : 'start Docker',
+      isLinuxHost() ? 'start Docker' : 'install or start Docker Desktop, Colima or OrbStack',
       ...(hasDockerHost
         ? (['unset DOCKER_HOST if it points to a daemon that no longer exists'] as const)
         : []),

@@ -1,12 +1,17 @@
-// What the host's operating system implies for its Docker daemon.
+// What the host's operating system implies, whichever Docker daemon it uses. engine-info.ts has what
+// depends on the daemon.
 import type { Remedy } from '@corral/kit';
 
-/** Linux containers need a Linux kernel, so other systems run the daemon in a virtual machine. */
+export function isLinuxHost(): boolean {
+  return process.platform === 'linux';
+}
+
+/** @deprecated A daemon can run in a virtual machine on Linux too. Use `runsInVm`. */
 export function isEngineInVm(): boolean {
-  return process.platform !== 'linux';
+  return !isLinuxHost();
 }
 
 /** What a user without a usable Docker daemon can do instead. */
-export const processRuntimeRemedy: Remedy = isEngineInVm()
-  ? 'use "corral run" or "corral try" without --runtime docker: they then need no Docker'
-  : 'corral up --runtime process  # does not need Docker';
+export const processRuntimeRemedy: Remedy = isLinuxHost()
+  ? 'corral up --runtime process  # does not need Docker'
+  : 'use "corral run" or "corral try" without --runtime docker: they then need no Docker';

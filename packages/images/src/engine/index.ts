@@ -3,7 +3,9 @@
 export { createContainer, createNetwork } from './create.js';
 export { connectEngine, engineErrorMessage, findEngine, engineStatusCode } from './engine.js';
 export type { Engine } from './engine.js';
-export { isEngineInVm, processRuntimeRemedy } from './host-system.js';
+export { readEngineInfo, runsInVm } from './engine-info.js';
+export type { EngineInfo } from './engine-info.js';
+export { isEngineInVm, isLinuxHost, processRuntimeRemedy } from './host-system.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {

@@ -1,13 +1,13 @@
 // Chooses the network and the ports of a new container cluster, and runs its preflight checks.
 import { statfsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
-import { isEngineInVm } from '@corral/images/engine';
+import { readEngineInfo, runsInVm } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
-import { checkCgroups, readEngineInfo } from './engine/cgroups.js';
+import { checkCgroups } from './engine/cgroups.js';
 import { findUsedClusterNumbers } from './engine/network.js';
 import { choosePlanInputs } from '../host/plan-inputs.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
@@ -38,7 +38,7 @@ export async function chooseDockerPlan(
   const commonInputs = await choosePlanInputs(home, spec.name, usedPorts, etcd);
   const { plan, warnings } = makePlan(spec, { ...commonInputs, number });
   const nodes = await publishPorts(plan.nodes, usedPorts);
-  const vmFields = isEngineInVm() && { isEngineInVm: true };
+  const vmFields = runsInVm() && { isEngineInVm: true };
   return { plan: { ...plan, nodes, ...engineFields(engine), ...vmFields }, warnings };
 }
 

@@ -1,7 +1,12 @@
 // Manages container clusters without going through a Corral daemon. The containers outlive that
 // daemon, and are found by their labels. Most Docker code is imported lazily, so that other
 // commands do not wait for it to load.
-import { connectEngine, isEngineInVm, processRuntimeRemedy } from '@corral/images/engine';
+import {
+  connectEngine,
+  isLinuxHost,
+  processRuntimeRemedy,
+  readEngineInfo,
+} from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
@@ -29,7 +34,7 @@ export class DockerProvider implements ClusterProvider {
   async choose(home: string, spec: ClusterSpec): Promise<ChosenPlan> {
     const { chooseDockerPlan } = await import('./choose-plan.js');
     checkSpec(spec);
-    if (spec.store === 'etcd' && isEngineInVm()) throw hostEtcdError(spec);
+    if (spec.store === 'etcd' && !isLinuxHost()) throw hostEtcdError(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
     const { listResources, listClusterNames } = await import('./engine/cluster-resources.js');
     const engine = await this.#connect();
@@ -64,7 +69,7 @@ export class DockerProvider implements ClusterProvider {
     const { buildImages, findNodeImage } = await import('@corral/images');
     const engine = await this.#connect();
     if ((await findNodeImage(engine)) !== undefined) return;
-    const { checkCgroups, readEngineInfo } = await import('./engine/cgroups.js');
+    const { checkCgroups } = await import('./engine/cgroups.js');
     checkCgroups(engine.address, await readEngineInfo(engine));
     // Validate the spec first, so that the user does not wait for an image build to learn of a
     // configuration error.

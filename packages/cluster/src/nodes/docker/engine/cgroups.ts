@@ -1,19 +1,8 @@
 // Checks that a container engine provides cgroups, which nodes need. A rootless engine has them
 // only if systemd delegates them.
 import { processRuntimeRemedy } from '@corral/images/engine';
-import type { Engine } from '@corral/images/engine';
+import type { EngineInfo } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
-
-/** The fields of `docker info` that Corral uses. dockerode's types omit some of them. */
-export type EngineInfo = {
-  readonly DockerRootDir: string;
-  readonly CgroupDriver?: string;
-  readonly CgroupVersion?: string;
-};
-
-export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promise<EngineInfo> {
-  return (await docker.info()) as EngineInfo;
-}
 
 /**
  * Throws ClusterError E_UNSUPPORTED_SYSTEM if the engine has no cgroup driver, because systemd
