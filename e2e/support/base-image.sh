@@ -27,8 +27,9 @@ build() {
   work=$(mktemp -d /tmp/corral-base-image-XXXXXX)
   trap 'rm -rf "$work"' EXIT
   chmod 755 "$work"
-  TMPDIR=$work PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH mmdebstrap --variant=minbase \
+  TMPDIR=$work PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH mmdebstrap --variant=minbase --include=libatomic1 \
     --dpkgopt=force-unsafe-io --dpkgopt=path-exclude=/usr/share/{doc,groff,info,locale,man}/'*' \
+    --keyring=/usr/share/keyrings/debian-archive-keyring.gpg \
     --aptopt='Acquire::Languages "none"' bookworm "$work/debian.tar"
   cp "$node" "$work/node"
   cp -rL "$npm_dir" "$work/npm"

@@ -41,6 +41,7 @@ describe.runIf(engine !== undefined && canBuild)('the `cli` image', () => {
     const packages = matchPathSegments(/^\/opt\/corral\/packages\/([^/]+)\//);
     const libraries = matchPathSegments(/^\/opt\/corral\/node_modules\/([^/]+)\//);
     expect(debianPackages).toContain('dash');
+    expect(debianPackages, 'Node 26 links libatomic').toContain('libatomic1');
     expect(
       debianPackages.filter((name) =>
         /^(systemd|docker|openssh|sudo|git|vim|curl)/.test(name ?? ''),

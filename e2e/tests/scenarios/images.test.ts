@@ -18,7 +18,7 @@ const engine = await findEngineOrReport();
 const baseFilePatterns = [
   /^\/(\.dockerenv|dev\/console|etc\/(hostname|hosts|mtab|resolv\.conf))$/,
   /^\/(usr\/bin\/node|etc\/(passwd|group|nsswitch\.conf))$/,
-  /^(\/usr)?\/lib(64|\/[\w-]+)?\/(ld-linux|lib(c|m|dl|pthread|gcc_s|stdc\+\+)\.so)[\w.-]*$/,
+  /^(\/usr)?\/lib(64|\/[\w-]+)?\/(ld-linux|lib(atomic|c|m|dl|pthread|gcc_s|stdc\+\+)\.so)[\w.-]*$/,
 ];
 const healthCheckPath = '/usr/lib/corral/health.mjs';
 /** Lists the files of a bundle that ships with a V8 code cache. */

@@ -86,7 +86,7 @@ export async function pullBaseImage(
       cause: error,
       remedies: canCopyHostNode()
         ? [
-            'sudo apt-get install mmdebstrap  # on Debian or Ubuntu; builds then need no registry',
+            'sudo apt-get install mmdebstrap debian-archive-keyring  # on Debian or Ubuntu; builds then need no registry',
             loadImageRemedy,
             'corral up --runtime process  # needs no images',
           ]

@@ -27,6 +27,7 @@ import {
   installPackagesOnBase,
   buildRootImage,
   baseRootImageReference,
+  requireKeyring,
   rootImageReference,
 } from './root-image.js';
 import { contentHash, readDebianPackages, findInstallDir } from './sources.js';
@@ -59,6 +60,8 @@ export type BuildOptions = {
   readonly systemFolders?: readonly string[];
   /** The URL of a Debian mirror. Defaults to the official one. */
   readonly mirror?: string | undefined;
+  /** The keyring that verifies the mirror. Defaults to that of the package debian-archive-keyring. */
+  readonly keyring?: string | undefined;
   /** An image with Node and apt to build on, instead of bootstrapping Debian on the host. */
   readonly base?: string | undefined;
   /**
@@ -165,7 +168,9 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   // Check the prerequisites first, so that a build that cannot succeed creates nothing.
   const binary = base === undefined ? await readNodeBinary() : undefined;
   const root = usesRootImage(target) ? await planRootImage(state, target) : undefined;
-  await checkDiskSpace(engine, { buildsRoot: root?.create !== undefined });
+  const buildsRoot = root?.create !== undefined;
+  await checkDiskSpace(engine, { buildsRoot });
+  if (buildsRoot && base === undefined) requireKeyring(options.keyring);
   const programs = listImagePrograms(target);
   const bundle = (): Promise<Bundles> =>
     bundlePrograms(programs, { installDir, environment, signal });
@@ -207,7 +212,7 @@ async function planRootImage(
   readonly reference: string;
   readonly create: (() => Promise<void>) | undefined;
 }> {
-  const { environment, mirror, signal, onLine } = options;
+  const { environment, mirror, keyring, signal, onLine } = options;
   const packages = readDebianPackages(target, installDir);
   if (base !== undefined && packages.length === 0)
     return { reference: base.name, create: undefined };
@@ -221,7 +226,7 @@ async function planRootImage(
       : baseRootImageReference(packages, base);
   if ((await inspectImage(engine, reference)) !== undefined)
     return { reference, create: undefined };
-  const toolOptions = { environment, signal, onLine };
+  const toolOptions = { environment, keyring, signal, onLine };
   if (base !== undefined) {
     const create = (): Promise<void> =>
       installPackagesOnBase(engine, { packages, base, reference }, toolOptions);

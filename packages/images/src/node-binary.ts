@@ -1,15 +1,18 @@
 // Inspects the Node binary that is copied into images, which is the one running this process. It
-// may depend only on shared libraries that a minimal Debian has.
+// may depend only on shared libraries that Corral's root image has.
 import { execFile } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 
 /**
- * Matches the shared libraries that every Debian system has. They are the ones that ldd(1) lists
- * for a Node build from nodejs.org.
+ * Matches the shared libraries that ldd(1) lists for a Node build from nodejs.org. A minimal Debian
+ * with `nodeLibraryPackages` has all of them.
  */
 const standardLibraryPattern =
-  /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread))\.so(\.\d+)*$/;
+  /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread|atomic))\.so(\.\d+)*$/;
+
+/** The Debian packages that Node needs on top of a minimal system. Node 26 links libatomic. */
+export const nodeLibraryPackages = ['libatomic1'] as const;
 
 export type NodeBinary = {
   readonly path: string;

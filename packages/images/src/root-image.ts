@@ -4,11 +4,12 @@
 // variant is built only once.
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { ClusterError, findTool, systemBinDirs } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage } from './engine/engine.js';
@@ -16,12 +17,16 @@ import type { BaseImage } from './base-image.js';
 import { buildOnEngine } from './engine-build.js';
 import { followProgress } from './progress-stream.js';
 import { imageLabel, loadImageRemedy, repositoryName, rootImageName } from './names.js';
+import { nodeLibraryPackages } from './node-binary.js';
 import { createBuildError } from './disk-space.js';
 import { startTool } from './tool.js';
 import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.js';
 
 const debianSuite = 'bookworm';
 const defaultMirror = 'http://deb.debian.org/debian';
+const defaultKeyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
+const installRemedy = 'sudo apt-get install mmdebstrap debian-archive-keyring';
+const pullRemedy = 'corral image build --pull  # needs a registry';
 /** Subdirectories of /usr/share that no node needs, and that would make up a third of the image. */
 const excludedShareDirs = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
 
@@ -33,6 +38,7 @@ export type RootSystem = {
 
 export type BootstrapOptions = {
   readonly environment: Environment | undefined;
+  readonly keyring?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onLine?: ((line: string) => void) | undefined;
 };
@@ -41,7 +47,9 @@ export type Bootstrapper = { readonly name: 'mmdebstrap' | 'debootstrap'; readon
 
 export function rootImageReference({ packages, mirror }: RootSystem): string {
   const hash = createHash('sha256');
-  hash.update([debianSuite, process.arch, mirror ?? '', ...packages].join('\n'));
+  hash.update(
+    [debianSuite, process.arch, mirror ?? '', ...nodeLibraryPackages, ...packages].join('\n'),
+  );
   return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
@@ -54,22 +62,31 @@ export function findBootstrapper(
   const mmdebstrap = findTool('mmdebstrap', environment, systemDirs);
   if (mmdebstrap !== undefined) return { name: 'mmdebstrap', path: mmdebstrap };
   const debootstrap = findTool('debootstrap', environment, systemDirs);
-  const pullRemedy = 'corral image build --pull  # needs a registry';
   if (debootstrap === undefined) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
       'building the node image needs mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
-      { remedies: ['sudo apt-get install mmdebstrap', pullRemedy, loadImageRemedy] },
+      { remedies: [installRemedy, pullRemedy, loadImageRemedy] },
     );
   }
   if (uid !== 0) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
       'debootstrap needs root, and mmdebstrap, which works without root, is not installed',
-      { remedies: ['sudo apt-get install mmdebstrap', 'sudo corral image build', pullRemedy] },
+      { remedies: [installRemedy, 'sudo corral image build', pullRemedy] },
     );
   }
   return { name: 'debootstrap', path: debootstrap };
+}
+
+/** Throws ClusterError E_IMAGE_BUILD. Ubuntu does not install Debian's keyring along with mmdebstrap. */
+export function requireKeyring(keyring = defaultKeyring): void {
+  if (existsSync(keyring)) return;
+  throw new ClusterError(
+    'E_IMAGE_BUILD',
+    `bootstrapping Debian needs Debian's keyring to verify the packages, and ${keyring} is missing`,
+    { remedies: ['sudo apt-get install debian-archive-keyring', pullRemedy, loadImageRemedy] },
+  );
 }
 
 export function baseRootImageReference(packages: readonly string[], base: BaseImage): string {
@@ -141,7 +158,8 @@ function startMmdebstrap(
   const args = [
     '--variant=minbase',
     '--format=tar',
-    ...includeFlags(system),
+    keyringFlag(options),
+    includeFlag(system),
     ...excludeFlags,
     // Skip fsync, because the files are discarded if the build fails.
     '--dpkgopt=force-unsafe-io',
@@ -154,8 +172,16 @@ function startMmdebstrap(
   });
 }
 
-function includeFlags({ packages }: RootSystem): readonly string[] {
-  return packages.length === 0 ? [] : [`--include=${packages.join(',')}`];
+/**
+ * Without this flag, mmdebstrap finds the keyring only if gpg is installed, and debootstrap may
+ * skip the signature check.
+ */
+function keyringFlag({ keyring = defaultKeyring }: BootstrapOptions): string {
+  return `--keyring=${keyring}`;
+}
+
+function includeFlag({ packages }: RootSystem): string {
+  return `--include=${[...nodeLibraryPackages, ...packages].join(',')}`;
 }
 
 /** Debian's package scripts expect Debian's programs, not ones that come earlier on the user's PATH. */
@@ -173,7 +199,8 @@ async function startDebootstrap(
   mkdirSync(root);
   const args = [
     '--variant=minbase',
-    ...includeFlags(system),
+    keyringFlag(options),
+    includeFlag(system),
     debianSuite,
     root,
     system.mirror ?? defaultMirror,
@@ -266,18 +293,56 @@ function createBootstrapError(
 ): Error {
   options.signal?.throwIfAborted();
   const text = result.log.join('\n');
-  const mirror = system.mirror ?? defaultMirror;
-  const isMirrorUnreachable =
-    /resolv|Unable to connect|Could not connect|Failed to fetch|Failed getting|timed out|unreachable/i.test(
-      text,
-    );
-  const reason = isMirrorUnreachable
-    ? `the Debian mirror ${mirror} cannot be reached`
-    : `bootstrapping Debian failed (exit code ${result.code ?? 'none'})`;
+  const { reason, remedies } = explainBootstrapFailure(text, system, options) ?? {
+    reason: `bootstrapping Debian failed (exit code ${result.code ?? 'none'})`,
+    remedies: ['read the output above', pullRemedy],
+  };
   return createBuildError(`cannot build the node image: ${reason}`, text, {
     details: { log: result.log },
-    remedies: isMirrorUnreachable
-      ? ['corral image build --mirror URL  # or set http_proxy', loadImageRemedy]
-      : ['read the output above', 'sudo corral image build  # if user namespaces are disabled'],
+    remedies,
   });
+}
+
+/** Returns `undefined` if the output shows no known cause. */
+function explainBootstrapFailure(
+  output: string,
+  { mirror = defaultMirror }: RootSystem,
+  { keyring = defaultKeyring }: BootstrapOptions,
+): { readonly reason: string; readonly remedies: readonly Remedy[] } | undefined {
+  // Check this first, because apt also reports a missing key as a failure to fetch.
+  if (/NO_PUBKEY|EXPKEYSIG|Missing key|signed by unknown key/.test(output)) {
+    return {
+      reason: `${keyring} has no valid key for the mirror ${mirror}`,
+      remedies: [
+        `sudo apt-get install debian-archive-keyring  # in a version that has the keys of Debian ${debianSuite}`,
+        pullRemedy,
+        loadImageRemedy,
+      ],
+    };
+  }
+  if (
+    /resolv|Unable to connect|Could not connect|Failed to fetch|Failed getting|timed out|unreachable/i.test(
+      output,
+    )
+  ) {
+    return {
+      reason: `the Debian mirror ${mirror} cannot be reached`,
+      remedies: ['corral image build --mirror URL  # or set http_proxy', loadImageRemedy],
+    };
+  }
+  if (
+    /unable to pick chroot mode|unshare.* failed|(unable|failed) to unshare|new[ug]idmap|\/etc\/sub[ug]id/.test(
+      output,
+    )
+  ) {
+    return {
+      reason: 'mmdebstrap cannot use user namespaces, which it needs to run without root',
+      remedies: [
+        'sudo apt-get install uidmap  # if newuidmap is missing',
+        'sudo corral image build  # if user namespaces are disabled',
+        pullRemedy,
+      ],
+    };
+  }
+  return undefined;
 }

@@ -27,6 +27,13 @@ describe('parsing the ldd output of the Node binary', () => {
     ]);
   });
 
+  it('accepts libatomic, which the build of Node 26 links', () => {
+    const path = '/lib/x86_64-linux-gnu/libatomic.so.1';
+    const output = `${officialLddOutput}\tlibatomic.so.1 => ${path} (0x00007f5ebbbd5000)\n`;
+
+    expect(parseLddOutput(output, '/usr/bin/node')).toContain(path);
+  });
+
   it('rejects and names libraries that a minimal Debian lacks', async () => {
     const debianLddOutput = `${officialLddOutput}	libuv.so.1 => /lib/x86_64-linux-gnu/libuv.so.1 (0x00007f)
 	libicui18n.so.72 => not found

@@ -1,9 +1,11 @@
+import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import type { ClusterError } from '@corral/kit';
+import { buildImages } from '../src/index.js';
 import {
   findBootstrapper,
   installPackagesOnBase,
@@ -67,11 +69,34 @@ describe('choosing the bootstrap tool', () => {
       'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
     );
     expect(error.remedies).toEqual([
-      'sudo apt-get install mmdebstrap',
+      'sudo apt-get install mmdebstrap debian-archive-keyring',
       'corral image build --pull  # needs a registry',
       expect.stringContaining('corral image load FILE.tar'),
     ]);
   });
+});
+
+it("names Debian's keyring before the first step of a build, if it is missing", async ({
+  skip,
+}) => {
+  skip(process.platform !== 'linux', 'only Linux bootstraps Debian');
+  using tool = createFakeTool('mmdebstrap', '');
+  await using fake = await FakeEngine.start({});
+  const keyring = join(tool.dir, 'missing.gpg');
+  const steps: unknown[] = [];
+
+  const error = await catchClusterError(() =>
+    buildImages(fake.engine, {
+      targets: ['node'],
+      environment: { PATH: `${tool.dir}:${environment.PATH}` },
+      keyring,
+      onStep: (step) => steps.push(step),
+    }),
+  );
+
+  expect(error.message).toContain(`to verify the packages, and ${keyring} is missing`);
+  expect(error.remedies[0]).toBe('sudo apt-get install debian-archive-keyring');
+  expect(steps).toEqual([]);
 });
 
 describe('the root image reference', () => {
@@ -89,6 +114,13 @@ describe('the root image reference', () => {
     expect(new Set(tags).size).toBe(5);
     for (const tag of tags) expect(tag).toMatch(/^corral\/root:[0-9a-f]{12}$/);
     expect(rootImageReference({ ...system })).toBe(tags[0]);
+  });
+
+  it('differs from that of the released root image, which lacks libatomic', () => {
+    const inputs = ['bookworm', process.arch, ''].join('\n');
+    const releasedTag = createHash('sha256').update(inputs).digest('hex').slice(0, 12);
+
+    expect(rootImageReference({ packages: [], mirror: undefined })).not.toContain(releasedTag);
   });
 });
 
@@ -118,7 +150,7 @@ describe('building a root image', () => {
     ]);
     expect(fake.requests[0]!.body.toString()).toBe('system');
     expect(fake.requests[0]!.isBodyComplete).toBe(true);
-    expect(lines[0]).toMatch(/--include=systemd,curl .*bookworm - http:\/\/m\/debian$/);
+    expect(lines[0]).toMatch(/--include=libatomic1,systemd,curl .*bookworm - http:\/\/m\/debian$/);
   });
 
   it('does not connect to Docker until the bootstrap tool produces output', async () => {
@@ -169,7 +201,7 @@ describe('building a root image', () => {
   });
 
   it('archives the directory that debootstrap creates', async () => {
-    using tool = createFakeTool('debootstrap', 'mkdir -p "$4/etc"; echo bookworm >"$4/etc/name"');
+    using tool = createFakeTool('debootstrap', 'mkdir -p "$5/etc"; echo bookworm >"$5/etc/name"');
     await using fake = await FakeEngine.start(importRoutes);
 
     await buildRootImage(fake.engine, system, tool.bootstrapper, { environment });
@@ -210,6 +242,45 @@ describe('building a root image', () => {
       expect(error.remedies[0]).toContain('--mirror URL');
     },
   );
+
+  it.each(['mmdebstrap', 'debootstrap'] as const)("passes Debian's keyring to %s", async (name) => {
+    using tool = createFakeTool(name, 'printf "%s\\n" "$@" >&2; exit 1');
+    await using fake = await FakeEngine.start(importRoutes);
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.details['log']).toContain(
+      '--keyring=/usr/share/keyrings/debian-archive-keyring.gpg',
+    );
+  });
+
+  it.each([
+    'W: Failed to fetch http://m/InRelease  The public key is not available: NO_PUBKEY 6ED0E7B82643E131',
+    'Sub-process /usr/bin/sqv returned an error code (1), error message is: Missing key 4CB50190',
+    'E: Release signed by unknown key (key id F8D2585B8783D481)',
+  ])('blames the keyring when the bootstrap tool prints "%s"', async (line) => {
+    using tool = createFakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
+    await using fake = await FakeEngine.start(importRoutes);
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.message).toContain('debian-archive-keyring.gpg has no valid key for the mirror');
+    expect(error.remedies[0]).toContain('sudo apt-get install debian-archive-keyring');
+    expect(error.remedies.join()).not.toContain('namespaces');
+  });
+
+  it.each([
+    ['E: unable to pick chroot mode automatically', true],
+    ['W: unshare syscall failed: Operation not permitted', true],
+    ['E: no such package: curl', false],
+  ])('mentions user namespaces for the output "%s": %s', async (line, isMentioned) => {
+    using tool = createFakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
+    await using fake = await FakeEngine.start(importRoutes);
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.remedies.join().includes('user namespaces')).toBe(isMentioned);
+  });
 
   it('kills the bootstrap tool and removes its temporary directory when aborted', async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');

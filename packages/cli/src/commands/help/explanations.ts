@@ -185,11 +185,12 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     causes: [
       'No registry is reachable, and neither mmdebstrap nor debootstrap is installed, or you lack the permission to run them.',
       'No package mirror is reachable.',
+      "Debian's keyring is missing or outdated, so the packages cannot be verified.",
       'The node binary needs libraries that the image does not contain.',
       'The message ends with the last output of the failed step.',
     ],
     remedies: [
-      'sudo apt-get install mmdebstrap  # if no registry is reachable',
+      'sudo apt-get install mmdebstrap debian-archive-keyring  # needs no registry',
       'corral image build --verbose  # show the full build output',
       'corral image load FILE.tar  # load an image saved on another machine',
     ],
