@@ -1,6 +1,5 @@
-// Tests Corral on a Docker daemon with cgroup v2, where a cluster must work, and on rootless
-// Docker, where Corral must report that cgroups are missing. tools/other-engine.sh starts both
-// daemons.
+// Tests Corral on a Docker daemon with cgroup v2, and on rootless Docker with and without cgroups.
+// tools/other-engine.sh starts the daemons.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -71,6 +70,26 @@ describe.runIf(runtimes.includes('docker'))(
         '',
       ]);
       expect(result.stderr).not.toContain('killed before');
+    });
+
+    it('advertises client URLs that work on the host and on the nodes of rootless Docker', async ({
+      skip,
+    }) => {
+      const image = await findNodeImage(await connectEngine(process.env));
+      const script = `set -e
+      trap 'corral down r >&2' EXIT
+      corral up r --runtime docker --central 1 --workers 1 --quiet >&2
+      corral node add -n r --role central >&2
+      corral etcdctl -n r cluster-health
+      corral exec w1 -n r -- etcdctl cluster-health`;
+
+      const result = await runWithEngine('rootless-systemd', script, image);
+      if (reportIfUnsupported(result)) return skip();
+
+      expect(result.code, result.stderr).toBe(0);
+      expect(result.stdout.match(/got healthy result from http:\/\/127\.0\.0\.1:/g)).toHaveLength(
+        4,
+      );
     });
 
     it('rejects rootless Docker without cgroups before booting any node', async ({ skip }) => {

@@ -21,8 +21,10 @@ export async function checkDiskSpace(
   { buildsRoot }: { readonly buildsRoot: boolean },
 ): Promise<void> {
   if (buildsRoot) requireFreeSpace(tmpdir(), await freeBytes(tmpdir()), rootBytes);
-  if (!engine.isLocal || runsInVm()) return;
-  const { DockerRootDir: dir } = await readEngineInfo(engine);
+  if (!engine.isLocal) return;
+  const info = await readEngineInfo(engine);
+  if (runsInVm(info)) return;
+  const { DockerRootDir: dir } = info;
   requireFreeSpace(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
 }
 

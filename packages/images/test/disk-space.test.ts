@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { requireFreeSpace } from '../src/disk-space.js';
+import { checkDiskSpace, requireFreeSpace } from '../src/disk-space.js';
 import { catchClusterError } from './errors.js';
+import { FakeEngine } from './fake-engine.js';
 
 const mebibyte = 1_048_576;
 
@@ -15,6 +16,16 @@ describe('the disk space check', () => {
       'only 411 MiB free in the directory where images are built (/var/lib/docker), 1100 MiB required',
     );
     expect(error.remedies[0]).toBe('corral image rm --all');
+  });
+
+  it("ignores the host's directory of the same name if the daemon is Docker Desktop", async () => {
+    // /proc always reports zero free bytes.
+    const json = { DockerRootDir: '/proc', OperatingSystem: 'Docker Desktop' };
+    await using fake = await FakeEngine.start({ 'GET /info': { json } });
+
+    const result = checkDiskSpace({ ...fake.engine, isLocal: true }, { buildsRoot: false });
+
+    await expect(result).resolves.toBeUndefined();
   });
 
   it.each([

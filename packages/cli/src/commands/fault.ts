@@ -149,8 +149,8 @@ export async function partition(
 
 /**
  * A fault on a client link does not affect the addresses that container nodes advertise. Process
- * nodes, and containers in a virtual machine, need no warning: they advertise the client proxy,
- * where the fault is injected (plan/client-proxy-addresses.ts).
+ * nodes, and containers with `proxyPorts`, need no warning: they advertise the client proxy, where
+ * the fault is injected (plan/client-proxy-addresses.ts).
  */
 function warnOfUnaffectedAddresses(
   cluster: Cluster,
@@ -160,9 +160,10 @@ function warnOfUnaffectedAddresses(
   const involvesClient = links.some(
     ({ from, to }) => from === clientEndpoint || to === clientEndpoint,
   );
-  if (!involvesClient || cluster.plan.runtime !== 'docker' || cluster.plan.isEngineInVm === true)
+  const [node] = cluster.plan.nodes;
+  if (!involvesClient || cluster.plan.runtime !== 'docker' || node?.proxyPorts !== undefined)
     return;
-  const example = cluster.plan.nodes[0]?.address ?? '';
+  const example = node?.address ?? '';
   printErr(
     context,
     `this fault affects connections to the addresses from "corral env", but not to those that members advertise (such as ${example})\n`,

@@ -1,4 +1,5 @@
 // Reads `docker info`, and concludes from it where the daemon runs.
+import { release } from 'node:os';
 import type { Engine } from './engine.js';
 import { isLinuxHost } from './host-system.js';
 
@@ -7,13 +8,32 @@ export type EngineInfo = {
   readonly DockerRootDir: string;
   readonly CgroupDriver?: string;
   readonly CgroupVersion?: string;
+  readonly KernelVersion?: string;
+  readonly OperatingSystem?: string;
+  readonly SecurityOptions?: readonly string[] | null;
 };
 
 export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promise<EngineInfo> {
   return (await docker.info()) as EngineInfo;
 }
 
-/** Linux containers need a Linux kernel, so other systems run the daemon in a virtual machine. */
-export function runsInVm(): boolean {
-  return !isLinuxHost();
+/**
+ * Whether the daemon runs in a virtual machine, with its own file system and networks. On systems
+ * other than Linux, it always does. On WSL2, the desktop products share the host's kernel, so only
+ * their name identifies them.
+ */
+export function runsInVm(info: EngineInfo): boolean {
+  const { OperatingSystem: system = '', KernelVersion: kernel = release() } = info;
+  if (!isLinuxHost() || /^(Docker|Rancher) Desktop/.test(system)) return true;
+  return parseKernelSeries(kernel) !== parseKernelSeries(release());
+}
+
+/** A rootless daemon shares the host's file system, but has a network namespace of its own. */
+export function isRootless({ SecurityOptions: options }: EngineInfo): boolean {
+  return options?.includes('name=rootless') === true;
+}
+
+/** Returns MAJOR.MINOR, because Docker may reformat the rest of the version. */
+function parseKernelSeries(version: string): string | undefined {
+  return /^\d+\.\d+/.exec(version)?.[0];
 }

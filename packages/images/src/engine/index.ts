@@ -3,7 +3,7 @@
 export { createContainer, createNetwork } from './create.js';
 export { connectEngine, engineErrorMessage, findEngine, engineStatusCode } from './engine.js';
 export type { Engine } from './engine.js';
-export { readEngineInfo, runsInVm } from './engine-info.js';
+export { isRootless, readEngineInfo, runsInVm } from './engine-info.js';
 export type { EngineInfo } from './engine-info.js';
 export { isEngineInVm, isLinuxHost, processRuntimeRemedy } from './host-system.js';
 

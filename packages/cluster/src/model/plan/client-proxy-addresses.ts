@@ -2,7 +2,8 @@
 // nodes through them, because without privileges only a proxy can break those connections.
 // Each proxy listens on its own loopback address, with the same ports as its node. It therefore
 // needs no entry in the stored plan, and takes no port from other programs. Only Linux has those
-// addresses. Elsewhere the proxies share 127.0.0.1, at the ports in `NodePlan.proxyPorts`.
+// addresses. Elsewhere, and if container nodes advertise their proxies, the proxies share 127.0.0.1,
+// at the ports in `NodePlan.proxyPorts`.
 // The proxy is used even while no fault is active, because an established connection cannot be
 // diverted later. Corral itself connects to the nodes directly, so it can still reach them during a
 // fault.

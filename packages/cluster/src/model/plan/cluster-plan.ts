@@ -99,7 +99,8 @@ export type NodePlan = {
   readonly published?: Readonly<Record<string, number>>;
   /**
    * Maps each of the node's client ports to the port on 127.0.0.1 where its client proxy listens.
-   * Set on hosts that have no other loopback address. See client-proxy-addresses.ts.
+   * Set on hosts that have no other loopback address (see client-proxy-addresses.ts), and for
+   * containers in a cluster that `hasIsolatedNetwork`.
    */
   readonly proxyPorts?: Readonly<Record<string, number>>;
   /**
@@ -144,11 +145,23 @@ export type ClusterPlan = {
   readonly engine?: string;
   readonly engineSettings?: Readonly<Record<string, string>>;
   /**
-   * Whether the Docker daemon runs in a virtual machine, as on macOS. The host then reaches the
-   * containers only through published ports, and copies files into them instead of mounting them.
+   * Whether the Docker daemon runs in a virtual machine, as on macOS and with Docker Desktop. The
+   * host then copies files into the containers instead of mounting them.
    */
   readonly isEngineInVm?: boolean;
+  /** Whether the Docker daemon is rootless. Clusters from earlier releases never have this field. */
+  readonly isEngineRootless?: boolean;
 };
+
+export type EngineLocation = Pick<ClusterPlan, 'isEngineInVm' | 'isEngineRootless'>;
+
+/**
+ * Whether the host reaches the containers only through their published ports. Members then
+ * advertise their client proxies. See nodes/docker/container/member-routes.ts.
+ */
+export function hasIsolatedNetwork({ isEngineInVm, isEngineRootless }: EngineLocation): boolean {
+  return isEngineInVm === true || isEngineRootless === true;
+}
 
 /** Returns undefined if the plan records no Docker daemon. */
 export function engineVariables({

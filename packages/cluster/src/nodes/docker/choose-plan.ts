@@ -1,7 +1,7 @@
 // Chooses the network and the ports of a new container cluster, and runs its preflight checks.
 import { statfsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
-import { readEngineInfo, runsInVm } from '@corral/images/engine';
+import { isRootless, readEngineInfo, runsInVm } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
@@ -37,9 +37,13 @@ export async function chooseDockerPlan(
   const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
   const commonInputs = await choosePlanInputs(home, spec.name, usedPorts, etcd);
   const { plan, warnings } = makePlan(spec, { ...commonInputs, number });
-  const nodes = await publishPorts(plan.nodes, usedPorts);
-  const vmFields = runsInVm() && { isEngineInVm: true };
-  return { plan: { ...plan, nodes, ...engineFields(engine), ...vmFields }, warnings };
+  const info = await readEngineInfo(engine);
+  const location = {
+    ...(runsInVm(info) && { isEngineInVm: true }),
+    ...(isRootless(info) && { isEngineRootless: true }),
+  };
+  const nodes = await publishPorts(plan.nodes, usedPorts, location);
+  return { plan: { ...plan, nodes, ...engineFields(engine), ...location }, warnings };
 }
 
 export function engineFields({

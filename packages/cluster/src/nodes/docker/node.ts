@@ -12,6 +12,7 @@ import {
 import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
+import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { NodePlan, ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
@@ -157,7 +158,7 @@ export class DockerNode implements NodeHandle {
   /** A node that is not running applies the routes when it boots or resumes. See member-routes.ts. */
   async updateMemberRoutes(): Promise<void> {
     const { plan, nodes } = this.#options;
-    if (plan.isEngineInVm !== true) return;
+    if (!hasIsolatedNetwork(plan)) return;
     await this.#containerOperation.catch(() => undefined);
     const archive = await createTar([
       { path: routeScriptPath, text: routeScript(nodes()), mode: 0o755 },

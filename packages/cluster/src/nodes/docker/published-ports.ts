@@ -3,7 +3,8 @@
 import { planCloudConfig } from '@corral/cloudinit';
 import { clientPorts, nodeUrls } from '../../model/store-settings/store-urls.js';
 import { getUserData } from '../../model/plan/cloud-config.js';
-import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, EngineLocation, NodePlan } from '../../model/plan/cluster-plan.js';
 import { allocatePort } from '../host/plan-inputs.js';
 
 export function portsToPublish(node: NodePlan): readonly number[] {
@@ -55,12 +56,13 @@ export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySe
 
 /**
  * Assigns a free host port on 127.0.0.1 to each port that the nodes publish, skipping those in
- * `reserved`. On systems other than Linux, it also assigns the ports of the client proxies.
+ * `reserved`. If the host cannot reach the nodes' addresses, it also assigns the ports of the client
+ * proxies.
  */
 export async function publishPorts(
   nodes: readonly NodePlan[],
   reserved: ReadonlySet<number>,
-  platform: NodeJS.Platform = process.platform,
+  location: EngineLocation,
 ): Promise<readonly NodePlan[]> {
   const usedPorts = new Set(reserved);
   const allocate = async (seed: string, ports: readonly number[]) => {
@@ -73,7 +75,7 @@ export async function publishPorts(
     publishedNodes.push({
       ...node,
       published: await allocate(node.machineId, portsToPublish(node)),
-      ...(platform !== 'linux' && {
+      ...(hasIsolatedNetwork(location) && {
         proxyPorts: await allocate(`${node.machineId}:proxy`, clientPorts(node)),
       }),
     });

@@ -106,7 +106,11 @@ export class DockerRuntime implements NodeRuntime {
   async allocate(node: NodePlan): Promise<NodePlan> {
     const { engine, key } = this.#options;
     this.#pinnedImages.set(node.name, await commonImage(engine, key));
-    const [publishedNode = node] = await publishPorts([node], reservedPorts(this.#plan));
+    const [publishedNode = node] = await publishPorts(
+      [node],
+      reservedPorts(this.#plan),
+      this.#plan,
+    );
     this.#creatableNodes.add(node.name);
     return publishedNode;
   }

@@ -93,8 +93,8 @@ coreos:
   it('are stable, unique and below the ephemeral port range', async () => {
     const nodes = planNodes(undefined, 3);
 
-    const first = await publishPorts(nodes, new Set());
-    const second = await publishPorts(nodes, new Set());
+    const first = await publishPorts(nodes, new Set(), {});
+    const second = await publishPorts(nodes, new Set(), {});
 
     const ports = first.flatMap((node) => Object.values(node.published ?? {}));
     expect(second).toEqual(first);
@@ -104,14 +104,14 @@ coreos:
 
   it('skip ports that are reserved or already in use', async () => {
     const [node] = planNodes(undefined);
-    const [before] = await publishPorts([node!], new Set());
+    const [before] = await publishPorts([node!], new Set(), {});
     const { '2379': reservedPort = 0, '22': listeningPort = 0 } = before?.published ?? {};
     const server = createServer();
     await new Promise<void>((resolve) =>
       server.listen({ host: '127.0.0.1', port: listeningPort }, resolve),
     );
 
-    const [after] = await publishPorts([node!], new Set([reservedPort])).finally(() =>
+    const [after] = await publishPorts([node!], new Set([reservedPort]), {}).finally(() =>
       server.close(),
     );
 
@@ -131,13 +131,13 @@ coreos:
   });
 
   it.each([
-    ['linux', 3],
-    ['darwin', 4],
+    ["the system's daemon", {}, 3],
+    ['a daemon in a virtual machine', { isEngineInVm: true }, 4],
   ] as const)(
-    'are reserved on %s, along with the discovery port and any proxy ports',
-    async (platform, count) => {
+    'are reserved for %s, along with the discovery port and any proxy ports',
+    async (_, engineFields, count) => {
       const plan = testPlan({ runtime: 'docker' }, { discoveryPort: 20_000 });
-      const nodes = await publishPorts(plan.nodes, new Set(), platform);
+      const nodes = await publishPorts(plan.nodes, new Set(), engineFields);
 
       const ports = reservedPorts({ ...plan, nodes });
 

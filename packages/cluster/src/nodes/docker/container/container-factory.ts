@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer } from '@corral/images/engine';
+import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
 import {
   seedDataCommand,
   initialDataContainerPath,
@@ -103,7 +104,7 @@ export class NodeContainerFactory {
       caCert: await getCaCert(),
       publicKey: await publicKey(),
     });
-    return plan.isEngineInVm === true ? [...files, ...routeFiles(nodes())] : files;
+    return hasIsolatedNetwork(plan) ? [...files, ...routeFiles(nodes())] : files;
   }
 
   get #preStartCommand(): string {

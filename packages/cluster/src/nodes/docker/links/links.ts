@@ -1,5 +1,6 @@
 // Injects faults into the links between containers, with packet rules in each node's network
 // namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
+import { isLinuxHost } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
@@ -7,6 +8,7 @@ import { clientEndpoint } from '@corral/trials/faults';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { nameFlag } from '../../../model/status/missing-nodes.js';
 import { clientPorts, nodeUrls } from '../../../model/store-settings/store-urls.js';
+import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
@@ -118,7 +120,7 @@ export class DockerLinks {
         details: { fault: 'reset' },
         remedies: [
           `corral fault partition ${from} / ${to} --for 2s${clusterFlag}  # cuts the link instead`,
-          ...this.#linuxRemedies('corral up OTHER-NAME --runtime process  # supports resets'),
+          ...onLinuxOnly('corral up OTHER-NAME --runtime process  # supports resets'),
         ],
       },
     );
@@ -163,7 +165,7 @@ exit $filter`;
   }
 
   #rulesForNode(node: NodePlan): PeerRules[] {
-    const { nodes, number, isEngineInVm = false } = this.#plan;
+    const { nodes, number } = this.#plan;
     const { gateway, subnet } = clusterNetwork(number);
     const host = { name: clientEndpoint, address: gateway };
     const includesHost = !nodes.some(({ name }) => name === clientEndpoint);
@@ -172,7 +174,8 @@ exit $filter`;
       const incoming = this.#rules.get(linkKey({ from: peer.name, to: node.name }));
       if (outgoing === undefined && incoming === undefined) return [];
       const isHost = peer === host;
-      const forwarded = isHost && isEngineInVm ? { subnet, ports: clientPorts(node) } : undefined;
+      const forwarded =
+        isHost && hasIsolatedNetwork(this.#plan) ? { subnet, ports: clientPorts(node) } : undefined;
       return [{ peer: peer.address, out: outgoing, in: incoming, isHost, forwarded }];
     });
   }
@@ -191,10 +194,10 @@ exit $filter`;
         details: { fault: 'slow' },
         remedies: [
           `corral fault slow ${from}:${to} --rate 64kbit${nameFlag(this.#plan.name)}`,
-          ...this.#linuxRemedies(
-            'sudo modprobe sch_netem  # if the kernel has it as a module',
-            'corral up OTHER-NAME --runtime process  # supports delays',
-          ),
+          ...(this.#plan.isEngineInVm === true
+            ? []
+            : (['sudo modprobe sch_netem  # if the kernel has it as a module'] as const)),
+          ...onLinuxOnly('corral up OTHER-NAME --runtime process  # supports delays'),
         ],
       },
     );
@@ -206,15 +209,15 @@ exit $filter`;
       : "this machine's kernel";
   }
 
-  #linuxRemedies(...remedies: readonly Remedy[]): readonly Remedy[] {
-    return this.#plan.isEngineInVm === true ? [] : remedies;
-  }
-
   #getNode(name: string): NodePlan {
     const nodePlan = this.#plan.nodes.find((node) => node.name === name);
     if (nodePlan !== undefined) return nodePlan;
     throw new ClusterError('E_UNKNOWN_NODE', `no node "${name}"`);
   }
+}
+
+function onLinuxOnly(remedy: Remedy): readonly Remedy[] {
+  return isLinuxHost() ? [remedy] : [];
 }
 
 /** Returns undefined for a worker, which only runs a proxy to the members. */

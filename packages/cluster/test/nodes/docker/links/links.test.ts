@@ -35,6 +35,25 @@ it('rejects a delay without changing links if the kernel lacks netem', async () 
   expect(scripts).toHaveLength(1);
 });
 
+it("suggests process nodes, but not the host's modprobe, if a virtual machine on Linux lacks netem", async ({
+  skip,
+}) => {
+  skip(process.platform !== 'linux', 'process nodes need Linux');
+  const links = new DockerLinks({
+    plan: { ...plan, isEngineInVm: true },
+    run: () => Promise.resolve({ code: 2, stdout: '', stderr: '' }),
+  });
+
+  const result = links.setRule({ from: 'n1', to: 'n2' }, { ...healthyLinkRule, delayMs: 50 });
+
+  await expect(result).rejects.toMatchObject({
+    remedies: [
+      'corral fault slow n1:n2 --rate 64kbit -n plain',
+      'corral up OTHER-NAME --runtime process  # supports delays',
+    ],
+  });
+});
+
 /**
  * Returns links whose scripts run on the host with a fake ss(8). It lists one connection before the
  * reset, and `connectionsAfter` afterwards.
@@ -110,10 +129,13 @@ it('cuts a link on a kernel without MAC matching, unless the nodes route contain
   );
 });
 
-it("drops a client's packets from any outside address if Docker runs in a virtual machine", async () => {
+it.each([
+  ['runs in a virtual machine', { isEngineInVm: true }],
+  ['is rootless', { isEngineRootless: true }],
+])("drops a client's packets from any outside address if Docker %s", async (_, engineFields) => {
   const scripts: string[] = [];
   const links = new DockerLinks({
-    plan: { ...plan, isEngineInVm: true },
+    plan: { ...plan, ...engineFields },
     run: (_node, script) => {
       scripts.push(script);
       return Promise.resolve({ code: 0, stdout: '', stderr: '' });

@@ -1,0 +1,89 @@
+// Tests how the plan of a container cluster depends on the Docker daemon, using a fake one.
+import { release } from 'node:os';
+import type { Engine, EngineInfo } from '@corral/images/engine';
+import { silentLogger, systemClock } from '@corral/kit';
+import { describe, expect, it } from 'vitest';
+import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
+import { planAddedNode } from '../../../src/model/planner/plan.js';
+import { chooseDockerPlan } from '../../../src/nodes/docker/choose-plan.js';
+import { DockerRuntime } from '../../../src/nodes/docker/runtime.js';
+import { createTempDir } from '../../support/temp-dir.js';
+
+const systemDaemon = {
+  DockerRootDir: '/var/lib/docker',
+  OperatingSystem: 'Ubuntu 24.04.1 LTS',
+  KernelVersion: release(),
+  SecurityOptions: ['name=apparmor', 'name=seccomp,profile=builtin'],
+};
+const rootless = { SecurityOptions: ['name=seccomp,profile=builtin', 'name=rootless'] };
+
+function createEngine(info: Partial<EngineInfo>): Engine {
+  const docker = {
+    info: () => Promise.resolve({ ...systemDaemon, ...info }),
+    listNetworks: () => Promise.resolve([]),
+    listContainers: () => Promise.resolve([]),
+  };
+  return { docker, address: 'unix:///docker.sock' } as unknown as Engine;
+}
+
+async function choosePlan(info: Partial<EngineInfo>): Promise<ClusterPlan> {
+  const spec = { name: 'x', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
+  const engine = createEngine(info);
+  return (await chooseDockerPlan(engine, createTempDir(), { ...spec, runtime: 'docker' }, [])).plan;
+}
+
+describe('a container cluster on Linux', () => {
+  it.for([
+    ["the system's daemon", {}, { hasProxyPorts: false, isInVm: false }],
+    ['rootless Docker', rootless, { hasProxyPorts: true, isInVm: false }],
+    [
+      "Docker Desktop on WSL2, which shares the host's kernel",
+      { OperatingSystem: 'Docker Desktop' },
+      { hasProxyPorts: true, isInVm: true },
+    ],
+    [
+      'Rancher Desktop on WSL2',
+      { OperatingSystem: 'Rancher Desktop WSL Distribution' },
+      { hasProxyPorts: true, isInVm: true },
+    ],
+    [
+      'a daemon with another kernel',
+      { KernelVersion: '2.6.32-lima' },
+      { hasProxyPorts: true, isInVm: true },
+    ],
+  ] as const)('is planned for %s', async ([, info, expected], { skip }) => {
+    skip(process.platform !== 'linux', 'elsewhere, every daemon runs in a virtual machine');
+
+    const plan = await choosePlan(info);
+
+    expect({
+      hasProxyPorts: plan.nodes[0]?.proxyPorts !== undefined,
+      isInVm: plan.isEngineInVm === true,
+    }).toEqual(expected);
+  });
+
+  it.for([
+    ['that advertises its proxies', rootless, true],
+    ['that an earlier release created', {}, false],
+  ] as const)(
+    'adds a node like the others to a rootless cluster %s',
+    async ([, plannedFor, hasProxyPorts], { skip }) => {
+      skip(process.platform !== 'linux', 'elsewhere, every daemon runs in a virtual machine');
+      const plan = await choosePlan(plannedFor);
+      const clusterDir = createTempDir();
+      const runtime = new DockerRuntime({
+        engine: createEngine(rootless),
+        key: { home: clusterDir, name: plan.name },
+        plan,
+        clusterDir,
+        isNew: false,
+        clock: systemClock,
+        logger: silentLogger,
+      });
+
+      const node = await runtime.allocate(planAddedNode(plan, 'central'));
+
+      expect(node.proxyPorts !== undefined).toBe(hasProxyPorts);
+    },
+  );
+});
