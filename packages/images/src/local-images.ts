@@ -5,6 +5,7 @@ import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
+import { shortenImageReference } from './engine/image-reference.js';
 import { followProgress } from './progress-stream.js';
 import { contentLabel, imageLabel, imageTargets, repositoryName, rootImageName } from './names.js';
 import type { ImageTarget } from './names.js';
@@ -87,8 +88,7 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
     const labels = image.Labels as Readonly<Record<string, string>>;
     const name = labels[imageLabel] ?? '';
     const tags = (image.RepoTags as readonly string[] | null) ?? [];
-    // Podman prefixes images that did not come from a registry with "localhost/".
-    const localTags = tags.map((tag) => tag.replace(/^localhost\//, ''));
+    const localTags = tags.map(shortenImageReference);
     const references = localTags.filter((tag) => tag.startsWith('corral/')).sort();
     if (references.length === 0) return [];
     const content = labels[contentLabel];
@@ -152,8 +152,9 @@ export async function loadImage(
   try {
     const response = await engine.docker.loadImage(archive);
     await followProgress(response, ({ stream = '' }) => {
-      const reference = /^Loaded image: (\S+)/.exec(stream)?.[1];
-      if (reference !== undefined) references.push(reference);
+      // Podman lists all images on one line.
+      const names = /^Loaded image: (\S+)/.exec(stream)?.[1]?.split(',') ?? [];
+      references.push(...names.map(shortenImageReference));
     });
   } catch (error) {
     throw createLoadError(engineErrorMessage(error), error);

@@ -156,6 +156,21 @@ describe('loading an archive', () => {
     expect(fake.requests[0]!.body.toString()).toBe('tar');
   });
 
+  it("recognizes the images that Podman reports on one line, with a registry's name", async () => {
+    const names = `localhost/corral/node:${currentHash},docker.io/corral/node:old,localhost/app:1`;
+    await using fake = await FakeEngine.start({
+      'POST /images/load': { lines: [{ stream: `Loaded image: ${names}` }] },
+    });
+
+    const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
+
+    expect(loaded).toEqual([
+      { reference: `corral/node:${currentHash}`, current: true },
+      { reference: 'corral/node:old', current: false },
+      { reference: 'localhost/app:1', current: false },
+    ]);
+  });
+
   it('restores the content hash tag of an up-to-date image that was saved as `latest`', async () => {
     await using fake = await FakeEngine.start({
       ...loadRoutes(currentHash),

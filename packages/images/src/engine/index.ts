@@ -6,6 +6,7 @@ export type { Engine } from './engine.js';
 export { isRootless, readEngineInfo, runsInVm } from './engine-info.js';
 export type { EngineInfo } from './engine-info.js';
 export { isEngineInVm, isLinuxHost, processRuntimeRemedy } from './host-system.js';
+export { shortenImageReference } from './image-reference.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {

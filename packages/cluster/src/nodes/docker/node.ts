@@ -2,7 +2,11 @@
 // Docker, so that a new Corral daemon can take over from a previous one.
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
-import { engineStatusCode, processRuntimeRemedy } from '@corral/images/engine';
+import {
+  engineStatusCode,
+  processRuntimeRemedy,
+  shortenImageReference,
+} from '@corral/images/engine';
 import {
   viewLogsRemedy,
   notPausableError,
@@ -29,7 +33,7 @@ import { execInContainer } from './exec/exec.js';
 import type { ExecResult } from './exec/exec.js';
 import { changeImage, requireNodeImage, recoverImageChange } from './container/change-image.js';
 import type { ContainerRef } from './container/change-image.js';
-import { belongsToCluster, reportsBootLabel } from './engine/labels.js';
+import { belongsToCluster, pinnedImageLabel, reportsBootLabel } from './engine/labels.js';
 import { routeScript, routeScriptPath } from './container/member-routes.js';
 import { createTar } from './archive/tar.js';
 import { halt } from './container/halt.js';
@@ -400,7 +404,9 @@ export class DockerNode implements NodeHandle {
   async #readState(): Promise<Pick<NodeInfo, 'state' | 'container' | 'image' | 'code'>> {
     const info = await this.#inspectContainer();
     if (info === undefined) return { state: 'stopped', container: null };
-    const { Image: image } = info.Config;
+    // Prefer the label, because an upgrade compares this name with the one that it was given, and
+    // Podman adds a registry to `Image`.
+    const image = shortenImageReference(info.Config.Labels[pinnedImageLabel] ?? info.Config.Image);
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
     return { state: toNodeState(info.State), container: info.Id, image, code };

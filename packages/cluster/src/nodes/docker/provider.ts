@@ -6,6 +6,7 @@ import {
   isLinuxHost,
   processRuntimeRemedy,
   readEngineInfo,
+  shortenImageReference,
 } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
@@ -90,7 +91,7 @@ export class DockerProvider implements ClusterProvider {
       await requireNodeImage(engine, name);
       // Prefer the content-hash tag, which will still name the same image later. `latest` may not.
       const { RepoTags: tags } = await engine.docker.getImage(name).inspect();
-      return tags.find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
+      return tags.map(shortenImageReference).find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
     }
     if (mayBuild && (await findNodeImage(engine)) === undefined) {
       await buildImages(engine, { targets: ['node'], onStep, ...options });

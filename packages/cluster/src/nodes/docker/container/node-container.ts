@@ -45,6 +45,18 @@ export const killedUnitsFile = '/etc/corral/killed-units';
 export const leafWrapper = '/usr/lib/corral/leaf';
 
 /**
+ * Docker grants the last three by default, but Podman does not. sshd needs AUDIT_WRITE to open a
+ * terminal, ping needs NET_RAW, and Docker inside the node needs all three for its containers.
+ */
+export const nodeCapabilities = [
+  'SYS_ADMIN',
+  'NET_ADMIN',
+  'AUDIT_WRITE',
+  'MKNOD',
+  'NET_RAW',
+] as const;
+
+/**
  * The seccomp profile of a node. It allows all system calls by default, because Docker inside the
  * node needs some that Docker's default profile denies. Only swapon and swapoff are denied: the
  * node's capabilities would permit them, and swap affects the whole host. Programs for an
@@ -80,7 +92,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
     HostConfig: {
       NetworkMode: resourceName(key, undefined),
-      CapAdd: ['SYS_ADMIN', 'NET_ADMIN'],
+      CapAdd: [...nodeCapabilities],
       SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
       ...cgroupConfig,
       Init: false,

@@ -1,4 +1,4 @@
-// These tests do not boot a node. Booting has been verified with Debian's Podman 4.3.
+// These tests do not boot a node. Booting has been verified with Debian's Podman 4.3 and 5.4.
 import { readFileSync } from 'node:fs';
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';
@@ -11,7 +11,7 @@ import { adaptForPodman } from '../../../../src/nodes/docker/container/podman.js
 import { createTempDir } from '../../../support/temp-dir.js';
 import { testPlan } from '../../../support/plan.js';
 
-it('passes Podman a seccomp file, labeled volumes and the discovery address', async () => {
+it('passes Podman a seccomp file, the capabilities that it omits by default, labeled volumes and the discovery address', async () => {
   const clusterDir = createTempDir();
   const plan = testPlan({ runtime: 'docker' });
   const [node] = plan.nodes;
@@ -41,6 +41,9 @@ it('passes Podman a seccomp file, labeled volumes and the discovery address', as
       ExtraHosts: [expect.stringMatching(/^discovery\.etcd\.io:10\.\d+\.\d+\.250$/)],
     },
   });
+  expect(podmanOptions.HostConfig?.CapAdd).toEqual(
+    expect.arrayContaining(['AUDIT_WRITE', 'MKNOD', 'NET_RAW']),
+  );
   expect(volumes).toEqual([
     { Name: 'x-n1-docker', Labels: expect.objectContaining({ 'io.corral.node': 'n1' }) as unknown },
   ]);

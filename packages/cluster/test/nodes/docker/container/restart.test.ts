@@ -5,7 +5,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import type { Engine } from '@corral/images/engine';
 import type { ExecResult } from '../../../../src/nodes/docker/exec/exec.js';
-import { nodeLabels } from '../../../../src/nodes/docker/engine/labels.js';
+import { nodeLabels, pinnedImageLabel } from '../../../../src/nodes/docker/engine/labels.js';
 import { DockerNode } from '../../../../src/nodes/docker/node.js';
 import type { DockerNodeOptions } from '../../../../src/nodes/docker/container/node-options.js';
 import type { NodePlan } from '../../../../src/model/plan/cluster-plan.js';
@@ -22,7 +22,7 @@ function createNodeOptions(
   const plan = testPlan({ runtime: 'docker' });
   const node = plan.nodes[0]!;
   const key = { home: clusterDir, name: 'x' };
-  const info = { State: state, Config: { Labels: nodeLabels(key, node) } };
+  const info = { State: state, Config: { Image: 'corral/node:1', Labels: nodeLabels(key, node) } };
   const container = { inspect: () => Promise.resolve(info), ...methods };
   const engine = { docker: { getContainer: () => container } } as unknown as Engine;
   const resolveText = (): Promise<string> => Promise.resolve('text');
@@ -54,6 +54,23 @@ function recordUploads(uploads: string[]): Readonly<Record<string, unknown>> {
     start: () => Promise.reject(new Error('this engine starts nothing')),
   };
 }
+
+it.each([
+  ['localhost/corral/node:0123456789ab', {}, 'corral/node:0123456789ab'],
+  ['docker.io/library/mine:1', { [pinnedImageLabel]: 'mine:1' }, 'mine:1'],
+])("reports Podman's image %s by the name that selected it", async (image, labels, expected) => {
+  const options: DockerNodeOptions = createNodeOptions(
+    {},
+    {
+      inspect: () => {
+        const Labels = { ...nodeLabels(options.key, options.node), ...labels };
+        return Promise.resolve({ State: {}, Config: { Image: image, Labels } });
+      },
+    },
+  );
+
+  expect((await new DockerNode(options).inspect()).image).toBe(expected);
+});
 
 it('uploads the cloud-config before a restart even if it is unchanged', async () => {
   const uploads: string[] = [];

@@ -2,7 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import type Docker from 'dockerode';
 import { execInContainer } from '../../../../src/nodes/docker/exec/exec.js';
-import { seccompProfile } from '../../../../src/nodes/docker/container/node-container.js';
+import {
+  nodeCapabilities,
+  seccompProfile,
+} from '../../../../src/nodes/docker/container/node-container.js';
 import { createTar } from '../../../../src/nodes/docker/archive/tar.js';
 import type { detectContainerSupport } from '../detect-containers.js';
 
@@ -35,7 +38,7 @@ export async function startStandaloneNode(
     ExposedPorts: { '22/tcp': {} },
     HostConfig: {
       PortBindings: { '22/tcp': [{ HostIp: '127.0.0.1', HostPort: '' }] },
-      CapAdd: ['SYS_ADMIN', 'NET_ADMIN'],
+      CapAdd: [...nodeCapabilities],
       SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
       CgroupnsMode: 'private',
       RestartPolicy: { Name: 'on-failure' },
