@@ -22,6 +22,11 @@ export function docker(...args: readonly string[]): string {
   return execFileSync('docker', args).toString().trim();
 }
 
+/** Returns the writable layer from the options of an overlay mount, or `undefined` for other mounts. */
+export function parseUpperDir(mountOptions: string): string | undefined {
+  return /\bupperdir=([^,\s]+)/.exec(mountOptions)?.[1];
+}
+
 /** Kills the daemon with SIGKILL, and waits until its last thread has exited, which closes its sockets. */
 export async function killDaemon(home: string): Promise<void> {
   const daemon = identifyProcess(findDaemonPid(home) ?? NaN);

@@ -9,8 +9,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, onTestFinished } from 'vitest';
-import { docker, findDaemonPid, killDaemon, listDockerResources } from '../../support/docker.js';
+import {
+  docker,
+  findDaemonPid,
+  killDaemon,
+  listDockerResources,
+  parseUpperDir,
+} from '../../support/docker.js';
 import { readArticleConfig } from '../../support/article.js';
 import { it, runtimes } from '../../support/fixtures.js';
 import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
@@ -242,12 +249,20 @@ coreos:
     expect(recovered).toEqual([cluster.name]);
     expect(leaderAfter.address).toBe(address);
     await expectReplicated(cluster, '/kept', 'without a state directory');
-    const mergedDirTemplate = '{{.GraphDriver.Data.MergedDir}}';
-    const mergedDir = docker('inspect', '-f', mergedDirTemplate, leaderAfter.container ?? '');
+    const layer = parseUpperDir(
+      docker('exec', leaderAfter.container ?? '', 'findmnt', '-no', 'OPTIONS', '/'),
+    );
+    const isLayerMounted = (): boolean =>
+      process.platform === 'linux' &&
+      readFileSync('/proc/self/mounts', 'utf8').includes(`upperdir=${layer},`);
+    const wasLayerMounted = isLayerMounted();
     await cluster.down();
     expect(listDockerResources(cluster.home)).toEqual([]);
-    if (process.platform === 'linux')
-      expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mergedDir);
+    if (wasLayerMounted) expect(isLayerMounted(), `${layer} is still mounted`).toBe(false);
+    else
+      reportNotTested(
+        "leaked mounts are not checked here: the host cannot see a node's overlay mount",
+      );
   });
 
   it('garbage-collects Docker resources after `corral up` and its daemon are killed', async () => {

@@ -1,7 +1,8 @@
 // Locates and corrupts a member's data files on the host while its node is down.
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { docker } from '../../../support/docker.js';
+import { docker, parseUpperDir } from '../../../support/docker.js';
 import type { ScenarioContext } from '../harness/context.js';
 
 const dataDirPath = 'var/lib/etcd2';
@@ -16,7 +17,7 @@ export async function findDataDir(
 ): Promise<string> {
   const { root, container } = await context.cluster.resolve(node);
   if (root !== null) return join(root, dataDirPath);
-  const layer = docker('inspect', '-f', '{{.GraphDriver.Data.UpperDir}}', container ?? '');
+  const layer = findWritableLayer(container ?? '');
   const dir = join(layer, dataDirPath);
   if (existsSync(dir)) return dir;
   throw new Error(`Docker's files for ${node} are not on this host: ${dir}`);
@@ -57,6 +58,40 @@ export function flipBit(path: string, offset: number): void {
   const bytes = readFileSync(path);
   bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
   writeFileSync(path, bytes);
+}
+
+function findWritableLayer(container: string): string {
+  const { Id: id, GraphDriver: driver } = JSON.parse(
+    docker('inspect', '-f', '{{json .}}', container),
+  ) as {
+    readonly Id: string;
+    readonly GraphDriver?: { readonly Data?: { readonly UpperDir?: string } | null } | null;
+  };
+  const layer = driver?.Data?.UpperDir ?? parseUpperDir(describeSnapshotMount(id));
+  if (layer === undefined) throw new Error(`the container ${container} has no overlay layer`);
+  return layer;
+}
+
+/**
+ * With the containerd image store, only containerd knows where a stopped container's files are.
+ * Docker reports containerd's address since version 27. For earlier ones, ctr(8) uses
+ * CONTAINERD_ADDRESS or the system's containerd.
+ */
+function describeSnapshotMount(id: string): string {
+  const { Driver: snapshotter, Containerd: containerd } = JSON.parse(
+    docker('info', '-f', '{{json .}}'),
+  ) as {
+    readonly Driver: string;
+    readonly Containerd?: {
+      readonly Address: string;
+      readonly Namespaces: { readonly Containers: string };
+    };
+  };
+  const addressFlags = containerd === undefined ? [] : ['--address', containerd.Address];
+  const namespace = containerd?.Namespaces.Containers ?? 'moby';
+  // This only prints a mount command.
+  const command = ['snapshots', '--snapshotter', snapshotter, 'mounts', '/mnt', id];
+  return execFileSync('ctr', [...addressFlags, '--namespace', namespace, ...command]).toString();
 }
 
 function listFiles(dir: string, extension: string): readonly string[] {
