@@ -1,7 +1,7 @@
 // Reads `docker info`, and concludes from it where the daemon runs.
 import { release } from 'node:os';
 import type { Engine } from './engine.js';
-import { isLinuxHost } from './host-system.js';
+import { needsVm } from './host-system.js';
 
 /** The fields of `docker info` that Corral uses. dockerode's types omit them. */
 export type EngineInfo = {
@@ -18,13 +18,12 @@ export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promis
 }
 
 /**
- * Whether the daemon runs in a virtual machine, with its own file system and networks. On systems
- * other than Linux, it always does. On WSL2, the desktop products share the host's kernel, so only
- * their name identifies them.
+ * Whether the daemon runs in a virtual machine, with its own file system and networks. On WSL2, the
+ * desktop products share the host's kernel, so only their name identifies them.
  */
 export function runsInVm(info: EngineInfo): boolean {
   const { OperatingSystem: system = '', KernelVersion: kernel = release() } = info;
-  if (!isLinuxHost() || /^(Docker|Rancher) Desktop/.test(system)) return true;
+  if (needsVm() || /^(Docker|Rancher) Desktop/.test(system)) return true;
   return parseKernelSeries(kernel) !== parseKernelSeries(release());
 }
 

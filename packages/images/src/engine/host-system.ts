@@ -6,8 +6,8 @@ export function isLinuxHost(): boolean {
   return process.platform === 'linux';
 }
 
-/** @deprecated A daemon can run in a virtual machine on Linux too. Use `runsInVm`. */
-export function isEngineInVm(): boolean {
+/** Linux containers need a Linux kernel, so other systems run the daemon in a virtual machine. */
+export function needsVm(): boolean {
   return !isLinuxHost();
 }
 

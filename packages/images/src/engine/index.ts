@@ -5,7 +5,7 @@ export { connectEngine, engineErrorMessage, findEngine, engineStatusCode } from 
 export type { Engine } from './engine.js';
 export { isRootless, readEngineInfo, runsInVm } from './engine-info.js';
 export type { EngineInfo } from './engine-info.js';
-export { isEngineInVm, isLinuxHost, processRuntimeRemedy } from './host-system.js';
+export { isLinuxHost, processRuntimeRemedy } from './host-system.js';
 export { shortenImageReference } from './image-reference.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -16,6 +16,8 @@ export {
   engineStatusCode as statusOf,
 } from './engine.js';
 export {
+  /** @deprecated Use `runsInVm`, which also detects a virtual machine on Linux. */
+  needsVm as isEngineInVm,
   /** @deprecated Use `processRuntimeRemedy`. */
   processRuntimeRemedy as withoutEngine,
 } from './host-system.js';
