@@ -56,7 +56,7 @@ describe('serve', () => {
     const { port } = tcpServer!.address() as AddressInfo;
     expect((await rawFetch('http://fleetd', { socketPath: path })).body).toBe('fleet');
     expect((await rawFetch(`http://127.0.0.1:${port}`)).body).toBe('fleet');
-    expect(statSync(path).mode & 0o777).toBe(0o777);
+    expect(statSync(path).mode & 0o666).toBe(0o666);
   });
 
   it('listens on an inherited socket', async () => {

@@ -28,8 +28,12 @@ export class GrpcClient {
     url: string,
     tls?: { readonly ca: string; readonly cert?: string; readonly key?: string },
   ) {
-    // Give each client its own connection.
-    const options = { 'grpc.use_local_subchannel_pool': 1 };
+    const options = {
+      // Give each client its own connection.
+      'grpc.use_local_subchannel_pool': 1,
+      // grpc-js would pass an IP address as the TLS server name, which Node 26 rejects.
+      ...(tls && { 'grpc.ssl_target_name_override': 'localhost' }),
+    };
     this.#client = new Client(
       new URL(url).host,
       tls === undefined ? credentials.createInsecure() : createTlsCredentials(tls),
