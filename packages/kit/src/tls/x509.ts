@@ -61,7 +61,7 @@ export function buildCertificate(template: CertificateTemplate): string {
     integer(serial),
     algorithm,
     distinguishedName(issuer),
-    sequence(generalizedTime(now - dayMs), generalizedTime(now + days * dayMs)),
+    sequence(encodeTime(now - dayMs), encodeTime(now + days * dayMs)),
     distinguishedName(subject),
     spki,
     tagged(3, sequence(...buildExtensions(template))),
@@ -117,9 +117,10 @@ function distinguishedName({ name, organizations = [] }: Identity): Buffer {
   return sequence(attribute(3, name), ...organizations.map((value) => attribute(10, value)));
 }
 
-function generalizedTime(epochMs: number): Buffer {
+/** RFC 5280 requires UTCTime before the year 2050, and LibreSSL enforces that. */
+function encodeTime(epochMs: number): Buffer {
   const text = new Date(epochMs).toISOString().replace(/[-:T]|\.\d+/g, '');
-  return der(0x18, Buffer.from(text, 'ascii'));
+  return text < '2050' ? der(0x17, Buffer.from(text.slice(2))) : der(0x18, Buffer.from(text));
 }
 
 function sequence(...parts: readonly Uint8Array[]): Buffer {
