@@ -148,20 +148,25 @@ export async function loadImage(
   engine: Engine,
   archive: Readable,
 ): Promise<readonly LoadedImage[]> {
-  const references: string[] = [];
+  const names: string[] = [];
   try {
     const response = await engine.docker.loadImage(archive);
     await followProgress(response, ({ stream = '' }) => {
       // Podman lists all images on one line.
-      const names = /^Loaded image: (\S+)/.exec(stream)?.[1]?.split(',') ?? [];
-      references.push(...names.map(shortenImageReference));
+      names.push(...(/^Loaded image: (\S+)/.exec(stream)?.[1]?.split(',') ?? []));
     });
   } catch (error) {
     throw createLoadError(engineErrorMessage(error), error);
   }
-  if (references.length === 0) throw createLoadError('it contains no tagged image', undefined);
+  if (names.length === 0) throw createLoadError('it contains no tagged image', undefined);
   const loaded: LoadedImage[] = [];
-  for (const reference of references) {
+  for (const name of names) {
+    const reference = shortenImageReference(name);
+    // Podman saves its prefix in an archive, and to Docker that is a different repository.
+    if (reference !== name && !engine.isPodman) {
+      const [repo = '', tag = 'latest'] = reference.split(':');
+      await engine.docker.getImage(name).tag({ repo, tag });
+    }
     loaded.push({ reference, current: await isCurrentImage(engine, reference) });
   }
   return loaded;

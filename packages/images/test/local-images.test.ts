@@ -162,13 +162,28 @@ describe('loading an archive', () => {
       'POST /images/load': { lines: [{ stream: `Loaded image: ${names}` }] },
     });
 
-    const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
+    const podman = { ...fake.engine, isPodman: true };
+
+    const loaded = await loadImage(podman, Readable.from([Buffer.from('tar')]));
 
     expect(loaded).toEqual([
       { reference: `corral/node:${currentHash}`, current: true },
       { reference: 'corral/node:old', current: false },
       { reference: 'localhost/app:1', current: false },
     ]);
+  });
+
+  it("gives an image that Podman saved Corral's name on Docker", async () => {
+    const name = `localhost/corral/node:${currentHash}`;
+    await using fake = await FakeEngine.start({
+      'POST /images/load': { lines: [{ stream: `Loaded image: ${name}` }] },
+      [`POST /images/${name}/tag`]: { status: 201, json: undefined },
+    });
+
+    const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
+
+    expect(loaded).toEqual([{ reference: `corral/node:${currentHash}`, current: true }]);
+    expect(fake.requests.at(-1)?.query).toEqual({ repo: 'corral/node', tag: currentHash });
   });
 
   it('restores the content hash tag of an up-to-date image that was saved as `latest`', async () => {

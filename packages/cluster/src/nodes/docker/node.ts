@@ -406,7 +406,7 @@ export class DockerNode implements NodeHandle {
     if (info === undefined) return { state: 'stopped', container: null };
     // Prefer the label, because an upgrade compares this name with the one that it was given, and
     // Podman adds a registry to `Image`.
-    const image = shortenImageReference(info.Config.Labels[pinnedImageLabel] ?? info.Config.Image);
+    const image = info.Config.Labels[pinnedImageLabel] ?? shortenImageReference(info.Config.Image);
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
     return { state: toNodeState(info.State), container: info.Id, image, code };

@@ -91,7 +91,8 @@ export class DockerProvider implements ClusterProvider {
       await requireNodeImage(engine, name);
       // Prefer the content-hash tag, which will still name the same image later. `latest` may not.
       const { RepoTags: tags } = await engine.docker.getImage(name).inspect();
-      return tags.map(shortenImageReference).find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
+      const names = engine.isPodman ? tags.map(shortenImageReference) : tags;
+      return names.find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
     }
     if (mayBuild && (await findNodeImage(engine)) === undefined) {
       await buildImages(engine, { targets: ['node'], onStep, ...options });
