@@ -56,6 +56,8 @@ export const packagesByTestFile = {
  *   the directories of the affected projects, and the changed files
  */
 export function isSelected(test, { affected, changed }) {
+  // This test runs the README's commands and all quick tests, so any change can break it.
+  if (test === 'e2e/tests/serial/newcomer.test.ts') return true;
   if (!affected.some((directory) => test.startsWith(`${directory}/`))) return false;
   const coveredPackages = packagesByTestFile[test];
   if (coveredPackages === undefined) return true;

@@ -31,6 +31,7 @@ it.each([
     ['packages/cli/src/main.ts'],
     false,
   ],
+  ['it runs the README', 'e2e/tests/serial/newcomer.test.ts', [], ['README.md'], true],
   ['the file itself has changed', fleetTest, affectedByCli, [fleetTest], true],
   ['its support code has changed', fleetTest, affectedByCli, ['e2e/support/fixtures.ts'], true],
   ['another test has changed', fleetTest, affectedByCli, ['e2e/tests/etcd/quorum.test.ts'], false],

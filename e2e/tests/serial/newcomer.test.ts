@@ -17,8 +17,12 @@ const [nodeVersion, node] = listConfiguredNodeBinaries().reduce(
 const canImitate =
   process.getuid?.() === 0 &&
   spawnSync('unshare', ['--mount', '--net', 'ip', 'link', 'set', 'lo', 'up']).status === 0;
-if (!canImitate)
-  reportNotTested('the README is not run as a newcomer: that needs root, namespaces and iproute2');
+if (!canImitate) {
+  const reason = 'the README is not run as a newcomer: that needs root, namespaces and iproute2';
+  // On GitHub, a skip would go unnoticed.
+  if (process.env['GITHUB_ACTIONS'] !== undefined) throw new Error(reason);
+  reportNotTested(reason);
+}
 
 describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`, () => {
   // The README says to skip the image without Docker. The other end-to-end tests run as root.
