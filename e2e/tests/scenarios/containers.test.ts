@@ -83,6 +83,21 @@ describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () =>
     expect(units.get('fleet.service')?.state).toBe('active');
   });
 
+  it("redirects a unit's etcdctl from an outside etcd, even under sudo", async ({
+    bootCluster,
+  }) => {
+    const cluster = await bootCluster({ runtime, central: 1, workers: 0 });
+    // The node takes the outside address itself, so that no packet leaves it if the redirection fails.
+    const script = `ip address add 192.0.2.10/32 dev lo && systemd-run --quiet --pipe --uid core \
+      sudo etcdctl --endpoints http://192.0.2.10:9 set /unit redirected`;
+
+    const { code, stderr } = await execOnNode(cluster, 'n1', ['sh', '-c', script]);
+
+    expect(code, stderr).toBe(0);
+    expect(stderr).toContain('the etcd at 192.0.2.10:9 is outside this cluster');
+    await expectReplicated(cluster, '/unit', 'redirected');
+  });
+
   it("runs a cloud-config's timer, socket and oneshot units", async ({ bootCluster }) => {
     const central = {
       file: 'units.yaml',
