@@ -26,7 +26,7 @@ for (const dir of [home, workDir, binDir, join(root, 'opt/bin'), join(root, 'usr
   mkdirSync(dir, { recursive: true });
 }
 const programs =
-  'awk bash cat curl cut dd docker env etcd2 etcdctl fleetctl hostname ls node reboot rm sed sh su sudo systemctl tar timeout';
+  'awk bash cat curl cut dd docker env etcd2 etcdctl fleetctl flock hostname ls node reboot rm sed sh su sudo systemctl tar timeout';
 for (const file of [
   ...programs.split(' ').map((name) => join(binDir, name)),
   join(root, 'opt/bin/tool'),
@@ -112,6 +112,13 @@ describe("a command that sees the host's files", () => {
     [`sudo -u root sh -c 'systemctl stop etcd2'`, 'systemctl'],
     [`sh -c '/usr/bin/systemctl stop etcd2'`, '/usr/bin/systemctl'],
     ['docker rm -f web', 'docker'],
+    ['timeout -s KILL 5 docker rm -f web', 'docker'],
+    ['sudo -s docker rm -f web', 'docker'],
+    ['flock var/lock docker rm -f web', 'docker'],
+    [`sh -c 'command docker rm -f web'`, 'docker'],
+    [`sh -c 'eval "docker rm -f web"'`, 'docker'],
+    [`sh -c 'rm -r \${UNSET}/var/lib/etcd2'`, '/var/lib/etcd2'],
+    [`sh -c "cat <<E\netcdctl isn't up\nE\nrm /etc/x\necho 'done'"`, '/etc/x'],
   ])('is rejected: %s', async (line, name) => {
     const start = (): Promise<number> => Promise.reject(new Error('the command was started'));
 
@@ -141,7 +148,8 @@ describe("a command that sees the host's files", () => {
     'fleetctl --etcd-key-prefix /var/fleet list-units',
     'systemctl link /opt/a.service',
     `sh -c 'until etcdctl get /tmp/key >/dev/null 2>&1; do echo "$(etcdctl ls /)"; done'`,
-    `sh -c 'cat ~/a $HOME/b "%HOME/c" $PWD/etc/d $unset/etc $(pwd)/tmp # /etc'`,
+    `sh -c 'cat ~/a $HOME/b "%HOME/c" $PWD/etc/d $(pwd)/tmp # /etc'`,
+    `sh -c 'a=$(pwd); for b in *; do ls $a/etc $b/etc $1/etc; done; command -v docker'`,
     `sh -c 'echo $((4 / 2)) $DATA; curl $URL/tmp'`,
   ])('runs with a warning: %s', async (line) => {
     const stdio = captureStdio();
@@ -172,14 +180,19 @@ describe("piped input of a command that sees the host's files", () => {
     return [input, code];
   }
 
-  it.each(['sh', 'bash -eo pipefail', 'bash -s a', 'sudo -i'])(
-    'ends before a rejected line for `%s`',
-    async (line) => {
-      const result = await pipe(line, 'cd /usr\nrm ../t', 'mp/x\n', 'echo later\n');
+  it.each([
+    'sh',
+    'bash -eo pipefail',
+    'bash -s a',
+    'bash -es a',
+    'bash /dev/stdin',
+    `sh -c 'cd . && sh'`,
+    'sudo -i',
+  ])('ends before a rejected line for `%s`', async (line) => {
+    const result = await pipe(line, 'cd /usr\nrm ../t', 'mp/x\n', 'echo later\n');
 
-      expect(result).toEqual(['cd /usr\n', 'E_HOST_FILES']);
-    },
-  );
+    expect(result).toEqual(['cd /usr\n', 'E_HOST_FILES']);
+  });
 
   it('is checked up to a last line without a newline', async () => {
     expect(await pipe('sh', 'rm /etc/x')).toEqual(['', 'E_HOST_FILES']);

@@ -24,11 +24,15 @@ const elevators = ['sudo', 'doas', 'pkexec', 'su', 'runuser'];
 /** Programs and shell keywords that are followed by another command. */
 const wrappers = new Set([
   ...elevators,
-  ...'corral env exec nice nohup setsid stdbuf time timeout watch xargs'.split(' '),
+  ...'builtin command corral env exec flock nice nohup setsid stdbuf time timeout watch xargs'.split(
+    ' ',
+  ),
   ...'! { do elif else if then until while'.split(' '),
 ]);
 /** Matches an option, a variable assignment, or a number such as a timeout. */
 const nonProgramPattern = /^(-|\w+=|[\d.]+[a-z]?$)/;
+/** Matches a wrapper's argument that is followed by a value, such as a user, a signal or a lock file. */
+const valueFollowsPattern = /^(-[gksu]|--(user|group|signal|kill-after)|(.*\/)?flock)$/;
 const shellPattern = /^((a|ba|da|fi|k|z)?sh|su|runuser|flock)$/;
 const scriptFlagPattern = /^-[a-zA-Z]*c$/;
 
@@ -46,6 +50,8 @@ export class CommandScanner {
   readonly #environment: Environment;
   /** Matches the parts of a word that may be a path, such as the value of an option or a string in code. */
   readonly #fragmentPattern: RegExp;
+  /** Includes the name of every variable that the script has set so far, as with `=`, `for` or `read`. */
+  readonly #scriptWords = new Set<string>();
   #cwd: string;
 
   constructor({ cwd, environment, knownDirs }: ScannerOptions) {
@@ -57,6 +63,7 @@ export class CommandScanner {
 
   *scanScript(script: string, isElevated = false): Generator<Reference> {
     for (const { words, redirections } of splitCommands(script)) {
+      for (const word of words) this.#scriptWords.add(word.replace(/=.*/s, ''));
       yield* this.#scanWords(redirections);
       yield* this.scanCommand(words, isElevated);
     }
@@ -67,10 +74,16 @@ export class CommandScanner {
     const isElevated =
       inheritsElevation || prefix.some((word) => elevators.includes(basename(word)));
     const name = basename(program);
-    yield { kind: 'program', name: program, isElevated };
-    if (name === 'etcdctl') {
+    // `command -v` only looks the program up.
+    if (!/\bcommand -[vV]\b/.test(prefix.join(' ')))
+      yield { kind: 'program', name: program, isElevated };
+    if (name === 'eval') {
+      yield* this.scanScript(args.join(' '), isElevated);
+    } else if (name === 'etcdctl') {
       const { fileArgs, nestedCommand } = classifyEtcdctlArgs(args);
-      yield* this.#scanWords([...prefix, program, ...fileArgs]);
+      // An apostrophe in a here-document makes the following lines look like one argument.
+      const multilineArgs = args.filter((arg) => arg.includes('\n'));
+      yield* this.#scanWords([...prefix, program, ...fileArgs, ...multilineArgs]);
       if (nestedCommand.length > 0) yield* this.scanCommand(nestedCommand, isElevated);
     } else if (programNamesIn('process nodes').includes(name)) {
       // systemctl and journalctl open no files. They only talk to the node's control socket.
@@ -109,7 +122,10 @@ export class CommandScanner {
   #expand(word: string): string {
     return word.replace(variablePrefixPattern, (_, braced?: string, bare?: string) => {
       const name = braced ?? bare ?? 'HOME';
-      return name === 'PWD' ? this.#cwd : (this.#environment[name] ?? unknownText);
+      if (name === 'PWD') return this.#cwd;
+      // The shell expands an unset variable to nothing, which makes `$ROOT/etc` absolute.
+      const isSetByScript = this.#scriptWords.has(name) || /^\d/.test(name);
+      return this.#environment[name] ?? (isSetByScript ? unknownText : '');
     });
   }
 
@@ -121,12 +137,18 @@ export class CommandScanner {
 /** Whether the command starts a shell that reads its commands from stdin. */
 export function readsScriptFromStdin(words: readonly string[]): boolean {
   const { prefix, program, args } = splitAtProgram(words);
-  if (findScriptIndex(words) !== -1) return false;
+  const script = words[findScriptIndex(words)];
+  if (script !== undefined)
+    return splitCommands(script).some((command) => readsScriptFromStdin(command.words));
   if (program === '') return prefix.some((word) => elevators.includes(basename(word)));
   const hasScriptFile = args.some(
-    (arg, index) => /^[^-+]/.test(arg) && !/^-\w*o$/.test(args[index - 1] ?? ''),
+    (arg, index) =>
+      /^(?![-+]|\/dev\/(stdin|fd\/0)$)./.test(arg) && !/^-\w*o$/.test(args[index - 1] ?? ''),
   );
-  return shellPattern.test(basename(program)) && (!hasScriptFile || args.includes('-s'));
+  return (
+    shellPattern.test(basename(program)) &&
+    (!hasScriptFile || args.some((arg) => /^-[a-z]*s/.test(arg)))
+  );
 }
 
 /** `prefix` holds the words before the program, such as `sudo -u core` or `timeout 5`. */
@@ -140,12 +162,20 @@ function splitAtProgram(words: readonly string[]): {
     (word, i) =>
       !wrappers.has(basename(word)) &&
       !nonProgramPattern.test(word) &&
-      !/^(-u|--user)$/.test(words[i - 1] ?? '') &&
+      !takesValue(words.slice(0, i)) &&
       i !== scriptIndex,
   );
   if (index === -1) return { prefix: words, program: '', args: [] };
   const [program = '', ...args] = words.slice(index);
   return { prefix: words.slice(0, index), program, args };
+}
+
+/** Whether the word after `prefix` is a value. The -s of sudo takes none. */
+function takesValue(prefix: readonly string[]): boolean {
+  const [previous = '', last = ''] = ['', '', ...prefix].slice(-2);
+  return (
+    valueFollowsPattern.test(last) && !(last === '-s' && elevators.includes(basename(previous)))
+  );
 }
 
 /** Returns the index of SCRIPT in `sh -c SCRIPT`, or -1. */
