@@ -25,13 +25,15 @@ const releasedNamePattern = new RegExp(
 
 /** Files whose name and content together are specific to Corral. */
 const distinctiveFiles = {
-  proven: /^$/,
-  kept: /^$/,
-  'keeper.log': /^$|^\{"/m,
+  'keeper.log': /^\{"time":"[^"]+","level":/m,
   'page.json': /^\{"port":\d+,"token":"[\w-]+"\}\n$/,
   'owner.json': /^\{"pid":\d+,"startTime":\d+\}$/,
 };
-const distinctiveNodePaths = ['inside/own', 'given/files.tar', 'log/etcd2.service.log'];
+const distinctiveNodePaths = [
+  'inside/own/boot-id',
+  'given/files.tar',
+  'root/usr/lib/systemd/system/etcd2.service',
+];
 
 /** Throws if the directory cannot be read. */
 export function findOwnership(dir: string): Ownership {
@@ -72,6 +74,6 @@ function isRemnant(dir: string, names: readonly string[]): boolean {
       const text = readText(join(dir, name));
       return text !== undefined && pattern.test(text);
     }) ||
-    ['discovery/member/wal', ...nodePaths].some((path) => findEntry(join(dir, path)) !== undefined)
+    nodePaths.some((path) => findEntry(join(dir, path)) !== undefined)
   );
 }

@@ -1,7 +1,7 @@
 // Tests that the directories of released versions count as clusters, even if they are incomplete.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../../src/client/cluster.js';
 import { ClusterState, listClusters } from '../../../src/model/state/cluster-state.js';
@@ -29,6 +29,19 @@ it.each(archives)('recognizes the cluster in %s while it loses its files', (arch
   }
   writeFileSync(join(state.dir, 'notes'), '');
   expect(state.exists).toBe(false);
+});
+
+it.each([
+  { 'tls/key.pem': 'key', 'discovery/member/wal/0.wal': 'log' },
+  { 'ssh/id': 'key', kept: '', proven: '', 'keeper.log': '' },
+])("does not take the user's files %j for the remains of a cluster", (files) => {
+  const state = new ClusterState(createTempDir(), 'production');
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(state.dir, path)), { recursive: true });
+    writeFileSync(join(state.dir, path), text);
+  }
+
+  expect(state.ownership).toBe('foreign');
 });
 
 describe('removing a cluster', () => {
