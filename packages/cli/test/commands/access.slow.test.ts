@@ -117,9 +117,12 @@ describe.each(namespaceDenials())('on a host where $cause', ({ wrapper }) => {
       ),
     ]);
     expect(unchanged.stdout + unchanged.stderr).not.toContain('namespaces');
-    await run('exec', 'w1', '--', 'systemctl', 'start', 'fleet.service');
+    await run('down');
+    const { stdout } = await run(...upArgs, '--preset', 'production');
+    expect(stdout).toMatch(/fleet\.service +skipped/);
+    expect(stdout).not.toContain('namespaces');
     const { stderr } = await run('fleetctl', 'list-machines');
-    expect(stderr).toMatch(/runs fleet\. On w1, fleet\.service is skipped: .*namespaces/);
+    expect(stderr).toMatch(/runs fleet\. On n1, fleet\.service is skipped: .*namespaces/);
   });
 });
 

@@ -105,8 +105,8 @@ export async function runUp(
   const status = await cluster.status({ units: needsUnits, asTold: previousState !== 'running' });
   const reportsLimits =
     runtime === 'process' && previousState !== 'running' && flags.quiet !== true;
-  const limits = reportsLimits ? await findNamespaceLimits() : undefined;
-  if (limits !== undefined) printErr(context, `  warning  ${limits}\n`);
+  const denial = reportsLimits ? await findNamespaceLimits() : undefined;
+  if (denial !== undefined) printErr(context, `  warning  ${denial.limits}; ${denial.reason}\n`);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
@@ -117,8 +117,13 @@ export async function runUp(
   for (const { remedy } of reportDisks(status.nodes)) printOut(context, `  fix    ${remedy}\n`);
   if (previousState !== 'absent') printOut(context, await describeExistingState(cluster, status));
   if (flags.quiet !== true) {
-    // The notes of the status would repeat the limits.
-    const problems = formatUnitProblems(limits === undefined ? status : { nodes: status.nodes });
+    // The notes of the status and each skipped unit would repeat the warning.
+    const problems =
+      denial === undefined
+        ? formatUnitProblems(status)
+        : formatUnitProblems({ nodes: status.nodes }).map((line) =>
+            line.replace(`: ${denial.reason}`, ''),
+          );
     printOut(context, [...problems, formatHints(cluster, status, context)].join('\n'));
   }
   if (flags.verbose === true) printOut(context, formatDetails(cluster, status, context));

@@ -227,13 +227,15 @@ export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
 
 export const unitLimitsWithoutNamespaces =
   "units are not isolated from this machine: executables in the node's directory run with " +
-  'your permissions, and fleet and units that need other executables are skipped';
+  'your permissions, and fleet, locksmith, flannel and units that need other executables are skipped';
 
 /**
- * Describes what process nodes cannot do on this host, and how to allow it. Returns undefined if
- * the host allows namespaces.
+ * Describes what process nodes cannot do on this host. `reason` also says how to allow it. Returns
+ * undefined if the host allows namespaces.
  */
-export async function findNamespaceLimits(): Promise<string | undefined> {
+export async function findNamespaceLimits(): Promise<
+  { readonly limits: string; readonly reason: string } | undefined
+> {
   const error = await probeNamespaces('unit');
   if (error === undefined) return undefined;
   // A container that masks parts of /proc denies only the namespaces of units.
@@ -241,7 +243,10 @@ export async function findNamespaceLimits(): Promise<string | undefined> {
     (await probeNamespaces('session')) === undefined
       ? []
       : ["corral exec and corral shell see this machine's files, and reject paths such as /etc"];
-  return [unitLimitsWithoutNamespaces, ...sessionLimits, error.message].join('; ');
+  return {
+    limits: [unitLimitsWithoutNamespaces, ...sessionLimits].join('; '),
+    reason: error.message,
+  };
 }
 
 /** Reads a file, or returns undefined if it does not exist. */
