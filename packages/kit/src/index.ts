@@ -160,6 +160,7 @@ export {
 } from './net/dial.js';
 export type { DialMap, DialOptions } from './net/dial.js';
 export {
+  createNodeDialMap,
   findOutsideAddresses,
   keepOutsideEtcdOption,
   readLocalEtcd,

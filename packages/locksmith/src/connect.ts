@@ -2,7 +2,7 @@
 import { ClientError, EtcdClient, defaultEndpoints, parseEndpointList } from '@corral/etcd-client';
 import {
   TlsFilesError,
-  createDialMap,
+  createNodeDialMap,
   dialVariable,
   parseNodeAddress,
   resolveLocalHost,
@@ -39,7 +39,7 @@ export function connect(
     (text) => stderr(`Warning: ${text}\n`),
   );
   const dialSetting = environment[dialVariable];
-  const dialMap = createDialMap(dialSetting);
+  const dialMap = createNodeDialMap(environment);
   const trace = options.has('debug') ? stderr : (): undefined => undefined;
   return new EtcdClient({
     endpoints,

@@ -1,8 +1,7 @@
 // Process setup for a member or a proxy: logging, signal handling and exit.
 import { openSync } from 'node:fs';
 import {
-  createDialMap,
-  dialVariable,
+  createNodeDialMap,
   errorMessage,
   connectToOwner,
   fileLogWriter,
@@ -54,7 +53,7 @@ export function initServerProcess(
       logger,
       loggerFor,
       setLogLevel: (level) => levels.setAll(level),
-      dialMap: createDialMap(process.env[dialVariable]),
+      dialMap: createNodeDialMap(process.env),
       dialPorts: parseDialPorts(process.env[dialPortsVariable]),
       localEtcd: readLocalEtcd(process.env),
       trusted: () => trustedCertificates(process.env),

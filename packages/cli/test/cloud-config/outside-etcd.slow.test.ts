@@ -33,8 +33,9 @@ write_files:
       set -e
       url=http://$(echo 192.0.2.10):2379
       ETCDCTL_API=3 etcdctl --endpoints $url --cacert /missing.pem put a b
-      fleetctl --endpoint $url list-machines
+      fleetctl --endpoint https\${url#http} --ca-file /missing.pem list-machines
       locksmithctl --endpoint $url status
+      etcdctl --endpoints http://n1:2379 ls
       etcdctl --endpoints http://127.0.0.1:2379 ls || true
       etcd2 --proxy on --initial-cluster a=$url --listen-client-urls http://localhost:3379 2>&1 | grep 'outside this'
       etcdctl --endpoints $url set /tools done
@@ -106,9 +107,9 @@ it.runIf(canIsolate)(
     expect(connections).toBe('');
     expect(up.stderr.match(/worker\.yaml:\d+ \S+(?= names an etcd outside)/g)).toEqual([
       'worker.yaml:6 LOCKSMITHD_ENDPOINT',
-      'worker.yaml:19 fleet.etcd_servers',
-      'worker.yaml:22 flannel.etcd_endpoints',
-      'worker.yaml:34 --endpoints',
+      'worker.yaml:20 fleet.etcd_servers',
+      'worker.yaml:23 flannel.etcd_endpoints',
+      'worker.yaml:35 --endpoints',
     ]);
     await waitForKey('/_coreos.com/fleet/machines');
     await waitForKey('/coreos.com/network/subnets');

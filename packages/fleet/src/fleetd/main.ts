@@ -1,7 +1,7 @@
 // The entry point of fleetd, which handles settings, sockets and signals.
 import type { Server } from 'node:http';
 import {
-  createDialMap,
+  createNodeDialMap,
   dialVariable,
   errorMessage,
   parseNodeAddress,
@@ -25,7 +25,7 @@ import { inheritedSockets, serve } from './sockets.js';
 const owner = connectToOwner(process.env, () => process.exit(1));
 /** The node's own address, if it shares the network with its host and other nodes. */
 const nodeAddress = parseNodeAddress(process.env[dialVariable]);
-const dialMap = createDialMap(process.env[dialVariable]);
+const dialMap = createNodeDialMap(process.env);
 let isVerbose = false;
 const logger = jsonLogger({
   clock: systemClock,

@@ -20,6 +20,11 @@ export type LocalEtcd = {
    * `localhost` stands for all names of the loopback and wildcard addresses.
    */
   readonly hosts: readonly string[];
+  /**
+   * The address of each node name in `hosts`, for process nodes. Their programs may use the host's
+   * resolver, to which a name from a production cloud-config means the real server.
+   */
+  readonly addresses?: ReadonlyMap<string, string>;
 };
 
 export type Redirection = {
@@ -32,14 +37,26 @@ export type Redirection = {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export function toLocalEtcdVariables({ endpoints, hosts }: LocalEtcd): Record<string, string> {
-  return { [localEtcdVariable]: `${endpoints.join()};${hosts.join()}` };
+export function toLocalEtcdVariables(local: LocalEtcd): Record<string, string> {
+  const pairs = [...(local.addresses ?? [])].map((pair) => pair.join('='));
+  const lists = [local.endpoints, local.hosts, ...(pairs.length > 0 ? [pairs] : [])];
+  return { [localEtcdVariable]: lists.map((list) => list.join()).join(';') };
 }
 
 export function readLocalEtcd(environment: Environment): LocalEtcd | undefined {
-  const [endpoints, hosts] = environment[localEtcdVariable]?.split(';') ?? [];
+  const [endpoints, hosts, pairs = ''] = environment[localEtcdVariable]?.split(';') ?? [];
   if (endpoints === undefined || hosts === undefined) return undefined;
-  return { endpoints: endpoints.split(','), hosts: hosts.split(',') };
+  const addresses = new Map(
+    [...pairs.matchAll(/([^,=]+)=([^,]+)/g)].map(([, name = '', address = '']) => [name, address]),
+  );
+  return { endpoints: endpoints.split(','), hosts: hosts.split(','), addresses };
+}
+
+/** Like `createDialMap`, but also resolves the names of the cluster's process nodes. */
+export function createNodeDialMap(environment: Environment): DialMap {
+  const dialMap = createDialMap(environment[dialVariable]);
+  const addresses = readLocalEtcd(environment)?.addresses;
+  return (host) => dialMap(addresses?.get(host) ?? host);
 }
 
 /** Replaces each of `urls` that is outside the node's cluster, and reports that to `warn`. */
@@ -49,7 +66,7 @@ export function redirectEndpoints(
   warn: (text: string) => void,
 ): Redirection {
   const local = readLocalEtcd(environment);
-  const dialMap = createDialMap(environment[dialVariable]);
+  const dialMap = createNodeDialMap(environment);
   if (local === undefined) return { endpoints: urls, dialMap, ignoresTlsFiles: false };
   const nodeAddress = parseNodeAddress(environment[dialVariable]);
   const outside = findOutsideAddresses(urls, local);

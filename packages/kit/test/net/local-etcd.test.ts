@@ -39,6 +39,15 @@ describe('redirectEndpoints', () => {
     });
   });
 
+  it("dials a node's name at the node, without asking a resolver", () => {
+    const addresses = new Map([['etcd1', '127.7.0.2']]);
+    const local = toLocalEtcdVariables({ endpoints: [own], hosts: ['etcd1'], addresses });
+
+    const { endpoints, dialMap } = redirect(['http://etcd1:2379'], { ...environment, ...local });
+
+    expect([endpoints, dialMap('etcd1')]).toEqual([['http://etcd1:2379'], '127.7.1.2']);
+  });
+
   it('keeps the local entries of a list, and names the others without their password', () => {
     const urls = ['https://n1:2379', 'http://root:secret@a.test:2379', 'http://b.test:2379'];
 

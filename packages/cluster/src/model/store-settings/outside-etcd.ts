@@ -43,7 +43,7 @@ export function outsideEtcdWarnings(plan: ClusterPlan, node: NodePlan): readonly
       plan.outsideEtcd === 'redirect'
         ? `in units, Corral's ${program} uses this cluster instead. To keep the address, use ${keepOutsideEtcdOption}`
         : `${program} connects to it, because an older version of Corral created the cluster. ` +
-          `To keep it, use ${keepOutsideEtcdOption}. To redirect it: ${outsideEtcdCommand(plan, 'redirect') ?? 'recreate the cluster'}`;
+          `To keep it: ${outsideEtcdCommand(plan, 'keep')}. To redirect it: ${outsideEtcdCommand(plan, 'redirect') ?? 'recreate the cluster'}`;
     return `${setting.locate(addresses[0] ?? '')} ${name} names an etcd outside this cluster (${addresses.join(', ')}): ${outcome}`;
   });
   const omittedCount = settings.length - warningsMax;
@@ -92,7 +92,7 @@ function keptBootstrapWarnings(plan: ClusterPlan, node: NodePlan): readonly stri
     .map(
       ([name, address]) =>
         `${locateSetting(node, name)} etcd2 finds its peers through ${address}, which is outside ` +
-        `this cluster. To change that, recreate the cluster. To keep it, use ${keepOutsideEtcdOption}`,
+        `this cluster. To change that, recreate the cluster. To keep it: ${outsideEtcdCommand(plan, 'keep')}`,
     );
 }
 
@@ -112,14 +112,14 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
     // An added member is given the current members, which may include some that are not nodes.
     ...listPeerUrls(node.environment['ETCD_INITIAL_CLUSTER'] ?? ''),
   ];
-  const names = [...nodes, node].flatMap(({ name, hostname }) => [
-    name,
-    hostname,
-    linkHostname(name),
-  ]);
+  const addresses = new Map(
+    [...nodes, node].flatMap(({ name, hostname, address }) =>
+      [name, hostname, linkHostname(name)].map((text) => [text.toLowerCase(), address] as const),
+    ),
+  );
   const hosts = [
     ...networks,
-    ...names.map((name) => name.toLowerCase()),
+    ...addresses.keys(),
     publicHost,
     ...plannedUrls.filter((url) => URL.canParse(url)).map(toHostEntry),
   ];
@@ -129,6 +129,7 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
         ? ownUrls
         : nodes.filter(({ role }) => role === 'central').flatMap(firstUrl),
     hosts: [...new Set(hosts)],
+    ...(runtime === 'process' && { addresses }),
   };
 }
 

@@ -8,8 +8,12 @@ import type { Io } from '../cli/context.js';
 import type { FleetDriver } from '../drivers/driver.js';
 import { RegistryDriver } from '../drivers/registry-driver.js';
 
-export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): FleetDriver {
-  const { endpoints, dialMap } = redirectEndpoints(
+export function connectRegistry(
+  flags: Flags,
+  io: Io,
+  readTls: () => Partial<ClientTls>,
+): FleetDriver {
+  const { endpoints, dialMap, ignoresTlsFiles } = redirectEndpoints(
     (flags.given('endpoint') ?? defaultEndpoints).split(','),
     io.environment,
     (text) => io.stderr(`WARNING: ${text}\n`),
@@ -21,7 +25,7 @@ export function connectRegistry(flags: Flags, io: Io, tls: Partial<ClientTls>): 
     rounds: 1,
     headerTimeoutMs: timeoutMs,
     dialMap,
-    ...tls,
+    ...(ignoresTlsFiles ? {} : readTls()),
     onRequest: (endpoint, { method, path }) => trace(`${method} ${endpoint}${path}\n`),
   });
   const logger = jsonLogger({ clock: io.clock, write: trace });

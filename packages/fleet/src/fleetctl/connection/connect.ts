@@ -15,13 +15,15 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
   const [firstEndpoint = ''] = flags.text('endpoint').split(',');
   const url = parseEndpoint(firstEndpoint);
   const driver = selectDriver(flags, url);
-  const tls = flags.text('endpoint').includes('https:') ? readTls(flags, io) : {};
+  const readTlsIfUsed = (): Partial<ClientTls> =>
+    flags.text('endpoint').includes('https:') ? readTls(flags, io) : {};
   if (driver === 'etcd') {
     if (flags.text('tunnel') !== '')
       throw new Error('--tunnel works only with fleetd, not with --driver=etcd');
     const { connectRegistry } = await import('./connect-registry.js');
-    return connectRegistry(flags, io, tls);
+    return connectRegistry(flags, io, readTlsIfUsed);
   }
+  const tls = readTlsIfUsed();
   const trace = flags.isOn('debug') ? io.stderr : (): undefined => undefined;
   const tunnel = flags.text('tunnel') === '' ? undefined : await openTunnelTo(flags, io, url);
   const address: ApiAddress =
