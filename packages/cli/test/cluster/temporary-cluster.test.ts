@@ -7,7 +7,14 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 
 const cloudConfig = { file: 'own.yaml', text: '#cloud-config\n' };
-const node = { name: 'n1', role: 'central', number: 1, address: '127.7.0.1', cloudConfig };
+const node = {
+  name: 'n1',
+  hostname: 'n1',
+  role: 'central',
+  number: 1,
+  address: '127.7.0.1',
+  cloudConfig,
+};
 const nodes = [{ ...node, environment: {}, store: {} }];
 
 /** Creates stopped clusters. This process owns the `temporary` ones. */
