@@ -99,7 +99,7 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
     .status()
     .catch(() => undefined);
   if (fleetStatus === undefined || fleetStatus.nodes.length > 0) return;
-  const { nodes } = await cluster.status({ fresh: true });
+  const { nodes, notes = [] } = await cluster.status({ fresh: true });
   const fleetUnits = nodes.flatMap(({ name: node, units }) =>
     units.filter((unit) => unit.name === 'fleet.service').map((unit) => ({ ...unit, node })),
   );
@@ -113,10 +113,17 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   const startCommand =
     `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
   throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet${cause}`, {
-    remedies: [
-      `for node in ${runningNodes}; do ${startCommand}; done  # lasts until the nodes restart`,
-      'start fleet.service in the cloud-configs',
-    ],
+    // The notes name what the host denies to all nodes, and no unit can be started against that.
+    remedies:
+      notes.length > 0
+        ? [
+            'change that setting of this machine, and restart the cluster',
+            'corral up OTHER-NAME --runtime docker  # boots container nodes',
+          ]
+        : [
+            `for node in ${runningNodes}; do ${startCommand}; done  # lasts until the nodes restart`,
+            'start fleet.service in the cloud-configs',
+          ],
   });
 }
 

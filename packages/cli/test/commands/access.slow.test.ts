@@ -76,7 +76,7 @@ describe.each(namespaceDenials())('on a host where $cause', ({ wrapper }) => {
 
     expect([rejected.code, isKept]).toEqual([5, true]);
     expect(rejected.stderr).toMatch(/^E_HOST_FILES .* does not allow namespaces/);
-    expect(rejected.stderr).toContain(`${root}${file}\n`);
+    expect(rejected.stderr).toContain(`use ${file.slice(1)} for n1's`);
     expect([forced.code, forced.stderr, existsSync(file)]).toEqual([0, '', false]);
   });
 
@@ -122,7 +122,9 @@ describe.each(namespaceDenials())('on a host where $cause', ({ wrapper }) => {
     expect(stdout).toMatch(/fleet\.service +skipped/);
     expect(stdout).not.toContain('namespaces');
     const { stderr } = await run('fleetctl', 'list-machines');
-    expect(stderr).toMatch(/runs fleet\. On n1, fleet\.service is skipped: .*namespaces/);
+    expect(stderr).toMatch(
+      /runs fleet\. On n1, fleet\.service is skipped: .*\n +fix +change that setting/,
+    );
   });
 });
 

@@ -161,7 +161,7 @@ describe("a command that sees the host's files", () => {
   it("is rejected with the location of the node's file, and with --host", async () => {
     await expect(run('rm -r /var/lib/etcd2')).rejects.toMatchObject({
       remedies: [
-        `use the real location of n1's /var/lib/etcd2: ${root}/var/lib/etcd2`,
+        `use var/lib/etcd2 for n1's /var/lib/etcd2, because commands start in ${root}`,
         "pass --host to corral exec or corral shell if you mean the host's /var/lib/etcd2",
       ],
     });
@@ -201,6 +201,14 @@ describe("piped input of a command that sees the host's files", () => {
 
   it.each(['cat', 'sh -c cat', 'sh script'])('is only data for `%s`', async (line) => {
     expect(await pipe(line, '/etc/x\n')).toEqual(['/etc/x\n', 0]);
+  });
+
+  it('is not checked on a terminal, and a warning says so', async () => {
+    const stdio = captureStdio(Object.assign(new PassThrough(), { isTTY: true }));
+
+    await run('sh', stdio);
+
+    expect(stdio.err()).toContain('what you type is not checked');
   });
 
   it('reaches a shell before the input ends', async () => {

@@ -1,7 +1,7 @@
 // Runs a user's command that cannot have the session sandbox, and so sees the host's files. A
 // command that names something which the sandbox would have replaced is rejected, because it would
 // read, change or delete the host's file instead of the node's.
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { Transform } from 'node:stream';
 import {
   ClusterError,
@@ -82,7 +82,13 @@ async function runCheckingInput(
   run: (stdio: Stdio) => Promise<number>,
 ): Promise<number> {
   const { stdin } = stdio;
-  if (stdin === undefined || ('isTTY' in stdin && stdin.isTTY === true)) return run(stdio);
+  if (stdin === undefined) return run(stdio);
+  if ('isTTY' in stdin && stdin.isTTY === true) {
+    stdio.stderr.write(
+      "what you type is not checked: a path such as /var/lib/etcd2 is the host's\n",
+    );
+    return run(stdio);
+  }
   let error: ClusterError | undefined;
   let partialLine = Buffer.alloc(0);
   const forward = (lines: Buffer): void => {
@@ -165,7 +171,10 @@ class HostGuard {
     if (/^\/(dev|proc)(\/|$)/.test(path)) return [];
     const { node, root } = this.#fallback;
     const nodePath = tryOrUndefined(() => resolveInRoot(root, path)) ?? join(root, path);
-    return [`use the real location of ${node}'s ${path}: ${shellQuote(nodePath)}`];
+    const relativePath = shellQuote(relative(root, nodePath) || '.');
+    return [
+      `use ${relativePath} for ${node}'s ${path}, because commands start in ${shellQuote(root)}`,
+    ];
   }
 
   #reject(name: string, remedies: readonly Remedy[]): ClusterError {

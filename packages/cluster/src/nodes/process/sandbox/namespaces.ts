@@ -242,7 +242,9 @@ export async function findNamespaceLimits(): Promise<
   const sessionLimits =
     (await probeNamespaces('session')) === undefined
       ? []
-      : ["corral exec and corral shell see this machine's files, and reject paths such as /etc"];
+      : [
+          "corral exec and corral shell see this machine's files, so exec rejects paths such as /etc",
+        ];
   return {
     limits: [unitLimitsWithoutNamespaces, ...sessionLimits].join('; '),
     reason: error.message,
