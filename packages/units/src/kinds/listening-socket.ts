@@ -32,7 +32,9 @@ const give = (handle) => {
 };
 if (kind === 'udp') {
   const socket = require('node:dgram').createSocket('udp4').on('error', fail);
-  socket.bind({ address: host, port, exclusive: true }, () => give(socket._handle));
+  // Node 26 has no socket._handle. Sending the socket itself would make the receiver read its datagrams.
+  const findHandle = () => Object.getOwnPropertySymbols(socket).map((key) => socket[key]?.handle).find(Boolean);
+  socket.bind({ address: host, port, exclusive: true }, () => give(findHandle()));
 } else {
   const server = require('node:net').createServer().on('error', fail);
   const where = kind === 'unix' ? { path: name } : { host, port };
@@ -55,7 +57,7 @@ export async function openSocket(spec: SocketSpec, backlog: number): Promise<Lis
 }
 
 function receiveFromHelper(spec: SocketSpec, backlog: number): Promise<Handle> {
-  const args = ['--no-deprecation', '-e', helperScript, JSON.stringify({ ...spec, backlog })];
+  const args = ['-e', helperScript, JSON.stringify({ ...spec, backlog })];
   const options: SpawnOptions = {
     cwd: spec.kind === 'unix' ? spec.dir : '/',
     env: {},
