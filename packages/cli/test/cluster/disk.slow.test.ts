@@ -74,8 +74,10 @@ describe.runIf(canMount)('a cluster whose disk', () => {
     'is full names it at every start, with --store %s',
     async (store) => {
       const { corral, shell, status, fill } = await bootOnSmallDisk(`--central 1 --store ${store}`);
-      await fill();
-      expect(await status()).toMatchObject({ nodes: [{ disk: { problem: 'full' } }] });
+      // A member that was still preallocating its log gives that space back when the disk fills.
+      await expect
+        .poll(() => fill().then(status))
+        .toMatchObject({ nodes: [{ disk: { problem: 'full' } }] });
       // Take away the space that the member has set aside.
       const exhaust = async () => {
         await shell('find clusters -name reserve -delete -o -name "*.tmp" -delete');
