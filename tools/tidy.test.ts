@@ -244,7 +244,7 @@ describe('the source code', () => {
       // These also work without /proc.
       'cli/src/commands/try/default-jobs.ts',
       'cli/src/protocols/etcd/shim/server-process.ts',
-      'kit/src/files/remove-tree.ts',
+      'kit/src/files/mount-table.ts',
       'kit/src/machine/identity.ts',
       'kit/src/machine/metrics.ts',
       'kit/src/machine/raw-args.ts',

@@ -64,12 +64,9 @@ export {
   readLimitedSync,
 } from './files/read-limited.js';
 export { listDirOrEmpty } from './files/list-dir.js';
-export {
-  checkRemovable,
-  listMountsWithin,
-  readMountTable,
-  removeTree,
-} from './files/remove-tree.js';
+export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
+export { parseMountTable, readMountTable } from './files/mount-table.js';
+export type { MountEntry } from './files/mount-table.js';
 export { replaceFile } from './files/replace-file.js';
 // the host machine, its programs and the current process
 export { checkSearchPathEntry, prependToSearchPath } from './machine/search-path.js';

@@ -1,10 +1,11 @@
 // Removes a directory tree, even if programs have made parts of it read-only, as module caches do.
 // Never follows a symlink or enters a mount, because those lead to files that are not Corral's.
-import { chmodSync, existsSync, lstatSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, lstatSync, readdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '../errors/cluster-error.js';
 import { systemErrorCode } from '../errors/errors.js';
 import { canonicalPath } from '../system/canonical-path.js';
+import { parseMountTable, readMountTable } from './mount-table.js';
 
 /** The caller needs proof that Corral created `path`. Throws as `checkRemovable` does. */
 export function removeTree(path: string, mountInfo = readMountTable()): void {
@@ -35,22 +36,9 @@ export function checkRemovable(path: string, mountInfo = readMountTable()): void
 export function listMountsWithin(path: string, mountInfo = readMountTable()): readonly string[] {
   const absolute = resolve(path);
   const prefix = `${join(canonicalPath(dirname(absolute)), basename(absolute))}/`;
-  return mountInfo
-    .split('\n')
-    .map((line) =>
-      // The table writes spaces and backslashes as octal escapes. See mountinfo in proc(5).
-      (line.split(' ')[4] ?? '').replace(/\\([0-7]{3})/g, (_, octal: string) =>
-        String.fromCharCode(parseInt(octal, 8)),
-      ),
-    )
-    .filter((mountPoint) => `${mountPoint}/`.startsWith(prefix))
-    .reverse();
-}
-
-/** Returns the content of /proc/self/mountinfo, or an empty text on a system without it. */
-export function readMountTable(): string {
-  const file = '/proc/self/mountinfo';
-  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+  return parseMountTable(mountInfo)
+    .map((entry) => entry.path)
+    .filter((mountPoint) => `${mountPoint}/`.startsWith(prefix));
 }
 
 function makeDirsWritable(dir: string): void {

@@ -1,8 +1,7 @@
 // Formats mounts as lines for `mount --all --fstab`, so that a single process can create them all.
 // See fstab(5) and mount(8).
-import { readMountTable } from '@corral/kit';
-
-export { readMountTable };
+import { parseMountTable, readMountTable } from '@corral/kit';
+import type { MountEntry } from '@corral/kit';
 
 export type Mount =
   /** A bind mount. With `deep`, it includes all mounts below `from`. */
@@ -42,18 +41,6 @@ export function mountPoints(mountInfo = readMountTable()): ReadonlySet<string> {
   return new Set(parseMountTable(mountInfo).map(({ path }) => path));
 }
 
-type MountEntry = { readonly path: string; readonly options: readonly string[] };
-
-/** Returns the entries newest first, because later mounts hide earlier ones. See mountinfo in proc(5). */
-function parseMountTable(mountInfo: string): readonly MountEntry[] {
-  return mountInfo
-    .split('\n')
-    .map((text) => text.split(' '))
-    .filter((fields) => fields.length > 5)
-    .map((fields) => ({ path: unescape(fields[4] ?? ''), options: (fields[5] ?? '').split(',') }))
-    .reverse();
-}
-
 /**
  * With `rbind`, `ro` applies only to the top mount. Each submount is therefore bound again as
  * read-only, parents first.
@@ -83,10 +70,4 @@ function formatLine(...fields: readonly string[]): string {
 
 function escape(text: string): string {
   return text.replace(/[\s\\#]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
-}
-
-function unescape(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_, digits: string) =>
-    String.fromCharCode(parseInt(digits, 8)),
-  );
 }

@@ -2,9 +2,9 @@
 // needs it, and destroyed when the node stops.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, readMountTable } from '@corral/kit';
 import { unitDeviceMounts } from './devices.js';
-import { formatFstab, readMountTable } from '../../../model/state/mounts.js';
+import { formatFstab } from '../../../model/state/mounts.js';
 import { createNamespaces, hasFullIdRange, NamespacesDeniedError } from './namespaces.js';
 import type { NamespaceProcess } from './namespaces.js';
 import { prepareRoot, systemMounts } from './node-root.js';

@@ -2,11 +2,11 @@
 // user's home, working directory and PATH entries stay visible.
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { tryOrUndefined } from '@corral/kit';
+import { readMountTable, tryOrUndefined } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { isReplacedDevice, sessionDeviceMounts } from './devices.js';
-import { formatFstab, readMountTable } from '../../../model/state/mounts.js';
+import { formatFstab } from '../../../model/state/mounts.js';
 import type { Mount } from '../../../model/state/mounts.js';
 import { createNamespaces } from './namespaces.js';
 import type { NamespaceProcess } from './namespaces.js';
