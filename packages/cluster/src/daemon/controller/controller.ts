@@ -21,11 +21,10 @@ import type { RecordEvent } from '../../model/events/events.js';
 import { FaultManager } from './faults.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
-import { findDiskProblem, withDiskWatch } from './node-disks.js';
+import { withDiskWatch } from './node-disks.js';
+import { StatusCollector } from './status-collector.js';
 import { RequestFaultTracker } from './request-faults.js';
-import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
-import type { MemberView } from '../../model/status/member-poller.js';
-import { withMembership, withoutRemovedNodes } from '../../model/status/membership.js';
+import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
@@ -41,7 +40,7 @@ import type {
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
-import { isElecting, assessHealth, leaderOf } from '../../model/status/status.js';
+import { isElecting } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
 import type { NewSystem } from '../upgrade/system-change.js';
@@ -50,13 +49,10 @@ import type { UpgradeReport, UpgradeRequest } from '../upgrade/upgrade-nodes.js'
 import { getStoreAdapter } from '../../model/store-adapters/adapters.js';
 import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { rankEndpoints } from './port-routing.js';
-import { getStoreInfo } from '../../model/status/store-info.js';
 import { stopWithProgress } from '../../model/runtime/stop-node.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
-import { toUnitStatus } from '../../model/status/unit-status.js';
-import { listCode } from '../../model/installation/code-files.js';
 import { requireRelayedLinks } from '../../model/plan/bare-limits.js';
 
 export type ControllerOptions = {
@@ -80,7 +76,7 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #handles = new Map<string, NodeHandle>();
   readonly #store: StoreAdapter;
-  readonly #members: MemberPoller;
+  readonly #collector: StatusCollector;
   readonly #membership: MembershipTracker;
   readonly faults: FaultManager;
   readonly requestFaults: RequestFaultTracker;
@@ -102,8 +98,17 @@ export class Controller {
     this.#store = getStoreAdapter(options.plan);
     const { runtime, clock, logger } = options;
     this.upgrades = new UpgradeManager(options.prng);
-    this.#members = new MemberPoller(clock, this.#store);
     this.#membership = new MembershipTracker(clock, this.#store, options.membershipFile);
+    this.#collector = new StatusCollector({
+      runtime,
+      clock,
+      store: this.#store,
+      membership: this.#membership,
+      getPlan: () => this.#plan,
+      getTimings: () => this.#timings,
+      listWarnings: (name) => this.#warnings.get(name) ?? [],
+      listFaults: (name) => this.faults.listLabels(name),
+    });
     runtime.watchPowerActions?.((name) => this.#countAction(name));
     for (const node of this.#plan.nodes) this.#handles.set(node.name, runtime.create(node));
     this.faults = new FaultManager({
@@ -306,54 +311,9 @@ export class Controller {
   }
 
   async #collectStatus(inspect: (handle: NodeHandle) => Promise<NodeInfo>): Promise<ClusterStatus> {
-    const inspections = await Promise.all(
-      [...this.#handles.values()].map(async (handle) => ({ handle, info: await inspect(handle) })),
-    );
-    const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, info }) => {
-      const isMember = info.state === 'running' && plan.role === 'central';
-      return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
-    });
-    const views = await this.#members.query(new Map(memberUrls));
-    const queriedNodes = await Promise.all(
-      inspections.map(async ({ handle, info }) => {
-        const view = views.get(handle.plan.name);
-        if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
-        // The node may be unresponsive because it was paused or killed during the request, so
-        // inspect it again.
-        const { state } = await handle.inspect({ units: false });
-        return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : emptyView);
-      }),
-    );
-    // Use the current plan, because a node may have been added or deleted during the queries.
-    const otherMembers = await this.#membership.refresh(
-      this.#plan.nodes
-        .filter(({ role }) => role === 'central')
-        .map((plan) => {
-          const node = queriedNodes.find(({ name }) => name === plan.name);
-          return { clientUrls: [], peerUrls: [], ...emptyView, ...node, plan };
-        }),
-    );
-    const nodes = queriedNodes.map((node) => withMembership(node, this.#membership.current));
-    const alarms = collectAlarms(views);
-    const { token, size } = this.#plan;
-    const { runtime } = this.#options;
-    const { kind, discovery } = runtime;
-    const notes = runtime.notes?.() ?? [];
-    this.#leader = leaderOf(nodes)?.name ?? null;
-    return {
-      schema: 1,
-      name: this.#plan.name,
-      runtime: kind,
-      ...assessHealth(nodes, otherMembers, alarms),
-      leader: this.#leader,
-      discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
-      nodes,
-      ...(otherMembers.length === 0 ? {} : { otherMembers }),
-      ...(alarms.length === 0 ? {} : { alarms }),
-      timings: this.#timings,
-      ...getStoreInfo(this.#plan),
-      ...(notes.length === 0 ? {} : { notes }),
-    };
+    const status = await this.#collector.collect([...this.#handles.values()], inspect);
+    this.#leader = status.leader;
+    return status;
   }
 
   /** Returns the last lines of a node's etcd log. Throws ClusterError E_UNKNOWN_NODE. */
@@ -650,41 +610,6 @@ export class Controller {
     });
     this.#lastChange = result.catch(() => undefined);
     return result;
-  }
-
-  async #nodeStatus(
-    handle: NodeHandle,
-    info: NodeInfo,
-    view: MemberView = emptyView,
-  ): Promise<NodeStatus> {
-    const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
-    const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(info.warnings ?? [])];
-    const isRunningMember = plan.role === 'central' && info.state === 'running';
-    const disk = isRunningMember ? await findDiskProblem(handle, info.root, view) : undefined;
-    return {
-      name: plan.name,
-      role: plan.role,
-      state: info.state,
-      address: plan.address,
-      clientUrls,
-      peerUrls,
-      ...(doorUrls.length === 0 ? {} : { doorUrls }),
-      memberId: view.memberId,
-      // A PID inside a container is meaningless on the host.
-      pid: info.container === null ? info.pid : null,
-      container: info.container,
-      hostname: plan.hostname,
-      root: info.root,
-      raft: view.raft,
-      ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
-      ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
-      ...(disk === undefined ? {} : { disk }),
-      units: info.units.map(toUnitStatus),
-      ...(warnings.length === 0 ? {} : { warnings }),
-      faults: this.faults.listLabels(plan.name),
-      dev: listCode(devDir),
-      ...(info.code === undefined ? {} : { code: info.code }),
-    };
   }
 
   async #setPlan(plan: ClusterPlan): Promise<void> {
