@@ -61,6 +61,8 @@ export {
   hasConnectedLeader,
   hasQuorum,
   isSettled,
+  currentRole,
+  isCentral,
   membersOf,
   servingMembers,
   votersOf,

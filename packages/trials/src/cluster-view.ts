@@ -5,6 +5,8 @@
 export type NodeView = {
   readonly name: string;
   readonly role: 'central' | 'worker';
+  /** Set if the node no longer acts in its `role`. See `currentRole`. */
+  readonly observedRole?: 'central' | 'worker' | undefined;
   readonly state: string;
   readonly clientUrls: readonly string[];
   /** The member's Raft state, or null while it is unknown. */
@@ -39,15 +41,33 @@ export type ClusterView = {
   }[];
 };
 
-type VoterFields = Pick<NodeView, 'role' | 'removed' | 'learner'> & {
-  readonly raft: Pick<NonNullable<NodeView['raft']>, 'role' | 'learner'> | null;
+type RoleFields<Role = NodeView['role']> = {
+  readonly role: Role;
+  readonly observedRole?: Role | undefined;
 };
+type VoterFields = RoleFields &
+  Pick<NodeView, 'removed' | 'learner'> & {
+    readonly raft: Pick<NonNullable<NodeView['raft']>, 'role' | 'learner'> | null;
+  };
+
+/**
+ * Returns `central` for a node that runs an etcd member, and `worker` for any other. `role` only says what the node
+ * was created as, and an operator can turn a proxy into a member or back.
+ */
+export function currentRole<Role>({ role, observedRole }: RoleFields<Role>): Role {
+  return observedRole ?? role;
+}
+
+/** Whether the node runs an etcd member, or did when it last ran. The member may have been removed. */
+export function isCentral(node: RoleFields<string>): boolean {
+  return currentRole(node) === 'central';
+}
 
 /** Returns the central nodes whose member has not been removed. */
-export function membersOf<N extends Pick<NodeView, 'role' | 'removed'>>(
+export function membersOf<N extends RoleFields & Pick<NodeView, 'removed'>>(
   nodes: readonly N[],
 ): readonly N[] {
-  return nodes.filter(({ role, removed }) => role === 'central' && removed !== true);
+  return nodes.filter((node) => isCentral(node) && node.removed !== true);
 }
 
 /** Excludes central nodes that are known to be removed or to be learners. */

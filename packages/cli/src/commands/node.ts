@@ -1,6 +1,13 @@
 // Implements `corral node`, which lists, inspects, adds, removes, starts and stops nodes.
 import type { Hint } from '@corral/kit';
-import { explainMissing, nameFlag, reportDisks, urlsForClients } from '@corral/cluster';
+import {
+  currentRole,
+  isCentral,
+  explainMissing,
+  nameFlag,
+  reportDisks,
+  urlsForClients,
+} from '@corral/cluster';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
@@ -71,7 +78,7 @@ async function printNode(
   const rows: readonly (readonly [string, string | number | null])[] = [
     ['name', node.name],
     ['cluster', cluster.name],
-    ['role', node.role],
+    ['role', `${currentRole(node)}${node.observedRole ? ` (created as ${node.role})` : ''}`],
     ['state', missing === undefined || node.state !== 'running' ? node.state : missing.why],
     ['reason', node.state === 'running' ? null : (missing?.why ?? null)],
     ['raft', raft === null ? null : `${raft.role}, term ${raft.term}`],
@@ -141,14 +148,13 @@ export async function runRemove(
     flags.dryRun === true
       ? await openCluster(undefined, flags, context)
       : await openRunningCluster(flags, context);
-  const { name, role, root, removed } = await cluster.resolve(target);
+  const node = await cluster.resolve(target);
+  const { name, role, root, removed } = node;
   if (flags.dryRun === true) {
     const bytes = root === null ? 0 : await diskUsage(root);
     const result = { cluster: cluster.name, node: name, role, removed: false, bytes };
     const memberNote =
-      role === 'central' && removed !== true
-        ? '; it would also be removed from the member list'
-        : '';
+      isCentral(node) && removed !== true ? '; it would also be removed from the member list' : '';
     if (format !== 'table') await printObject(context, format, result);
     else
       printOut(

@@ -1,6 +1,7 @@
 // Implements `corral wait`, which waits for a condition and describes the cluster's state if it
 // times out.
 import {
+  isCentral,
   canUseQuickFailover,
   describeWriteProblems,
   explainMissing,
@@ -127,9 +128,7 @@ async function describeState(cluster: Cluster): Promise<string> {
   const applied = status.nodes.flatMap(({ name, raft }) =>
     raft === null ? [] : [`${name}:${raft.applied}`],
   );
-  const workers = status.nodes.filter(
-    ({ role, state }) => role === 'worker' && state !== 'running',
-  );
+  const workers = status.nodes.filter((node) => !isCentral(node) && node.state !== 'running');
   return [
     status.state,
     ...describeWriteProblems(status),

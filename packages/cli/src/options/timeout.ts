@@ -1,6 +1,6 @@
 // Applies `--timeout` to a whole command. On timeout the work is aborted, and the error names the
 // slow node and includes the end of its log. Ctrl-C also aborts the work.
-import { reportDisks, storeUnit } from '@corral/cluster';
+import { isCentral, reportDisks, storeUnit } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
@@ -129,15 +129,9 @@ export function describeNotReady({
   return `the store on ${name} is not ready (${reason ?? `the node is ${state}`})`;
 }
 
-function isServing({
-  role,
-  state,
-  raft,
-  slowToAnswer,
-  waitsForQuorum,
-  units,
-}: NodeStatus): boolean {
+function isServing(node: NodeStatus): boolean {
+  const { state, raft, slowToAnswer, waitsForQuorum, units } = node;
   if (state !== 'running' || slowToAnswer === true || waitsForQuorum === true) return false;
   const store = units.find((unit) => unit.name === storeUnit);
-  return store?.state === 'active' && (role === 'worker' || raft !== null);
+  return store?.state === 'active' && (!isCentral(node) || raft !== null);
 }

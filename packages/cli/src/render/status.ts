@@ -2,6 +2,7 @@
 // active faults with the commands that fix them.
 import type { Hint, Remedy } from '@corral/kit';
 import {
+  isCentral,
   formatAge,
   alarmAdvice,
   clearAlarmCommands,
@@ -241,10 +242,11 @@ function formatState({ state, slowToAnswer, waitsForQuorum, disk, removed }: Nod
   return state === 'running' ? 'up' : state;
 }
 
-function formatRole({ role, raft, removed, learner }: NodeStatus): string {
+function formatRole(node: NodeStatus): string {
+  const { raft, removed, learner } = node;
   if (removed === true) return '-';
   if (learner === true) return 'learner';
-  if (raft === null) return role === 'worker' ? 'worker' : '-';
+  if (raft === null) return isCentral(node) ? '-' : 'worker';
   return raft.learner === true ? 'learner' : raft.role;
 }
 

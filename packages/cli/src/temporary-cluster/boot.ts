@@ -1,7 +1,7 @@
 // Boots the temporary cluster of `corral run` and `corral try`, which exists only while the command
 // runs.
 import { randomBytes } from 'node:crypto';
-import { Cluster, homeAllowsPrograms } from '@corral/cluster';
+import { isCentral, Cluster, homeAllowsPrograms } from '@corral/cluster';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
@@ -95,9 +95,7 @@ export function checkBootFlags(flags: BootFlags): void {
 /** These URLs bypass the client proxy, so faults on the `client` link do not affect them. */
 export async function directMemberUrls(cluster: Cluster): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
-  return nodes
-    .filter(({ role }) => role === 'central')
-    .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
+  return nodes.filter(isCentral).flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }
 
 /**

@@ -6,6 +6,7 @@ import type { ClusterStatus } from '../model/status/status.js';
 import { urlsForClients } from '../model/status/targets.js';
 import { checkServesV3 } from '../model/store-adapters/require-api.js';
 import { servesV3 } from '../model/store-settings/v3-setting.js';
+import { currentRole } from '../model/status/status.js';
 
 export type ClientOptions = {
   /**
@@ -34,7 +35,7 @@ export function toConnectionOptions(
 ): ConnectionOptions {
   const selected = nodes.filter(
     (node) =>
-      (role === undefined || node.role === role) &&
+      (role === undefined || currentRole(node) === role) &&
       (nodeName === undefined ? node.removed !== true : node.name === nodeName),
   );
   const endpoints = selected.flatMap((node) => node.clientUrls.slice(0, 1));
@@ -44,7 +45,7 @@ export function toConnectionOptions(
 /** Returns one URL per node, for applications on the host. The leader's URL comes first. */
 export function listEndpoints({ nodes, leader }: StatusSummary, role: Role): readonly string[] {
   return nodes
-    .filter((node) => node.role === role && node.removed !== true)
+    .filter((node) => currentRole(node) === role && node.removed !== true)
     .sort((a, b) => Number(b.name === leader) - Number(a.name === leader))
     .flatMap((node) => urlsForClients(node).slice(0, 1));
 }

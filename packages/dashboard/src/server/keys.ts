@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';
+import { isCentral } from '@corral/cluster/status';
 
 const forwardedHeaders = [
   'accept',
@@ -68,8 +69,8 @@ async function forward(
  */
 async function listEndpoints(source: ClusterSource): Promise<readonly string[]> {
   const { nodes, leader } = await source.status({ units: false });
-  const priority = ({ name, role }: (typeof nodes)[number]): number =>
-    name === leader ? 0 : role === 'central' ? 1 : 2;
+  const priority = (node: (typeof nodes)[number]): number =>
+    node.name === leader ? 0 : isCentral(node) ? 1 : 2;
   const running = nodes.filter(({ state, removed }) => state === 'running' && removed !== true);
   return running
     .sort((a, b) => priority(a) - priority(b))

@@ -75,6 +75,11 @@ export const schemas: Readonly<Record<string, Schema>> = {
   NodeStatus: objectSchema({
     name: string,
     role,
+    'observedRole?': {
+      ...role,
+      description:
+        'Set if the node no longer acts in the `role` that it was created with, such as a worker that runs a member.',
+    },
     state: nodeState,
     address: string,
     clientUrls: list(string),

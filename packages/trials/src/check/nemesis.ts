@@ -5,6 +5,7 @@ import type { CheckOptions } from './options.js';
 import { runFaultCycle } from './fault-cycle.js';
 import { generateRandomFaults, planInitialFaults, holdMsMin } from './fault-schedule.js';
 import type { PlannedFault } from './fault-schedule.js';
+import { isCentral } from '../cluster-view.js';
 
 export type NemesisPlan = {
   /** The initial faults. Each is held for its full duration, however slow the host is. */
@@ -79,7 +80,7 @@ export function createNemesisPlan(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,
   targetsMax: number,
-  centralCount = cluster.plan.nodes.filter(({ role }) => role === 'central').length,
+  centralCount = cluster.plan.nodes.filter(isCentral).length,
 ): NemesisPlan {
   const prng = seededPrng(seed).fork('faults');
   return {

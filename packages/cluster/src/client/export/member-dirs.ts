@@ -14,6 +14,7 @@ import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
 import { storeVariables } from '../../model/store-settings/store-settings.js';
+import { isCentral } from '../../model/status/status.js';
 
 export type DataSource = {
   readonly state: ClusterState;
@@ -31,7 +32,7 @@ export async function collectMemberDirs(
   { state, plan, nodes, environment, signal }: DataSource,
   workDir: string,
 ): Promise<readonly [MemberDirs, ...MemberDirs[]]> {
-  const members = plan.nodes.filter(({ role }) => role === 'central');
+  const members = plan.nodes.filter(isCentral);
   const readable: MemberDirs[] = [];
   const problems: string[] = [];
   for (const member of members) {

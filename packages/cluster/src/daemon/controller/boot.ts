@@ -8,7 +8,7 @@ import { isProxy } from '../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import type { TestWriteResult, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
-import { leaderOf, withExternalVoters } from '../../model/status/status.js';
+import { isCentral, leaderOf, withExternalVoters } from '../../model/status/status.js';
 import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
 import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
 
@@ -39,10 +39,9 @@ export async function bootCluster(bootContext: BootContext): Promise<number> {
   const context = withLastingRemovals(bootContext);
   const { plan, runtime, clock, signal } = context;
   const startedAt = clock.now();
-  const isMember = ({ name, role }: NodePlan): boolean =>
-    role === 'central' && !context.isRemoved(name);
+  const isMember = (node: NodePlan): boolean => isCentral(node) && !context.isRemoved(node.name);
   const central = plan.nodes.filter(isMember);
-  const workers = plan.nodes.filter((node) => node.role === 'worker');
+  const workers = plan.nodes.filter((node) => !isCentral(node));
   const startPromises = new Map<string, Promise<void>>();
   const start = ({ name }: NodePlan): Promise<void> => {
     const starting = startPromises.get(name) ?? startUnlessRemoved(context, name);
@@ -185,7 +184,7 @@ export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>
   // Skip workers that do not run etcd, which is a valid configuration.
   const entryNode = handles.filter(({ clientUrls }) => clientUrls.length > 0).at(-1);
   if (entryNode === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
-  const central = handles.filter(({ plan }) => plan.role === 'central');
+  const central = handles.filter(({ plan }) => isCentral(plan));
   const value = String(prng.below(2 ** 31));
   const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
   let result: TestWriteResult;

@@ -40,7 +40,7 @@ import type {
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
-import { isElecting } from '../../model/status/status.js';
+import { currentRole, isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
 import type { NewSystem } from '../upgrade/system-change.js';
@@ -196,7 +196,7 @@ export class Controller {
   /** The log covers a removal while no daemon was watching, when the other members may not be up yet. */
   async #detectRemoval(name: string): Promise<boolean> {
     const handle = this.#getHandle(name);
-    if (handle.plan.role !== 'central') return false;
+    if (!isCentral(handle.plan)) return false;
     await this.status({ units: false });
     if (await hasLoggedRemoval(handle)) this.#membership.markRemoved(name);
     return this.#membership.isRemoved(name);
@@ -421,7 +421,7 @@ export class Controller {
       const startedAt = this.#options.clock.wallTime();
       const handle = this.#getHandle(name);
       await this.#remove(handle, user, warn);
-      const { role } = handle.plan;
+      const role = currentRole(handle.plan);
       this.#options.recordEvent?.(
         { kind: 'member', node: name, role, change: 'removed' },
         startedAt,
@@ -583,8 +583,8 @@ export class Controller {
     user: string | undefined,
     warn: Warn = () => undefined,
   ): Promise<void> {
-    const { name, role } = handle.plan;
-    if (role === 'central') {
+    const { name } = handle.plan;
+    if (isCentral(handle.plan)) {
       const view = await this.#membershipView(user);
       if (!this.#membership.isRemoved(name)) await unregisterMember(handle.plan, view, this.#store);
     }

@@ -6,6 +6,7 @@ import type { DirectedLink } from '@corral/trials';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Membership } from '../../model/status/membership.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
+import { isCentral } from '../../model/status/status.js';
 
 /** Throws ClusterError E_FAULT_UNAVAILABLE if a voter runs outside the cluster's nodes, where no link can be cut. */
 export function requireNoExternalVoters({ others }: Membership): void {
@@ -20,7 +21,7 @@ export function requireNoExternalVoters({ others }: Membership): void {
 
 /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
 export function listMemberLinks({ nodes, name }: ClusterPlan): readonly DirectedLink[] {
-  const central = nodes.filter(({ role }) => role === 'central').map((node) => node.name);
+  const central = nodes.filter(isCentral).map((node) => node.name);
   if (central.length > 1) return linksAmong(central);
   const [onlyNode = 'n1'] = central;
   throw new ClusterError(

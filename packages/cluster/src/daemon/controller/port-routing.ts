@@ -2,6 +2,7 @@
 import type { FaultRecord } from '@corral/trials';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { urlsForClients } from '../../model/status/targets.js';
+import { isCentral } from '../../model/status/status.js';
 
 /**
  * Returns the members' URLs in order of preference. Members with faults come last, because a paused
@@ -16,7 +17,7 @@ export function rankEndpoints(
   const score = (name: string): number =>
     faults.reduce((sum, fault) => sum + faultPenalty(fault, name), name === leader ? 0 : 0.5);
   return nodes
-    .filter(({ plan }) => plan.role === 'central')
+    .filter(({ plan }) => isCentral(plan))
     .toSorted((a, b) => score(a.plan.name) - score(b.plan.name))
     .flatMap((node) => urlsForClients(node).slice(0, 1));
 }

@@ -8,7 +8,7 @@ import { MemberPoller, collectAlarms, emptyView } from '../../model/status/membe
 import type { MemberView } from '../../model/status/member-poller.js';
 import { withMembership } from '../../model/status/membership.js';
 import type { MembershipTracker } from '../../model/status/membership-tracker.js';
-import { assessHealth, leaderOf } from '../../model/status/status.js';
+import { isCentral, assessHealth, leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { getStoreInfo } from '../../model/status/store-info.js';
 import { toUnitStatus } from '../../model/status/unit-status.js';
@@ -45,7 +45,7 @@ export class StatusCollector {
       handles.map(async (handle) => ({ handle, info: await inspect(handle) })),
     );
     const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, info }) => {
-      const isMember = info.state === 'running' && plan.role === 'central';
+      const isMember = info.state === 'running' && isCentral(plan);
       return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
     });
     const views = await this.#members.query(new Map(memberUrls));
@@ -62,7 +62,7 @@ export class StatusCollector {
     // Use the current plan, because a node may have been added or deleted during the queries.
     const otherMembers = await membership.refresh(
       getPlan()
-        .nodes.filter(({ role }) => role === 'central')
+        .nodes.filter(isCentral)
         .map((plan) => {
           const node = queriedNodes.find(({ name }) => name === plan.name);
           return { clientUrls: [], peerUrls: [], ...emptyView, ...node, plan };
@@ -96,11 +96,12 @@ export class StatusCollector {
   ): Promise<NodeStatus> {
     const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
     const warnings = [...this.#options.listWarnings(plan.name), ...(info.warnings ?? [])];
-    const isRunningMember = plan.role === 'central' && info.state === 'running';
+    const isRunningMember = isCentral(plan) && info.state === 'running';
     const disk = isRunningMember ? await findDiskProblem(handle, info.root, view) : undefined;
     return {
       name: plan.name,
       role: plan.role,
+      ...(plan.observedRole && { observedRole: plan.observedRole }),
       state: info.state,
       address: plan.address,
       clientUrls,

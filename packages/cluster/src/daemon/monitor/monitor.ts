@@ -4,7 +4,7 @@ import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/trials';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
-import { isElecting } from '../../model/status/status.js';
+import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { findElections, findOutageStart, parseElectionLog } from './elections.js';
 import { EventLog, toEventUpdates } from './event-log.js';
@@ -223,7 +223,7 @@ export class ClusterMonitor {
       this.#awaitingElectionLogSince = undefined;
       return;
     }
-    const central = status.nodes.filter(({ role }) => role === 'central');
+    const central = status.nodes.filter(isCentral);
     const resolveName = (id: string): string | undefined => this.#namesById.get(id);
     const logs = await Promise.all(
       central

@@ -1,5 +1,5 @@
 // The health checks of a rollout, which compare a cluster and its nodes with their earlier state. Does no I/O.
-import { leaderOf } from '../../model/status/status.js';
+import { isCentral, leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
 /** A health check needs a leader to compare the other members with. */
@@ -35,7 +35,7 @@ export function describeLag(
   const leader = leaderOf(status.nodes);
   if (node === undefined) return 'no longer exists';
   if (node.state !== 'running') return `is ${node.state}`;
-  if (node.role !== 'central') return undefined;
+  if (!isCentral(node)) return undefined;
   const { raft } = node;
   if (raft === null) return node.slowToAnswer === true ? 'is slow to respond' : 'is not responding';
   if (leader === undefined) return 'has no leader';

@@ -4,6 +4,7 @@ import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { canCheckHealth } from './health.js';
 import type { NodeChange } from './node-change.js';
+import { isCentral } from '../../model/status/status.js';
 
 export type NodeSelection = {
   /** In rollout order. */
@@ -80,7 +81,6 @@ export function groupLeaderLast(
   nodes: readonly NodeStatus[],
   leader: string | null,
 ): readonly (readonly NodeStatus[])[] {
-  const rank = (node: NodeStatus): number =>
-    node.name === leader ? 2 : node.role === 'central' ? 1 : 0;
+  const rank = (node: NodeStatus): number => (node.name === leader ? 2 : isCentral(node) ? 1 : 0);
   return [0, 1, 2].map((groupRank) => nodes.filter((node) => rank(node) === groupRank));
 }

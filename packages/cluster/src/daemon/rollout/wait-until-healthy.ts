@@ -15,6 +15,7 @@ import {
 } from './health.js';
 import { healthTimeoutMs, pollIntervalMs } from './environment.js';
 import type { RolloutEnvironment } from './environment.js';
+import { isCentral } from '../../model/status/status.js';
 
 /** Short, because after an abort the user is waiting for the command to exit. */
 const abortTimeoutMs = 2_000;
@@ -125,10 +126,10 @@ async function findProblem(
   targetIndex: number,
   { isServing }: RolloutEnvironment,
 ): Promise<string | undefined> {
-  const { name, role } = handle.plan;
+  const { name } = handle.plan;
   const lag = describeLag(current, name, targetIndex);
   if (lag !== undefined) return `it ${lag}`;
-  const hasStore = role === 'worker' && handle.clientUrls.length > 0;
+  const hasStore = !isCentral(handle.plan) && handle.clientUrls.length > 0;
   if (hasStore && !(await isServing(handle))) return 'its store is not responding';
   return isAsHealthy(before, current) ? undefined : describeDegradation(before, current);
 }

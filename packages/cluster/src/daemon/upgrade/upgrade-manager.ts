@@ -15,6 +15,7 @@ import { releaseLock, upgradeNodes } from './upgrade-nodes.js';
 import type { UpgradeReport, UpgradeRequest, UpgradeContext } from './upgrade-nodes.js';
 import { UpgradeProgress, planUpgrade } from './upgrade-plan.js';
 import type { UpgradePlan } from './upgrade-plan.js';
+import { isCentral } from '../../model/status/status.js';
 
 export class UpgradeManager {
   readonly #prng: Prng;
@@ -84,7 +85,7 @@ export class UpgradeManager {
     work: (context: UpgradeContext) => Promise<T>,
   ): Promise<T> {
     if (getStoreAdapter(plan).api !== 'v2') return work({ plan, rolloutEnv, getLock: undefined });
-    const central = plan.nodes.filter(({ role }) => role === 'central');
+    const central = plan.nodes.filter(isCentral);
     const endpoints = central.flatMap(({ name }) =>
       rolloutEnv.getHandle(name).clientUrls.slice(0, 1),
     );

@@ -77,9 +77,16 @@ export type PublicPort = { readonly host: string; readonly port: number };
 
 export type BarePorts = { readonly client: number; readonly peer: number };
 
+export type NodeUrls = { readonly client: readonly string[]; readonly peer: readonly string[] };
+
 export type NodePlan = {
   readonly name: string;
+  /** What the node was created as, which selects its cloud-config. See `currentRole` for what it runs now. */
   readonly role: Role;
+  /** Set if the node's etcd last ran in the other role, as on a worker that was promoted to a member. */
+  readonly observedRole?: Role | undefined;
+  /** Set if the node's etcd last listened on other URLs than the planned ones. See `currentUrls`. */
+  readonly observedUrls?: NodeUrls | undefined;
   /** The number that determines the node's address. See `nodeAddress`. */
   readonly number: number;
   readonly address: string;

@@ -6,6 +6,7 @@ import { nameFlag, replaceNodeCommand } from './missing-nodes.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
 import { isResponding } from '../store-adapters/http-probe.js';
 import { storeUnit } from '../store-settings/store-unit.js';
+import { isCentral } from './status.js';
 
 const logLineCount = 3;
 
@@ -81,7 +82,7 @@ async function findBlockingNode(
   for (const node of nodes) {
     const { units } = await node.inspect();
     const store = units.find((unit) => unit.name === storeUnit);
-    if (store === undefined && node.plan.role === 'worker') continue;
+    if (store === undefined && !isCentral(node.plan)) continue;
     etcdNodes.push(node);
     if (store?.state === 'active') continue;
     const unitProblem = store?.reason ?? store?.state ?? 'it was never started';

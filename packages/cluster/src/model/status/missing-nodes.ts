@@ -6,7 +6,7 @@ import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
-import { hasQuorum, votersOf, withExternalVoters } from './status.js';
+import { currentRole, isCentral, hasQuorum, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 export type MissingNode = {
@@ -88,7 +88,7 @@ export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'
 export function explainAbsent(view: QuorumView): readonly MissingNode[] {
   const { reachable, missing } = explainMissing(view);
   const workers = view.status.nodes
-    .filter(({ role, state }) => role === 'worker' && state !== 'running')
+    .filter((node) => !isCentral(node) && node.state !== 'running')
     .map((node) => ({ node: node.name, ...explainNode(node, reachable, view) }));
   return [...missing, ...workers];
 }
@@ -136,9 +136,10 @@ export function addNodesCommand(role: Role, count: number, cluster: string): Rem
  * because the new worker copies its cloud-config from an existing one.
  */
 export function replaceNodeCommand(
-  { name, role }: Pick<NodePlan, 'name' | 'role'>,
+  node: Pick<NodePlan, 'name' | 'role' | 'observedRole'>,
   cluster: string,
 ): Remedy {
+  const [name, role] = [node.name, currentRole(node)];
   const flag = nameFlag(cluster);
   const steps: Remedy[] = [
     `corral node add --role ${role}${flag}`,

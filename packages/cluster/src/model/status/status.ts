@@ -1,10 +1,10 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
-import { membersOf, votersOf } from '@corral/trials/cluster-view';
+import { currentRole, isCentral, membersOf, votersOf } from '@corral/trials/cluster-view';
 import { blockingKinds } from '@corral/trials/faults';
 import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
 
-export { membersOf, votersOf };
+export { currentRole, isCentral, membersOf, votersOf };
 
 /** Why a member cannot save writes, or soon will not be able to. */
 export type DiskProblem = {
@@ -18,7 +18,10 @@ export type DiskProblem = {
 
 export type NodeStatus = {
   readonly name: string;
+  /** What the node was created as. */
   readonly role: Role;
+  /** Set if the node now acts in the other role: a worker that runs a member, or a central node that runs a proxy. */
+  readonly observedRole?: Role | undefined;
   readonly state: 'running' | 'killed' | 'paused' | 'stopped';
   readonly address: string;
   readonly clientUrls: readonly string[];
@@ -143,7 +146,7 @@ export type ClusterStatus = {
 /** The fields that determine whether a node counts toward a quorum. */
 type QuorumFields = Pick<
   NodeStatus,
-  'role' | 'state' | 'waitsForQuorum' | 'removed' | 'learner'
+  'role' | 'observedRole' | 'state' | 'waitsForQuorum' | 'removed' | 'learner'
 > & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
@@ -175,15 +178,16 @@ export function withExternalVoters<N extends HealthFields>(status: {
 /** Returns the leader and the central nodes that follow it. The list is empty if there is no leader. */
 export function servingMembers<N extends QuorumFields>(nodes: readonly N[]): readonly N[] {
   const term = leaderOf(nodes)?.raft?.term;
-  return nodes.filter(
-    ({ role, state, raft, waitsForQuorum }) =>
-      role === 'central' &&
-      state === 'running' &&
-      waitsForQuorum !== true &&
-      raft !== null &&
-      raft.term === term &&
-      raft.role !== 'candidate',
-  );
+  return nodes
+    .filter(isCentral)
+    .filter(
+      ({ state, raft, waitsForQuorum }) =>
+        state === 'running' &&
+        waitsForQuorum !== true &&
+        raft !== null &&
+        raft.term === term &&
+        raft.role !== 'candidate',
+    );
 }
 
 /**
@@ -214,14 +218,14 @@ function connectedVoters<N extends HealthFields>(nodes: readonly N[]): readonly 
 
 /** Returns the highest commit index among the leader and its followers. */
 export function commitIndexOf(
-  nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft'>[],
+  nodes: readonly Pick<NodeStatus, 'role' | 'observedRole' | 'state' | 'raft'>[],
 ): number {
   return Math.max(0, ...servingMembers(nodes).map(({ raft }) => raft?.commit ?? 0));
 }
 
 /** Checks the leader and its followers. Nodes with a fault are exempt. */
 export function haveApplied(
-  nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft' | 'faults'>[],
+  nodes: readonly Pick<NodeStatus, 'role' | 'observedRole' | 'state' | 'raft' | 'faults'>[],
   index: number,
 ): boolean {
   return servingMembers(nodes).every(
@@ -363,6 +367,7 @@ export function stoppedStatus(plan: ClusterPlan): ClusterStatus {
   const nodes = plan.nodes.map((node): NodeStatus => ({
     name: node.name,
     role: node.role,
+    ...(node.observedRole && { observedRole: node.observedRole }),
     state: 'stopped',
     address: node.address,
     clientUrls: [],

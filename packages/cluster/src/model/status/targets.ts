@@ -3,7 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import type { StoreAddress } from '@corral/trials';
 import { clientEndpoint } from '@corral/trials/faults';
-import { leaderOf, votersOf, withExternalVoters } from './status.js';
+import { isCentral, leaderOf, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 /** Throws ClusterError E_UNKNOWN_NODE, with a list of the valid names. */
@@ -91,7 +91,7 @@ function findByRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus 
     case 'leader':
       return nodes.find((node) => node.name === leader);
     case 'worker':
-      return running.find((node) => node.role === 'worker');
+      return running.find((node) => !isCentral(node));
     case 'follower': {
       const nonLeaders = votersOf(running).filter((node) => node.name !== leader);
       const followers = nonLeaders.filter((node) => node.raft !== null);

@@ -3,7 +3,13 @@
 import type { FaultRecord } from '@corral/trials';
 import { describeWriteProblems } from './disks.js';
 import { countReachable, countVoters } from './missing-nodes.js';
-import { hasConnectedLeader, votersOf, withExternalVoters, writableVoters } from './status.js';
+import {
+  isCentral,
+  hasConnectedLeader,
+  votersOf,
+  withExternalVoters,
+  writableVoters,
+} from './status.js';
 import type { ClusterStatus } from './status.js';
 
 export type VerdictView = {
@@ -105,7 +111,7 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
   const responsive = members.filter(({ name, removed }) => !slow.includes(name) && !removed);
   const areOthersHealthy =
     faults.length === 0 &&
-    responsive.every(({ role, state, raft }) => state === 'running' && (role === 'worker' || raft));
+    responsive.every((node) => node.state === 'running' && (!isCentral(node) || node.raft));
   return areOthersHealthy
     ? { title: 'SLOW TO ANSWER', words: `${slow.join(' ')} · ${writesText}` }
     : {

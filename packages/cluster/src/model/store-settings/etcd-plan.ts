@@ -5,6 +5,7 @@ import { linkAddress, linkHost, linkHostname } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
+import { isCentral } from '../status/status.js';
 
 /** The path of the host's etcd binary inside a node. The name does not clash with any of Corral's programs. */
 export const etcdPathOnNode = {
@@ -77,13 +78,11 @@ export function etcdCommand(
   const program = etcdPathOnNode[runtime];
   if (node.role === 'central') return [program];
   const [url = ''] = nodeUrls(node).client;
-  const members = nodes
-    .filter(({ role }) => role === 'central')
-    .flatMap((member) =>
-      nodeUrls(member)
-        .client.slice(0, 1)
-        .map((client) => `${linkHost(member)}:${new URL(client).port}`),
-    );
+  const members = nodes.filter(isCentral).flatMap((member) =>
+    nodeUrls(member)
+      .client.slice(0, 1)
+      .map((client) => `${linkHost(member)}:${new URL(client).port}`),
+  );
   return [
     program,
     'gateway',

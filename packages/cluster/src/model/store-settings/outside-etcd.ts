@@ -15,6 +15,7 @@ import { findExternalHost, publicHost } from '../plan/discovery-url.js';
 import { findEndpointSettings } from './endpoint-settings.js';
 import { storeVariables } from './store-settings.js';
 import { clientPorts, isProxy, nodeUrls, parseInitialCluster } from './store-urls.js';
+import { isCentral } from '../status/status.js';
 
 /** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
@@ -124,10 +125,7 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
     ...plannedUrls.filter((url) => URL.canParse(url)).map(toHostEntry),
   ];
   return {
-    endpoints:
-      ownUrls.length > 0
-        ? ownUrls
-        : nodes.filter(({ role }) => role === 'central').flatMap(firstUrl),
+    endpoints: ownUrls.length > 0 ? ownUrls : nodes.filter(isCentral).flatMap(firstUrl),
     hosts: [...new Set(hosts)],
     ...(runtime === 'process' && { addresses }),
   };

@@ -3,7 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { locateSetting } from '../plan/cloud-config.js';
-import type { NodePlan } from '../plan/cluster-plan.js';
+import type { NodePlan, NodeUrls } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
 import type { Variables } from './store-settings.js';
 
@@ -58,8 +58,6 @@ function findUrlProblem(url: string, isListenUrl: boolean): UrlProblem | undefin
     ? undefined
     : { reason: 'is not a valid URL', remedy: `use ${scheme}://HOST:PORT` };
 }
-
-type NodeUrls = { readonly client: readonly string[]; readonly peer: readonly string[] };
 
 /** Replaces wildcard and loopback hosts with the node's own address. */
 export function mapLocalHosts(value: string, address: string): string {

@@ -1,7 +1,7 @@
 // The cluster diagram. Clicking selects a node, and dragging from one node to another selects their
 // link.
 import type { NodeStatus } from '@corral/cluster';
-import { commitIndexOf } from '@corral/cluster/status';
+import { currentRole, isCentral, commitIndexOf } from '@corral/cluster/status';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';
@@ -36,7 +36,7 @@ function Nodes({ width }: { readonly width: number }) {
   const cluster = clusterState.value;
   const { nodes } = cluster?.status ?? { nodes: [] };
   const namesWithRole = (role: NodeStatus['role']): readonly string[] =>
-    nodes.filter((node) => node.role === role).map(({ name }) => name);
+    nodes.filter((node) => currentRole(node) === role).map(({ name }) => name);
   const endpoints = listLinkEndpoints(cluster?.status);
   const clients = endpoints.slice(nodes.length);
   const { height, positions } = useMemo(
@@ -144,7 +144,7 @@ function findNodeUnderPointer({ clientX, clientY }: PointerEvent): string | unde
 
 function Links({ positions }: { readonly positions: ReadonlyMap<string, Point> }) {
   const { status, faults } = clusterState.value ?? { status: { nodes: [] }, faults: [] };
-  const central = status.nodes.flatMap(({ name, role }) => (role === 'central' ? [name] : []));
+  const central = status.nodes.filter(isCentral).map(({ name }) => name);
   const faultyLinks = findFaultyLinks(faults, central);
   const faultyLinkKeys = new Set(
     faultyLinks.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`]),
@@ -153,7 +153,7 @@ function Links({ positions }: { readonly positions: ReadonlyMap<string, Point> }
   const isVisible = (a: NodeStatus, b: NodeStatus): boolean => {
     if (faultyLinkKeys.has(`${a.name}>${b.name}`)) return false;
     if (a.removed === true || b.removed === true) return false;
-    if (a.role === 'worker' && b.role === 'worker') return false;
+    if (!isCentral(a) && !isCentral(b)) return false;
     if (status.nodes.length <= fullMeshNodesMax) return true;
     return selected?.kind === 'node' && [a.name, b.name].includes(selected.name);
   };

@@ -4,6 +4,7 @@ import type { NodeStatus } from '@corral/cluster';
 import { describeRole } from '../format/condition.js';
 import type { Condition } from '../format/condition.js';
 import type { Point } from './layout.js';
+import { isCentral } from '@corral/cluster/status';
 
 export type NodeShapeProps = {
   readonly node: NodeStatus;
@@ -32,9 +33,9 @@ const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
 };
 
 export function NodeShape({ node, position, condition, lag, isSelected }: NodeShapeProps) {
-  const { name, role, raft } = node;
+  const { name, raft } = node;
   const isLeader = raft?.role === 'leader' && condition !== 'cut off';
-  const isWorker = role === 'worker';
+  const isWorker = !isCentral(node);
   const icon = conditionIcons[condition];
   const conditionClass = condition.replaceAll(' ', '-');
   const lines = formatCaption(node, condition, lag);
@@ -108,9 +109,9 @@ function formatCaption(
   condition: Condition,
   lag: number | null,
 ): readonly string[] {
-  const { role, raft } = node;
+  const { raft } = node;
   const state = condition === 'well' ? describeRole(node) : condition;
-  if (role === 'worker' || raft === null) return [state];
+  if (!isCentral(node) || raft === null) return [state];
   const lagText = lag === null || lag === 0 ? '' : ` · ${lag.toLocaleString('en')} behind`;
   const indexText = `index ${raft.applied.toLocaleString('en')}${lagText}`;
   return [`${state} · term ${raft.term}`, indexText];

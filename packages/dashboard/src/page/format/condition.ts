@@ -1,5 +1,5 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
-import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
+import { isCentral, alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
 import type { ClusterStatus, DiskProblem, NodeStatus } from '@corral/cluster';
 import type { StatusResponse } from '../../server/api-types.js';
 import { formatFaultLabel, formatList } from '@corral/cluster/words';
@@ -113,8 +113,9 @@ function formatSuffix(
   return visibleReasons.length === 0 ? '' : `: ${visibleReasons.join(', ')}`;
 }
 
-export function describeRole({ role, raft, learner }: ClusterStatus['nodes'][number]): string {
-  if (role === 'worker') return 'worker';
+export function describeRole(node: ClusterStatus['nodes'][number]): string {
+  const { raft, learner } = node;
+  if (!isCentral(node)) return 'worker';
   if (raft === null) return learner === true ? 'learner' : 'central node';
   if (raft.learner === true) return 'learner';
   return raft.role;

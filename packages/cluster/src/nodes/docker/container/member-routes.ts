@@ -6,6 +6,7 @@ import type { NodePlan } from '../../../model/plan/cluster-plan.js';
 import { storeVariables } from '../../../model/store-settings/store-settings.js';
 import { storeUnit } from '../../../model/store-settings/store-unit.js';
 import type { ArchiveFile } from '../archive/tar.js';
+import { isCentral } from '../../../model/status/status.js';
 
 export const routeScriptPath = '/etc/corral/member-routes';
 
@@ -64,7 +65,7 @@ ExecStart=${routeScriptPath}
  */
 export function routeScript(nodes: readonly NodePlan[]): string {
   const rules = nodes
-    .filter(({ role }) => role === 'central')
+    .filter(isCentral)
     .flatMap(({ address, proxyPorts = {} }) =>
       Object.entries(proxyPorts).map(
         ([port, proxyPort]) =>

@@ -15,6 +15,7 @@ import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../exec/exec.js';
 import { filterScript, isDelayed, trafficScript } from './packet-filter.js';
 import type { PeerRules } from './packet-filter.js';
+import { isCentral } from '../../../model/status/status.js';
 
 export type DockerLinksOptions = {
   readonly plan: ClusterPlan;
@@ -222,7 +223,7 @@ function onLinuxOnly(remedy: Remedy): readonly Remedy[] {
 
 /** Returns undefined for a worker, which only runs a proxy to the members. */
 function memberUrl(node: NodePlan): string | undefined {
-  return node.role === 'central' ? nodeUrls(node).client[0] : undefined;
+  return isCentral(node) ? nodeUrls(node).client[0] : undefined;
 }
 
 function linkKey({ from, to }: DirectedLink): string {

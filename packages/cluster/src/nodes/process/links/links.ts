@@ -11,6 +11,7 @@ import type { Admit } from '../../relay/connect-target.js';
 import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 import { bareRelayPort } from '../../../model/plan/bare-ports.js';
+import { isCentral } from '../../../model/status/status.js';
 
 /** Each service has its own relays, because one can be up while the other is down. */
 export type LinkedService = 'store' | 'fleet';
@@ -117,7 +118,7 @@ export class ProcessLinks {
     return nodes.flatMap((target) =>
       linkedServices
         .filter((service) =>
-          service === 'store' ? target.role !== 'worker' : target.barePorts === undefined,
+          service === 'store' ? isCentral(target) : target.barePorts === undefined,
         )
         .flatMap((service) =>
           nodes
