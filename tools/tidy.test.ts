@@ -238,6 +238,7 @@ describe('the source code', () => {
       'cluster/src/nodes/docker/container/member-routes.ts',
       'cluster/src/nodes/docker/exec/streaming-exec.ts',
       'cluster/src/nodes/process/sandbox/',
+      'cluster/src/nodes/process/store-observer.ts',
       // These run only with strace.
       'cli/src/foreign-servers/connect-tracer.ts',
       'cli/src/foreign-servers/untraced-processes.ts',

@@ -36,7 +36,10 @@ export async function runStatus(
     printErr(context, `warning: ${escapeControls(text)}\n`);
   if (flags.watch !== true) {
     await printStatus(
-      await withFleet(cluster, await loadStatusView(cluster)),
+      await withFleet(
+        cluster,
+        await loadStatusView(cluster, await cluster.status({ fresh: true })),
+      ),
       format,
       flags,
       context,

@@ -81,6 +81,7 @@ export async function startNode(
     discoveryProxy: () => '127.0.0.1:1',
     clock: systemClock,
     logger: new RecordingLog(),
+    onStoreChange: () => Promise.resolve(),
     onServing: () => Promise.resolve(),
   });
   onTestFinished(async () => {

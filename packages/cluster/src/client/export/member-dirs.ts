@@ -13,8 +13,8 @@ import type { ClusterState } from '../../model/state/cluster-state.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
-import { storeVariables } from '../../model/store-settings/store-settings.js';
 import { isCentral } from '../../model/status/status.js';
+import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 
 export type DataSource = {
   readonly state: ClusterState;
@@ -37,11 +37,7 @@ export async function collectMemberDirs(
   const problems: string[] = [];
   for (const member of members) {
     signal?.throwIfAborted();
-    const variables = storeVariables(member);
-    const nodeDirs = {
-      dataDir: variables?.get('ETCD_DATA_DIR') ?? '/var/lib/etcd2',
-      walDir: variables?.get('ETCD_WAL_DIR'),
-    };
+    const nodeDirs = currentDataDirs(member);
     const node = nodes.find(({ name }) => name === member.name);
     try {
       if (plan.runtime === 'process') {

@@ -29,7 +29,7 @@ import { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
 import { planAddedNode } from '../../model/planner/plan.js';
-import type { ClusterPlan, Role } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan, Role } from '../../model/plan/cluster-plan.js';
 import type {
   HealTarget,
   NodeAction,
@@ -110,6 +110,7 @@ export class Controller {
       listFaults: (name) => this.faults.listLabels(name),
     });
     runtime.watchPowerActions?.((name) => this.#countAction(name));
+    runtime.watchStores?.((node) => this.#recordObservation(node));
     for (const node of this.#plan.nodes) this.#handles.set(node.name, runtime.create(node));
     this.faults = new FaultManager({
       runtime,
@@ -610,6 +611,23 @@ export class Controller {
     });
     this.#lastChange = result.catch(() => undefined);
     return result;
+  }
+
+  /** Saves a node's observed role and settings, which then apply to its links and while it is down. */
+  async #recordObservation(node: NodePlan): Promise<void> {
+    const { runtime, writePlan, logger } = this.#options;
+    const nodes = this.#plan.nodes.map((other) => (other.name === node.name ? node : other));
+    this.#plan = { ...this.#plan, nodes };
+    try {
+      // Start this first, so that the links follow even if the disk is full.
+      const applied = runtime.setPlan(this.#plan);
+      await Promise.all([applied, Promise.resolve().then(() => writePlan(this.#plan))]);
+    } catch (error) {
+      logger.error('cannot apply the observed settings', {
+        node: node.name,
+        error: errorMessage(error),
+      });
+    }
   }
 
   async #setPlan(plan: ClusterPlan): Promise<void> {

@@ -10,7 +10,7 @@ import { reportDisks } from '../../model/status/disks.js';
 import type { NodeDisk } from '../../model/status/disks.js';
 import type { MemberView } from '../../model/status/member-poller.js';
 import type { DiskProblem, NodeStatus } from '../../model/status/status.js';
-import { storeVariables } from '../../model/store-settings/store-settings.js';
+import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 
 type Problem = DiskProblem['problem'];
 
@@ -152,9 +152,7 @@ function toHostPath(root: string, dir: string): string {
 function listMemberDirs(plan: NodePlan): readonly [string, ...string[]] {
   const cached = dirsCache.get(plan);
   if (cached !== undefined) return cached;
-  const variables = storeVariables(plan);
-  const dataDir = variables?.get('ETCD_DATA_DIR') ?? '/var/lib/etcd2';
-  const walDir = variables?.get('ETCD_WAL_DIR');
+  const { dataDir, walDir } = currentDataDirs(plan);
   const dirs = walDir === undefined ? ([dataDir] as const) : ([walDir, dataDir] as const);
   dirsCache.set(plan, dirs);
   return dirs;

@@ -2,17 +2,19 @@
 // member, URLs or health gets them from here.
 import type { Clock } from '@corral/kit';
 import { listCode } from '../../model/installation/code-files.js';
-import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeInfo, NodeRuntime } from '../../model/runtime/runtime.js';
 import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
-import type { MemberView } from '../../model/status/member-poller.js';
-import { withMembership } from '../../model/status/membership.js';
+import type { MemberView, PollResult } from '../../model/status/member-poller.js';
+import { findMemberOfNode, withMembership } from '../../model/status/membership.js';
 import type { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { isCentral, assessHealth, leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { getStoreInfo } from '../../model/status/store-info.js';
 import { toUnitStatus } from '../../model/status/unit-status.js';
-import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import type { NoResponse } from '../../model/store-adapters/http-probe.js';
+import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { findDiskProblem } from './node-disks.js';
 
 export type StatusCollectorOptions = {
@@ -30,6 +32,12 @@ export type StatusCollectorOptions = {
 
 type Inspect = (handle: NodeHandle) => Promise<NodeInfo>;
 
+type Observation = {
+  readonly handle: NodeHandle;
+  readonly info: NodeInfo;
+  readonly result: PollResult;
+};
+
 export class StatusCollector {
   readonly #options: StatusCollectorOptions;
   readonly #members: MemberPoller;
@@ -41,23 +49,16 @@ export class StatusCollector {
 
   async collect(handles: readonly NodeHandle[], inspect: Inspect): Promise<ClusterStatus> {
     const { runtime, membership, getPlan } = this.#options;
-    const inspections = await Promise.all(
-      handles.map(async (handle) => ({ handle, info: await inspect(handle) })),
+    const observations = await Promise.all(
+      handles.map(async (handle) => this.#observe(handle, await inspect(handle))),
     );
-    const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, info }) => {
-      const isMember = info.state === 'running' && isCentral(plan);
-      return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
-    });
-    const views = await this.#members.query(new Map(memberUrls));
+    const views = this.#members.toViews(
+      new Map(observations.map(({ handle, result }) => [handle.plan.name, result])),
+    );
     const queriedNodes = await Promise.all(
-      inspections.map(async ({ handle, info }) => {
-        const view = views.get(handle.plan.name);
-        if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
-        // The node may be unresponsive because it was paused or killed during the request, so
-        // inspect it again.
-        const { state } = await handle.inspect({ units: false });
-        return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : emptyView);
-      }),
+      observations.map(({ handle, info }) =>
+        this.#nodeStatus(handle, info, views.get(handle.plan.name)),
+      ),
     );
     // Use the current plan, because a node may have been added or deleted during the queries.
     const otherMembers = await membership.refresh(
@@ -89,6 +90,46 @@ export class StatusCollector {
     };
   }
 
+  /**
+   * Queries the node's member. If the result does not fit what is known about the node, its etcd may have been
+   * reconfigured. The node is then inspected with its units, which is too slow to do for every poll.
+   */
+  async #observe(handle: NodeHandle, info: NodeInfo): Promise<Observation> {
+    if (info.state !== 'running') return { handle, info, result: 'none' };
+    const memberUrl = (): string | undefined =>
+      isCentral(handle.plan) ? handle.clientUrls[0] : undefined;
+    const url = memberUrl();
+    const result = await this.#members.query(url);
+    if (result === 'late') {
+      // The node may be unresponsive because it was paused or killed during the request.
+      const { state } = await handle.inspect({ units: false });
+      return { handle, info: { ...info, state }, result: state === 'running' ? result : 'none' };
+    }
+    if (this.#isExpected(handle.plan, result)) return { handle, info, result };
+    const cachedInfo = await handle.inspect({ units: true });
+    if (memberUrl() !== url) return this.#observe(handle, info);
+    if (typeof result !== 'string' || !isCentral(handle.plan) || !isStoreActive(cachedInfo))
+      return { handle, info, result };
+    // Before blaming the connection, rule out a member that has just stopped or started.
+    const freshInfo = await handle.inspect({ units: true, fresh: true });
+    if (memberUrl() !== url) return this.#observe(handle, info);
+    const retry = await this.#members.query(url);
+    if (typeof retry !== 'string' || retry === 'late' || !isStoreActive(freshInfo))
+      return { handle, info: { ...info, state: freshInfo.state }, result: retry };
+    return { handle, info, result: { unreachable: explainUnreachable(url, retry) } };
+  }
+
+  #isExpected(plan: NodePlan, result: RaftStatus | NoResponse): boolean {
+    const { nodes, others } = this.#options.membership.current;
+    // A worker may be about to become a member that was added for it.
+    if (!isCentral(plan)) return findMemberOfNode(plan, others, this.#options.store) === undefined;
+    if (typeof result === 'string') return false;
+    // A proxy passes on the response of another node's member.
+    return !Object.entries(nodes).some(
+      ([name, { id }]) => id === result.memberId && name !== plan.name,
+    );
+  }
+
   async #nodeStatus(
     handle: NodeHandle,
     info: NodeInfo,
@@ -115,6 +156,7 @@ export class StatusCollector {
       root: info.root,
       raft: view.raft,
       ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
+      ...(view.unreachable === undefined ? {} : { unreachable: view.unreachable }),
       ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
       ...(disk === undefined ? {} : { disk }),
       units: info.units.map(toUnitStatus),
@@ -124,4 +166,18 @@ export class StatusCollector {
       ...(info.code === undefined ? {} : { code: info.code }),
     };
   }
+}
+
+function isStoreActive({ state, units }: NodeInfo): boolean {
+  return (
+    state === 'running' && units.some((unit) => unit.name === storeUnit && unit.state === 'active')
+  );
+}
+
+/** The text follows the node's name. */
+function explainUnreachable(url: string | undefined, result: NoResponse): string {
+  if (url === undefined) return 'listens on no client URL that this machine can reach';
+  return result === 'rejected'
+    ? `rejects TLS connections to ${url}, probably because Corral has no client certificate`
+    : `is running, but does not respond at ${url}`;
 }

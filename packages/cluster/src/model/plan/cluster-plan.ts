@@ -85,8 +85,11 @@ export type NodePlan = {
   readonly role: Role;
   /** Set if the node's etcd last ran in the other role, as on a worker that was promoted to a member. */
   readonly observedRole?: Role | undefined;
-  /** Set if the node's etcd last listened on other URLs than the planned ones. See `currentUrls`. */
-  readonly observedUrls?: NodeUrls | undefined;
+  /**
+   * The listen URLs and directories that the node's etcd last ran with, by variable name. Set only if they differ from
+   * the plan. They are a record, and are never passed to etcd. See `currentUrls`.
+   */
+  readonly observedSettings?: Readonly<Record<string, string>> | undefined;
   /** The number that determines the node's address. See `nodeAddress`. */
   readonly number: number;
   readonly address: string;
@@ -95,7 +98,7 @@ export type NodePlan = {
   readonly hostname: string;
   readonly machineId: string;
   readonly cloudConfig: CloudConfigFile;
-  /** Environment variables for the node's etcd. They override the cloud-config. */
+  /** Environment variables for the node's etcd. They override the cloud-config, but not a later drop-in. */
   readonly environment: Readonly<Record<string, string>>;
   /**
    * etcd settings that Corral derives where the cloud-config omits them or refers to something that

@@ -78,6 +78,7 @@ export interface ClientListeners {
 /** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */
 export interface NodeHandle {
   readonly cluster: string;
+  /** Its `observedRole` and `observedSettings`, and with them the URLs below, change when etcd is reconfigured. */
   readonly plan: NodePlan;
   /** The client URLs, as reached from the host. Empty if the node does not run etcd. */
   readonly clientUrls: readonly string[];
@@ -212,6 +213,11 @@ export interface NodeRuntime {
   probeLink(link: DirectedLink): Promise<LinkProbe>;
   /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
   watchPowerActions?(onAction: (node: string) => void): void;
+  /**
+   * Calls `onChange` with a node's new `plan` when its etcd is found to run in another role or with other settings.
+   * That happens at the latest when the node has started, or is inspected with its units.
+   */
+  watchStores?(onChange: (node: NodePlan) => Promise<void>): void;
   /**
    * Attaches to the nodes that a previous daemon left running. Does nothing if nodes cannot outlive
    * their daemon.

@@ -2,10 +2,11 @@
 import type { Clock } from '@corral/kit';
 import type { RaftStatus, RaisedAlarm, StoreAdapter } from '../store-adapters/store-adapter.js';
 import type { Alarm, NodeStatus } from './status.js';
+import type { NoResponse } from '../store-adapters/http-probe.js';
 
 export type MemberView = Pick<
   NodeStatus,
-  'raft' | 'memberId' | 'slowToAnswer' | 'waitsForQuorum'
+  'raft' | 'memberId' | 'slowToAnswer' | 'unreachable' | 'waitsForQuorum'
 > & {
   readonly alarms?: readonly RaisedAlarm[];
   readonly disk?: RaftStatus['disk'];
@@ -13,6 +14,9 @@ export type MemberView = Pick<
 
 /** The view of a node that was not queried, or is not a member. */
 export const emptyView: MemberView = { raft: null, memberId: null };
+
+/** The result of one query, or why a member that runs cannot be queried. */
+export type PollResult = RaftStatus | NoResponse | { readonly unreachable: string };
 
 type MemberQueries = Pick<StoreAdapter, 'getRaftStatus'>;
 
@@ -27,27 +31,30 @@ export class MemberPoller {
     this.#store = store;
   }
 
+  query(url: string | undefined): Promise<RaftStatus | NoResponse> {
+    return url === undefined
+      ? Promise.resolve('none')
+      : this.#store.getRaftStatus(url, this.#clock);
+  }
+
   /**
-   * Both maps are keyed by node name. A member that times out is marked as slow, not as down. It is
+   * Both maps are keyed by node name. A member that is slow or unreachable is not marked as down. It is
    * still reported as the leader if other members follow it.
    */
-  async query(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
-    const results = await Promise.all(
-      [...urls].map(
-        async ([node, url]) => [node, await this.#store.getRaftStatus(url, this.#clock)] as const,
-      ),
-    );
-    const responses = results.flatMap(([, response]) =>
-      typeof response === 'string' ? [] : [response],
+  toViews(results: ReadonlyMap<string, PollResult>): ReadonlyMap<string, MemberView> {
+    const responses = [...results.values()].flatMap((result) =>
+      typeof result === 'string' || 'unreachable' in result ? [] : [result],
     );
     return new Map(
-      results.map(([node, response]): [string, MemberView] => {
-        if (response === 'none') return [node, emptyView];
+      [...results].map(([node, result]): [string, MemberView] => {
         const last = this.#lastStatus.get(node);
-        if (response === 'late') return [node, inferSlowMemberView(last, responses)];
-        this.#lastStatus.set(node, response);
+        if (result === 'late') return [node, inferSlowMemberView(last, responses)];
+        if (typeof result === 'string') return [node, emptyView];
+        if ('unreachable' in result)
+          return [node, { ...inferSlowMemberView(last, responses), ...result }];
+        this.#lastStatus.set(node, result);
         const { memberId, role, term, commit, applied, learner, waitsForQuorum, alarms, disk } =
-          response;
+          result;
         const learnerField = learner === true ? { learner } : {};
         return [
           node,

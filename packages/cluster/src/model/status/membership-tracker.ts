@@ -4,7 +4,7 @@ import type { Clock } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { Member, RaftStatus, StoreAdapter } from '../store-adapters/store-adapter.js';
 import { readMembership, writeMembership } from './membership-file.js';
-import { matchMembers, unknownMembership } from './membership.js';
+import { listMemberIds, matchMembers, unknownMembership } from './membership.js';
 import type { ListedMember, Membership } from './membership.js';
 import { hasQuorum, servingMembers } from './status.js';
 import type { NodeStatus, OtherMember } from './status.js';
@@ -20,7 +20,7 @@ type QueriedNode = Pick<
 /** A member that may provide the list, whether or not it runs on a node. */
 type Source = Pick<
   NodeStatus,
-  'role' | 'state' | 'raft' | 'slowToAnswer' | 'waitsForQuorum' | 'removed' | 'learner'
+  'role' | 'state' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum' | 'removed' | 'learner'
 > & { readonly url: string | undefined };
 
 /** The same timeout as for a node's status request. */
@@ -93,6 +93,8 @@ export class MembershipTracker {
    * of a quorum, which means that the index has really gone back, as it does after a restore.
    */
   async #findSource(nodes: readonly QueriedNode[]): Promise<Source | undefined> {
+    const knownIds = listMemberIds(this.#current);
+    const isKnown = ({ memberId }: Source): boolean => knownIds.includes(memberId ?? '');
     const isUpToDate = (source: Source): boolean => appliedIndexOf(source) >= this.#listIndex;
     const nodeSources = nodes.map(({ plan, clientUrls: [url], ...view }): Source => ({
       ...view,
@@ -101,12 +103,19 @@ export class MembershipTracker {
       state: 'running',
       url,
     }));
-    const upToDateNode = findNewest(nodeSources.filter(isUpToDate));
+    // The index of another cluster is not comparable, so members of the known one take precedence.
+    const upToDateNode = findNewest(nodeSources.filter(isKnown).filter(isUpToDate));
     if (upToDateNode !== undefined) return upToDateNode;
     const externals = await this.#queryExternalVoters();
     const members = [...nodeSources.filter(({ removed }) => removed !== true), ...externals];
     const quorum = hasQuorum(members) ? servingMembers(members) : [];
-    return findNewest([...externals.filter(isUpToDate), ...quorum]);
+    const mayBeUp = (source: Source): boolean =>
+      source.raft !== null || source.slowToAnswer === true;
+    // If the known cluster is down, any other is the cluster now, as after a restore from a backup.
+    const successors = members.filter(isKnown).some(mayBeUp)
+      ? []
+      : nodeSources.filter(({ raft }) => knownIds.length === 0 || raft?.role === 'leader');
+    return findNewest([...externals.filter(isUpToDate), ...quorum, ...successors]);
   }
 
   #queryExternalVoters(): Promise<readonly Source[]> {
@@ -118,6 +127,7 @@ export class MembershipTracker {
         return {
           role: 'central',
           state: 'running',
+          memberId: member.id,
           raft,
           url,
           ...(raft?.waitsForQuorum && { waitsForQuorum: true }),

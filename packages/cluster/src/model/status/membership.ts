@@ -2,11 +2,19 @@
 // members with etcdctl. Does no I/O.
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import type { Member, StoreAdapter } from '../store-adapters/store-adapter.js';
+import { isCentral } from './status.js';
 import type { NodeStatus, OtherMember } from './status.js';
 
 export type ListedMember = Omit<OtherMember, 'raft'>;
 
-type NodeMembership = Pick<NodeStatus, 'learner' | 'removed'> & { readonly id?: string };
+type NodeMembership = Pick<NodeStatus, 'learner' | 'removed'> & {
+  readonly id?: string;
+  /**
+   * Set if the node's data belongs to another etcd cluster than the list, as after another node was restored from a
+   * backup. The node does not count as a member. Unlike a removed member it can start, and its cluster may return.
+   */
+  readonly isForeign?: true;
+};
 
 /** Saved in the cluster's directory, because a start must know which nodes can no longer join. */
 export type Membership = {
@@ -18,7 +26,9 @@ export type Membership = {
 
 export const unknownMembership: Membership = { nodes: {}, others: [] };
 
-export type CentralNode = Pick<NodeStatus, 'memberId' | 'peerUrls'> & { readonly plan: NodePlan };
+export type CentralNode = Pick<NodeStatus, 'memberId' | 'peerUrls' | 'raft'> & {
+  readonly plan: NodePlan;
+};
 
 /**
  * Finds each node's member in `list`. A node counts as removed only if it had a member before,
@@ -30,25 +40,38 @@ export function matchMembers(
   nodes: readonly CentralNode[],
   store: Pick<StoreAdapter, 'getPeerUrl'>,
 ): Membership {
-  const knownIds = [...Object.values(previous.nodes), ...previous.others].flatMap(
-    ({ id }) => id ?? [],
-  );
   // A list without any of the known members belongs to another cluster, and proves no removal.
+  const knownIds = listMemberIds(previous);
   const isOtherCluster = knownIds.length > 0 && !list.some(({ id }) => knownIds.includes(id));
-  const known = isOtherCluster ? {} : previous.nodes;
-  const entries = nodes.flatMap(({ plan, memberId, peerUrls }): [string, NodeMembership][] => {
-    const before = known[plan.name];
+  const entries = nodes.flatMap((node): [string, NodeMembership][] => {
+    const { plan, memberId, peerUrls, raft } = node;
+    const before = previous.nodes[plan.name];
+    const listed = list.find(({ id }) => id === memberId);
+    const leadsOtherCluster =
+      listed === undefined &&
+      raft?.role === 'leader' &&
+      memberId !== before?.id &&
+      !before?.removed;
+    if (leadsOtherCluster) return [[plan.name, { isForeign: true }]];
     const ownUrls = [store.getPeerUrl(plan), ...peerUrls];
     const member =
-      list.find(({ id }) => id === memberId) ??
+      listed ??
       list.find(({ id }) => id === before?.id) ??
-      list.find((listed) => listed.peerUrls.some((url) => ownUrls.includes(url))) ??
-      (before === undefined ? findMemberOfNode(plan, list, store) : undefined);
-    if (member === undefined) return before === undefined ? [] : [[plan.name, { removed: true }]];
-    return [[plan.name, { id: member.id, ...(member.learner && { learner: true }) }]];
+      list.find((candidate) => candidate.peerUrls.some((url) => ownUrls.includes(url))) ??
+      (before === undefined || isOtherCluster ? findMemberOfNode(plan, list, store) : undefined);
+    if (member !== undefined)
+      return [[plan.name, { id: member.id, ...(member.learner && { learner: true }) }]];
+    if (before === undefined) return [];
+    return [
+      [plan.name, isOtherCluster || before.isForeign ? { isForeign: true } : { removed: true }],
+    ];
   });
   const others = list.filter(({ id }) => !entries.some(([, entry]) => entry.id === id));
   return { nodes: Object.fromEntries(entries), others };
+}
+
+export function listMemberIds({ nodes, others }: Membership): readonly string[] {
+  return [...Object.values(nodes), ...others].flatMap(({ id }) => id ?? []);
 }
 
 /**
@@ -73,12 +96,22 @@ export function findMemberOfNode<T extends Pick<Member, 'name' | 'peerUrls'>>(
 
 /** Drops what a removed member reports, since it may not have learned of its removal yet. */
 export function withMembership(node: NodeStatus, { nodes }: Membership): NodeStatus {
-  const { removed, learner } = nodes[node.name] ?? {};
-  if (removed !== true) return learner === true ? { ...node, learner } : node;
-  const { slowToAnswer: _slow, waitsForQuorum: _waits, disk: _disk, ...rest } = node;
-  return { ...rest, raft: null, removed };
+  if (!isCentral(node)) return node;
+  const { id = null, removed, isForeign, learner } = nodes[node.name] ?? {};
+  if (removed !== true && isForeign !== true)
+    return { ...node, memberId: node.memberId ?? id, ...(learner && { learner }) };
+  const {
+    slowToAnswer: _slow,
+    unreachable: _why,
+    waitsForQuorum: _waits,
+    disk: _disk,
+    ...rest
+  } = node;
+  return { ...rest, raft: null, removed: true };
 }
 
 export function withoutRemovedNodes(plan: ClusterPlan, { nodes }: Membership): ClusterPlan {
-  return { ...plan, nodes: plan.nodes.filter(({ name }) => nodes[name]?.removed !== true) };
+  const isListed = ({ name }: NodePlan): boolean =>
+    nodes[name]?.removed !== true && nodes[name]?.isForeign !== true;
+  return { ...plan, nodes: plan.nodes.filter(isListed) };
 }

@@ -32,6 +32,7 @@ export type NodeStatus = {
    * report them.
    */
   readonly doorUrls?: readonly string[];
+  /** For a member that is down, its last known ID. */
   readonly memberId: string | null;
   readonly pid: number | null;
   readonly container: string | null;
@@ -51,6 +52,11 @@ export type NodeStatus = {
    * `raft` is then null, unless other members report this one as their leader.
    */
   readonly slowToAnswer?: true;
+  /**
+   * Why Corral cannot query a member that is running, such as "requires a client certificate". Its health is unknown,
+   * so `slowToAnswer` is set too.
+   */
+  readonly unreachable?: string;
   /**
    * Set if the member has had no quorum since it started. Like etcd, it blocks client requests
    * until it has one.

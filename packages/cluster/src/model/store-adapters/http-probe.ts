@@ -13,9 +13,10 @@ export type HttpResponse = {
 
 /**
  * Why there was no response. `late` means a timeout, which can also happen to a healthy member on a
- * busy host. `none` means that nothing is listening, or that the connection broke.
+ * busy host. `none` means that nothing is listening, or that the connection broke. `rejected` means
+ * that a TLS server is listening, but did not accept this client.
  */
-export type NoResponse = 'late' | 'none';
+export type NoResponse = 'late' | 'none' | 'rejected';
 
 type RequestOptions = {
   readonly method?: string;
@@ -107,7 +108,16 @@ function send(
     // while this process was busy still counts.
     const onTimeout = (): void => void setImmediate(() => finish('late'));
     const timer = clock.setTimer(timeoutMs, onTimeout, { background: true });
-    outgoing.on('error', () => finish(outgoing.reusedSocket ? 'stale' : 'none'));
+    // With TLS 1.3, a server checks the client's certificate only after the client has finished its handshake.
+    let hasShakenHands = false;
+    outgoing.on('socket', (socket) => {
+      if (isSecure && !outgoing.reusedSocket)
+        socket.once('secureConnect', () => (hasShakenHands = true));
+    });
+    outgoing.on('error', (error) => {
+      const isRejected = hasShakenHands || /\balert\b/.test(error.message);
+      finish(outgoing.reusedSocket ? 'stale' : isRejected ? 'rejected' : 'none');
+    });
     outgoing.end(body);
   });
 }

@@ -141,7 +141,8 @@ async function getRaftStatusFromDebugVars(
     httpProbeWithReason(`${url}/v2/keys/`, { clock }),
   ]);
   if (variables === 'none' || keysResponse === 'none') return 'none';
-  if (variables === 'late' || keysResponse === 'late') return 'late';
+  if (typeof variables === 'string') return variables;
+  if (typeof keysResponse === 'string') return keysResponse;
   const raftStatus = parseJsonObject(variables.body)['raft.status'] as RaftVariables | undefined;
   if (raftStatus?.id === undefined) return 'none';
   const { id, term = 0, commit = 0, lead = '', raftState, learner } = raftStatus;

@@ -6,6 +6,7 @@ import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
 import { isCentral } from '../status/status.js';
+import { currentUrls } from './observed-store.js';
 
 /** The path of the host's etcd binary inside a node. The name does not clash with any of Corral's programs. */
 export const etcdPathOnNode = {
@@ -79,7 +80,7 @@ export function etcdCommand(
   if (node.role === 'central') return [program];
   const [url = ''] = nodeUrls(node).client;
   const members = nodes.filter(isCentral).flatMap((member) =>
-    nodeUrls(member)
+    currentUrls(member)
       .client.slice(0, 1)
       .map((client) => `${linkHost(member)}:${new URL(client).port}`),
   );

@@ -8,7 +8,8 @@ export const storeUnit = 'etcd2.service';
 
 /**
  * The path of Corral's drop-in, on both process and container nodes. The `99-` prefix makes it
- * override the cloud-config's drop-ins.
+ * override the cloud-config's drop-ins. An operator's drop-in that sorts after it, such as
+ * `99-restore.conf`, overrides it in turn.
  */
 export const storeDropInPath = `/etc/systemd/system/${storeUnit}.d/99-corral.conf`;
 

@@ -68,24 +68,29 @@ export function mapLocalHosts(value: string, address: string): string {
 }
 
 /**
- * Returns a node's client and peer URLs, as reached from the host. Both lists are empty if the node
- * does not run etcd. Callers use the first client URL, so URLs without TLS come first.
+ * Returns a node's planned client and peer URLs, as reached from the host. Both lists are empty if the
+ * node does not run etcd. See `currentUrls` for those of a node that has run.
  */
 export function nodeUrls(node: NodePlan): NodeUrls {
   const settings = storeVariables(node);
   if (settings === undefined) return { client: [], peer: [] };
-  const readUrls = (name: string, fallback: readonly string[]): readonly string[] => {
-    const urls = settings.get(name)?.split(',') ?? fallback;
-    return [...new Set(urls.map((url) => mapLocalHosts(url.trim(), node.address)))];
+  const { client, peer } = listenUrls(settings, node.address);
+  return { client, peer: isProxy(node) ? [] : peer };
+}
+
+/** Callers use the first client URL, so URLs without TLS come first. */
+export function listenUrls(settings: Variables, address: string): NodeUrls {
+  const readUrls = (name: string, defaultPorts: readonly number[]): readonly string[] => {
+    const urls =
+      settings.get(name)?.split(',') ?? defaultPorts.map((port) => `http://${address}:${port}`);
+    return [...new Set(urls.map((url) => mapLocalHosts(url.trim(), address)))].filter(Boolean);
   };
-  const baseUrl = `http://${node.address}`;
-  const client = readUrls('ETCD_LISTEN_CLIENT_URLS', [`${baseUrl}:2379`, `${baseUrl}:4001`]);
   const isSecure = (url: string): boolean => url.startsWith('https:');
   return {
-    client: [...client].sort((a, b) => Number(isSecure(a)) - Number(isSecure(b))),
-    peer: isProxy(node)
-      ? []
-      : readUrls('ETCD_LISTEN_PEER_URLS', [`${baseUrl}:2380`, `${baseUrl}:7001`]),
+    client: readUrls('ETCD_LISTEN_CLIENT_URLS', [2379, 4001]).toSorted(
+      (a, b) => Number(isSecure(a)) - Number(isSecure(b)),
+    ),
+    peer: readUrls('ETCD_LISTEN_PEER_URLS', [2380, 7001]),
   };
 }
 

@@ -62,7 +62,7 @@ export class BareNode implements NodeHandle {
     this.doorUrls = clientProxyUrls(plan, node);
     this.devDir = nodeDevDir(root);
     this.#reachability = new StoreReachability({
-      urls: [...client, ...peer],
+      getUrls: () => [...client, ...peer],
       clock,
       onChange: (isReachable) => onServing('store', isReachable),
     });

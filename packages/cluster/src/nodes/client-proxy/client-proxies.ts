@@ -15,7 +15,6 @@ import type {
 } from '../../model/runtime/request-faults.js';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { ClientListeners, LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
-import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { ClientProxyPlan, ClientProxyState } from './client-proxy.js';
 import type {
   WorkerResponse,
@@ -25,6 +24,7 @@ import type {
   KillRequest,
 } from './worker-messages.js';
 import { planClientProxy } from './proxy-plan.js';
+import { currentUrls } from '../../model/store-settings/observed-store.js';
 
 type PendingCall = {
   readonly resolve: (result: unknown) => void;
@@ -83,7 +83,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
 
   async isUsed(): Promise<boolean> {
     const mayHaveUnobservedClients = this.#plan.nodes.some((node) => {
-      const urls = nodeUrls(node).client;
+      const urls = currentUrls(node).client;
       const hasProxy = this.#findProxyPlan(node.name) !== undefined;
       return urls.some((url) => !hasProxy || url.startsWith('https:'));
     });

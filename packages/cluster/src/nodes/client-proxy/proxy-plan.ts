@@ -5,7 +5,7 @@ import {
   portBehindPublicPort,
 } from '../../model/plan/client-proxy-addresses.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import { clientPorts, nodeUrls } from '../../model/store-settings/store-urls.js';
+import { currentClientPorts, currentUrls } from '../../model/store-settings/observed-store.js';
 import type { ClientProxyPlan } from './client-proxy.js';
 
 type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
@@ -16,13 +16,13 @@ export function planClientProxy(cluster: ClusterInfo, node: NodePlan): ClientPro
     const to = { host: node.address, port: portBehindPublicPort };
     return { host: '0.0.0.0', targets: [{ port: node.openDoor.port, to }] };
   }
-  const targets = clientPorts(node).flatMap((clientPort) => {
+  const targets = currentClientPorts(node).flatMap((clientPort) => {
     const port = toProxyPort(node, clientPort);
     if (port === undefined) return [];
     if (cluster.runtime === 'process')
       return [{ port, to: { host: node.address, port: clientPort } }];
-    const published = node.published?.[clientPort];
-    return published === undefined ? [] : [{ port, to: { host: '127.0.0.1', port: published } }];
+    const to = findContainerPort(node, clientPort);
+    return to === undefined ? [] : [{ port, to }];
   });
   const host = node.proxyPorts === undefined ? clientProxyAddress(cluster, node) : '127.0.0.1';
   return targets.length === 0 ? undefined : { host, targets };
@@ -32,11 +32,24 @@ export function clientProxyUrls(cluster: ClusterInfo, node: NodePlan): readonly 
   if (node.openDoor !== undefined) return [publicPortUrl(node.openDoor)];
   const proxyPlan = planClientProxy(cluster, node);
   if (proxyPlan === undefined) return [];
-  return nodeUrls(node).client.flatMap((url) => {
+  return currentUrls(node).client.flatMap((url) => {
     const port = toProxyPort(node, parsePort(url));
     const isServed = proxyPlan.targets.some((target) => target.port === port);
     return isServed ? [`${new URL(url).protocol}//${proxyPlan.host}:${port}`] : [];
   });
+}
+
+/**
+ * Returns where the host reaches a port of the node's container. Published ports are fixed when the container is
+ * created, so a port that an operator has added needs a route to the container's own address.
+ */
+export function findContainerPort(
+  { published, observedSettings, proxyPorts, address }: NodePlan,
+  port: number,
+): { readonly host: string; readonly port: number } | undefined {
+  if (published?.[port] !== undefined) return { host: '127.0.0.1', port: published[port] };
+  const isRouted = proxyPorts === undefined;
+  return observedSettings !== undefined && isRouted ? { host: address, port } : undefined;
 }
 
 function toProxyPort({ proxyPorts }: NodePlan, clientPort: number): number | undefined {

@@ -15,7 +15,6 @@ import {
 } from '../../model/status/boot-errors.js';
 import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { NodePlan, ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
@@ -48,23 +47,23 @@ import {
   waitAtMost,
   parseMainPid,
   parseConfigFailures,
+  parseStoreProcess,
   parseUnits,
   restartScript,
+  withoutStoreProcess,
 } from './exec/units.js';
 import { nameFlag, replaceNodeCommand } from '../../model/status/missing-nodes.js';
 import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
+import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
 
 export class DockerNode implements NodeHandle {
   readonly cluster: string;
-  readonly plan: NodePlan;
-  readonly clientUrls: readonly string[];
-  readonly peerUrls: readonly string[];
-  readonly doorUrls: readonly string[];
   readonly containerName: string;
   readonly devDir: string;
+  plan: NodePlan;
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
   readonly #unitCache: UnitCache;
@@ -83,9 +82,18 @@ export class DockerNode implements NodeHandle {
     this.#factory = new NodeContainerFactory(options);
     this.containerName = this.#factory.name;
     this.devDir = this.#factory.mountedDirs.dev;
-    this.clientUrls = publishedUrls(options.node);
-    this.peerUrls = nodeUrls(options.node).peer;
-    this.doorUrls = clientProxyUrls(options.plan, options.node);
+  }
+
+  get clientUrls(): readonly string[] {
+    return publishedUrls(this.plan);
+  }
+
+  get peerUrls(): readonly string[] {
+    return currentUrls(this.plan).peer;
+  }
+
+  get doorUrls(): readonly string[] {
+    return clientProxyUrls(this.#options.plan, this.plan);
   }
 
   start(): Promise<void> {
@@ -188,7 +196,7 @@ export class DockerNode implements NodeHandle {
     this.#unitCache.invalidate();
     if (result.code === 0) {
       this.#unitCache.set(result.stdout);
-      return;
+      return this.#recordStore(result.stdout);
     }
     throw await unitFailedError(this, unit, `failed to start (${result.stderr.trim()})`);
   }
@@ -228,6 +236,7 @@ export class DockerNode implements NodeHandle {
     const useCachedUnits = options?.asTold === true && this.#unitCache.text !== '';
     if (state === 'running' && !useCachedUnits) await this.#unitCache.refresh();
     const text = state === 'running' || state === 'paused' ? this.#unitCache.text : '';
+    await this.#recordStore(text);
     const pid = parseMainPid(text, options?.pidOf ?? storeUnit);
     const { file } = this.plan.cloudConfig;
     const warnings = parseConfigFailures(text).map((failure) => prefixWithFile(file, failure));
@@ -424,7 +433,9 @@ export class DockerNode implements NodeHandle {
 
   async #checkReady(readiness: unknown): Promise<void> {
     const result = readiness as ExecResult;
-    const units = parseUnits(readiness instanceof Error ? '' : result.stdout);
+    const report = readiness instanceof Error ? '' : result.stdout;
+    await this.#recordStore(report);
+    const units = parseUnits(report);
     const store = units.find((unit) => unit.name === storeUnit);
     const isStoreDown = store !== undefined && /^(failed|.*activating)$/.test(store.state);
     if (!(readiness instanceof Error) && result.code === 0 && !isStoreDown) {
@@ -448,11 +459,23 @@ export class DockerNode implements NodeHandle {
       throw exitedDuringBootError(name, this.containerName, info?.State.ExitCode);
     }
     const reason =
-      readiness instanceof Error ? readiness.message : `${result.stdout}${result.stderr}`.trim();
+      readiness instanceof Error
+        ? readiness.message
+        : `${withoutStoreProcess(report)}${result.stderr}`.trim();
     throw new ClusterError('E_FAILED', `${name} failed to boot: ${reason}`, {
       details: { node: name, log: reason.split('\n').slice(-5) },
       remedies: [viewLogsRemedy(this)],
     });
+  }
+
+  /** `report` is the output of `/usr/lib/corral/units`. */
+  async #recordStore(report: string): Promise<void> {
+    const store = parseStoreProcess(report);
+    if (store === undefined) return;
+    const observed = withObservedStore(this.plan, store, { hasOwnLoopback: true });
+    if (observed === this.plan) return;
+    this.plan = observed;
+    await this.#options.onStoreChange(observed);
   }
 
   #wrapError(action: string, error: unknown): ClusterError {

@@ -1,11 +1,13 @@
 // Decides which ports of a node are published on 127.0.0.1, and at which host ports. They are
 // chosen once and stored in the plan, because Docker would assign new ones at each start.
 import { planCloudConfig } from '@corral/cloudinit';
-import { clientPorts, nodeUrls } from '../../model/store-settings/store-urls.js';
+import { clientPorts } from '../../model/store-settings/store-urls.js';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { ClusterPlan, EngineLocation, NodePlan } from '../../model/plan/cluster-plan.js';
 import { allocatePort } from '../host/plan-inputs.js';
+import { currentUrls } from '../../model/store-settings/observed-store.js';
+import { findContainerPort } from '../client-proxy/proxy-plan.js';
 
 export function portsToPublish(node: NodePlan): readonly number[] {
   return [...new Set([...clientPorts(node), ...socketPorts(node, () => true), sshPort(node)])];
@@ -85,9 +87,9 @@ export async function publishPorts(
 
 /** Returns the URLs at which the host reaches the client ports of a node's etcd member. */
 export function publishedUrls(node: NodePlan): readonly string[] {
-  return nodeUrls(node).client.flatMap((url) => {
+  return currentUrls(node).client.flatMap((url) => {
     const { port, protocol } = new URL(url);
-    const published = node.published?.[port];
-    return published === undefined ? [] : [`${protocol}//127.0.0.1:${published}`];
+    const target = findContainerPort(node, Number(port));
+    return target === undefined ? [] : [`${protocol}//${target.host}:${target.port}`];
   });
 }

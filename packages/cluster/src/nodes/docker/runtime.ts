@@ -63,6 +63,7 @@ export class DockerRuntime implements NodeRuntime {
   #network: Promise<void> | undefined;
   #isDiscoveryUp = false;
   #onShutdown: (node: string) => void = () => undefined;
+  #onStoreChange: (node: NodePlan) => Promise<void> = () => Promise.resolve();
 
   constructor(options: DockerRuntimeOptions) {
     this.#options = options;
@@ -132,6 +133,7 @@ export class DockerRuntime implements NodeRuntime {
         await this.#links.reapply(name);
       },
       onResumed: ({ name }) => this.#links.apply(name),
+      onStoreChange: (changed) => this.#onStoreChange(changed),
     });
     this.#nodes.set(node.name, dockerNode);
     return dockerNode;
@@ -173,6 +175,10 @@ export class DockerRuntime implements NodeRuntime {
 
   watchPowerActions(onShutdown: (node: string) => void): void {
     this.#onShutdown = onShutdown;
+  }
+
+  watchStores(onChange: (node: NodePlan) => Promise<void>): void {
+    this.#onStoreChange = onChange;
   }
 
   /** Takes over the running containers of a previous Corral daemon, and clears the link rules that it had set. */

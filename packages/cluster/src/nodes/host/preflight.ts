@@ -18,6 +18,7 @@ import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 import { findListenerOwner } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
 import { linuxRemedies } from '../../model/plan/bare-limits.js';
+import { currentUrls } from '../../model/store-settings/observed-store.js';
 
 const freeBytesMin = 256 * 1024 * 1024;
 const listenAttemptsMax = 10;
@@ -78,7 +79,7 @@ export async function preflight(
  * a ClusterError whose message ends with `messageSuffix`.
  */
 export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<number> {
-  const { client, peer } = nodeUrls(node);
+  const { client, peer } = node.observedSettings === undefined ? nodeUrls(node) : currentUrls(node);
   const urls = [...client, ...peer].map((url) => new URL(url));
   for (const { hostname, port } of urls) {
     await requireNodePort(unbracketHost(hostname), Number(port), messageSuffix);

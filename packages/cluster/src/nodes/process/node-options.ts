@@ -26,6 +26,8 @@ export type ProcessNodeOptions = {
   readonly logger: Logger;
   /** Called when a program on the node requests a reboot or a power-off. */
   readonly onShutdown: () => void;
+  /** Called with the node's new plan when its etcd is found to be reconfigured. Never rejects. */
+  readonly onStoreChange: (node: NodePlan) => Promise<void>;
   /** Called when a service that other nodes connect to becomes available or stops. */
   readonly onServing: (service: LinkedService, isUp: boolean) => Promise<void>;
 };

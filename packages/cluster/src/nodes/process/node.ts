@@ -21,7 +21,6 @@ import {
 } from '../../model/status/boot-errors.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { clientProxyAddress } from '../../model/plan/client-proxy-addresses.js';
-import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
   InspectOptions,
@@ -63,14 +62,14 @@ import {
   nodeEnvironment,
   controlSocketPath,
 } from './environment/node-environment.js';
+import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
+import type { StoreProcess } from '../../model/store-settings/observed-store.js';
+import { StoreObserver } from './store-observer.js';
 
 export class ProcessNode implements NodeHandle {
   readonly cluster: string;
-  readonly plan: NodePlan;
-  readonly clientUrls: readonly string[];
-  readonly peerUrls: readonly string[];
-  readonly doorUrls: readonly string[];
   readonly devDir: string;
+  plan: NodePlan;
   readonly #root: string;
   readonly #options: ProcessNodeOptions;
   #state: NodeState = 'stopped';
@@ -81,6 +80,8 @@ export class ProcessNode implements NodeHandle {
   readonly #starts = new StartCoordinator(this);
   /** Resolves once the relays to this node have been opened or closed to match the latest state of its services. */
   #linkUpdate: Promise<void> = Promise.resolve();
+  /** Resolves once the runtime has applied the latest change of `plan`. */
+  #planUpdate: Promise<void> = Promise.resolve();
   #pendingShutdown: Promise<NodeStopResult> | undefined;
   /** The parts of the cloud-config that could not be applied, and warnings about ignored development code. */
   #configFailures: readonly string[] = [];
@@ -95,11 +96,19 @@ export class ProcessNode implements NodeHandle {
     this.plan = options.node;
     this.#root = options.root;
     this.devDir = nodeDevDir(options.root);
-    const urls = nodeUrls(options.node);
-    this.clientUrls = urls.client;
-    this.peerUrls = urls.peer;
-    this.doorUrls = clientProxyUrls(options.plan, options.node);
     this.#sandbox = this.#createSandbox();
+  }
+
+  get clientUrls(): readonly string[] {
+    return currentUrls(this.plan).client;
+  }
+
+  get peerUrls(): readonly string[] {
+    return currentUrls(this.plan).peer;
+  }
+
+  get doorUrls(): readonly string[] {
+    return clientProxyUrls(this.#options.plan, this.plan);
   }
 
   async start(): Promise<void> {
@@ -244,9 +253,14 @@ export class ProcessNode implements NodeHandle {
     const baseEnvironment = this.#baseEnvironment();
     const bootId = (): string => this.#bootId;
     const reachability = new StoreReachability({
-      urls: [...this.clientUrls, ...this.peerUrls],
+      getUrls: () => [...this.clientUrls, ...this.peerUrls],
       clock,
       onChange: (isReachable) => this.#options.onServing('store', isReachable),
+    });
+    const observer = new StoreObserver({
+      getPid: () => this.#supervisor?.pidOf(storeUnit),
+      onObserved: (store) => this.#recordStore(store),
+      clock,
     });
     return new Supervisor({
       root,
@@ -265,7 +279,7 @@ export class ProcessNode implements NodeHandle {
         baseEnvironment,
         mapEnvironment: (environment, cwd) =>
           advertiseClientProxy(
-            { ...mapEnvironment(environment, location, cwd), ...node.environment },
+            { ...mapEnvironment(environment, location, cwd), ...this.#selectPlanned(environment) },
             location,
           ),
         passOn: (environment, path) =>
@@ -287,12 +301,32 @@ export class ProcessNode implements NodeHandle {
         // rebuild may replace the program on disk.
         const isStoreStarting = unit === storeUnit && state === 'activating';
         if (isStoreStarting && plan.etcd === undefined) this.#storeBuildId = storeBuildId();
-        if (unit === storeUnit) this.#linkUpdate = reachability.update(state);
+        if (unit === storeUnit) {
+          observer.update(state);
+          const updates = [this.#planUpdate, reachability.update(state)];
+          this.#linkUpdate = Promise.all(updates).then(() => undefined);
+        }
         if (unit === 'fleet.service') {
           this.#linkUpdate = this.#options.onServing('fleet', state === 'active');
         }
       },
     });
+  }
+
+  #recordStore(store: StoreProcess): void {
+    // Corral's etcd runs on the host, and gets the host's paths.
+    const toNodePath = (path: string): string =>
+      path.startsWith(`${this.#root}/`) ? path.slice(this.#root.length) : path;
+    const observed = withObservedStore(this.plan, store, { hasOwnLoopback: false, toNodePath });
+    if (observed === this.plan) return;
+    this.plan = observed;
+    this.#planUpdate = this.#options.onStoreChange(observed);
+  }
+
+  /** Returns the variables that still have their planned value. That value is meant for the host, and is not mapped. */
+  #selectPlanned(environment: Readonly<Record<string, string>>): Record<string, string> {
+    const planned = Object.entries(this.plan.environment);
+    return Object.fromEntries(planned.filter(([name, value]) => environment[name] === value));
   }
 
   /**
@@ -367,19 +401,15 @@ export class ProcessNode implements NodeHandle {
       },
       mapUrls: (environment) =>
         advertiseClientProxy(
-          { ...mapAddresses(environment, node.address), ...node.environment },
+          { ...mapAddresses(environment, node.address), ...this.#selectPlanned(environment) },
           { address: node.address, proxyAddress: this.#advertisedProxyAddress },
         ),
     });
   }
 
-  /**
-   * The client proxy address that this node's etcd member advertises to clients. Undefined on
-   * worker nodes, whose etcd proxy advertises the members' URLs instead.
-   */
-  get #advertisedProxyAddress(): string | undefined {
-    const { plan, node } = this.#options;
-    return node.role === 'central' ? clientProxyAddress(plan, node) : undefined;
+  /** The client proxy address that a member on this node advertises. A worker needs it once it is promoted. */
+  get #advertisedProxyAddress(): string {
+    return clientProxyAddress(this.#options.plan, this.plan);
   }
 
   #createSandbox(): NodeSandbox {

@@ -51,6 +51,7 @@ export class ProcessRuntime implements NodeRuntime {
   readonly #nodes = new Map<string, ProcessNode>();
   #plan: ClusterPlan;
   #onShutdown: (node: string) => void = () => undefined;
+  #onStoreChange: (node: NodePlan) => Promise<void> = () => Promise.resolve();
 
   constructor(options: ProcessRuntimeOptions) {
     this.#options = options;
@@ -101,6 +102,7 @@ export class ProcessRuntime implements NodeRuntime {
       clusterDir: state.dir,
       discoveryProxy: () => this.#discovery.proxyAddress,
       onShutdown: () => this.#onShutdown(node.name),
+      onStoreChange: (changed) => this.#onStoreChange(changed),
       onServing: async (service, isUp) => {
         await Promise.all([
           this.#links.setServing(node.name, service, isUp),
@@ -146,6 +148,10 @@ export class ProcessRuntime implements NodeRuntime {
 
   watchPowerActions(onShutdown: (node: string) => void): void {
     this.#onShutdown = onShutdown;
+  }
+
+  watchStores(onChange: (node: NodePlan) => Promise<void>): void {
+    this.#onStoreChange = onChange;
   }
 
   /** There is nothing to adopt, because process nodes exit with their daemon. */

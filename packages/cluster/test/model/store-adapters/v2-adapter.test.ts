@@ -171,12 +171,17 @@ describe('querying several members', () => {
     const n1 = await startMember(leaderStatus);
     const n2 = await startMember({ ...followerStatus, id: 'b2' });
     const n3 = await startMember({ ...followerStatus, id: 'c3' });
-    const urls = new Map(Object.entries({ n1: n1.url, n2: n2.url, n3: n3.url }));
     const poller = new MemberPoller(clock, v2Adapter);
-    await poller.query(urls);
+    const queryAll = async () => {
+      const results = Object.entries({ n1, n2, n3 }).map(
+        async ([name, { url }]) => [name, await poller.query(url)] as const,
+      );
+      return poller.toViews(new Map(await Promise.all(results)));
+    };
+    await queryAll();
     const queryUntilTimeout = async (): Promise<unknown[]> => {
       const requestsReceived = Promise.all([n1.nextRequest(), n2.nextRequest(), n3.nextRequest()]);
-      const query = poller.query(urls);
+      const query = queryAll();
       await requestsReceived;
       await clock.advance(1_000);
       return [...(await query).values()];

@@ -22,6 +22,8 @@ export type DockerNodeOptions = {
   /** Called after the node has started. A restart clears the node's link rules, so they must be reapplied. */
   readonly onStarted: (node: NodePlan) => Promise<void>;
   readonly onResumed: (node: NodePlan) => Promise<void>;
+  /** Called with the node's new plan when its etcd is found to be reconfigured. Never rejects. */
+  readonly onStoreChange: (node: NodePlan) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 };

@@ -2,6 +2,7 @@
 import type { Clock } from '@corral/kit';
 import type { NodeUnitInfo } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from './exec.js';
+import type { StoreProcess } from '../../../model/store-settings/observed-store.js';
 
 /**
  * A script that restarts the unit named by $0, even if the unit has hit its start limit. It then
@@ -70,6 +71,27 @@ export function parseMainPid(text: string, unit: string): number | null {
   return pid > 0 ? pid : null;
 }
 
+/** The lines that `/usr/lib/corral/store-process` adds to the unit list. */
+const storeLinePattern = /^store-(arg|env|config|dir) (.*)\n?/gm;
+
+/** Returns undefined if etcd is not running, or if the image is too old to report it. */
+export function parseStoreProcess(text: string): StoreProcess | undefined {
+  const lines = [...text.matchAll(storeLinePattern)];
+  const select = (kind: string): readonly string[] =>
+    lines.flatMap(([, lineKind, value = '']) => (lineKind === kind ? [value] : []));
+  if (lines.length === 0) return undefined;
+  return {
+    args: select('arg'),
+    environment: select('env'),
+    configLines: select('config'),
+    dataDirs: select('dir'),
+  };
+}
+
+export function withoutStoreProcess(text: string): string {
+  return text.replace(storeLinePattern, '');
+}
+
 const cacheTtlMs = 1_000;
 const queryTimeoutMs = 2_000;
 
@@ -82,6 +104,9 @@ export class UnitCache {
   readonly #query: () => Promise<ExecResult>;
   #lastQuery: { readonly startedAt: number; readonly done: Promise<void> } | undefined;
   #text = '';
+  /** Queries are numbered in the order in which they start. */
+  #lastNumber = 0;
+  #textNumber = 0;
 
   constructor(clock: Clock, query: () => Promise<ExecResult>) {
     this.#clock = clock;
@@ -95,7 +120,7 @@ export class UnitCache {
 
   /** For a unit list that came with the node's boot report or with the output of another command. */
   set(text: string): void {
-    this.#text = text;
+    [this.#text, this.#textNumber] = [text, ++this.#lastNumber];
     this.#lastQuery = { startedAt: this.#clock.now(), done: Promise.resolve() };
   }
 
@@ -112,9 +137,12 @@ export class UnitCache {
       this.#lastQuery === undefined ||
       this.#clock.now() - this.#lastQuery.startedAt > cacheTtlMs
     ) {
+      const number = ++this.#lastNumber;
       const done = this.#query().then(
         ({ stdout }) => {
-          this.#text = stdout;
+          // A slow query must not replace the result of a later one.
+          if (number < this.#textNumber) return;
+          [this.#text, this.#textNumber] = [stdout, number];
         },
         () => undefined,
       );

@@ -7,7 +7,7 @@ import type { DirectedLink } from '@corral/trials';
 import { clientEndpoint } from '@corral/trials/faults';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { nameFlag } from '../../../model/status/missing-nodes.js';
-import { clientPorts, nodeUrls } from '../../../model/store-settings/store-urls.js';
+import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';
 import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
@@ -26,6 +26,8 @@ export type DockerLinksOptions = {
 const probeTimeoutSeconds = 0.5;
 /** curl's exit code when it cannot connect. (curl(1)) */
 const curlConnectFailedCode = 7;
+/** curl's exit codes when the server has responded, but one side rejects the other's certificate. */
+const curlTlsFailedCodes = [35, 60];
 
 export class DockerLinks {
   readonly #options: DockerLinksOptions;
@@ -143,7 +145,7 @@ export class DockerLinks {
     const script = `curl -s -o /dev/null --max-time ${probeTimeoutSeconds} ${url}/version`;
     const result = await this.#options.run(from.name, script);
     if (result === undefined) return 'silent';
-    if (result.code === 0) return 'passes';
+    if (result.code === 0 || curlTlsFailedCodes.includes(result.code)) return 'passes';
     return result.code === curlConnectFailedCode ? 'refused' : 'silent';
   }
 
@@ -176,7 +178,9 @@ exit $filter`;
       if (outgoing === undefined && incoming === undefined) return [];
       const isHost = peer === host;
       const forwarded =
-        isHost && hasIsolatedNetwork(this.#plan) ? { subnet, ports: clientPorts(node) } : undefined;
+        isHost && hasIsolatedNetwork(this.#plan)
+          ? { subnet, ports: currentClientPorts(node) }
+          : undefined;
       return [{ peer: peer.address, out: outgoing, in: incoming, isHost, forwarded }];
     });
   }
@@ -223,7 +227,7 @@ function onLinuxOnly(remedy: Remedy): readonly Remedy[] {
 
 /** Returns undefined for a worker, which only runs a proxy to the members. */
 function memberUrl(node: NodePlan): string | undefined {
-  return isCentral(node) ? nodeUrls(node).client[0] : undefined;
+  return isCentral(node) ? currentUrls(node).client[0] : undefined;
 }
 
 function linkKey({ from, to }: DirectedLink): string {

@@ -4,7 +4,7 @@ import type { Clock, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
 import { linkAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
-import { nodeUrls, listPorts } from '../../../model/store-settings/store-urls.js';
+import { listPorts } from '../../../model/store-settings/store-urls.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { Admit } from '../../relay/connect-target.js';
@@ -12,6 +12,7 @@ import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 import { bareRelayPort } from '../../../model/plan/bare-ports.js';
 import { isCentral } from '../../../model/status/status.js';
+import { currentUrls } from '../../../model/store-settings/observed-store.js';
 
 /** Each service has its own relays, because one can be up while the other is down. */
 export type LinkedService = 'store' | 'fleet';
@@ -112,7 +113,7 @@ export class ProcessLinks {
     return newLinks;
   }
 
-  /** A worker's etcd needs no relay, because no other node connects to it. A bare node has no fleetd. */
+  /** A worker's proxy needs no relay, because no other node connects to it. A bare node has no fleetd. */
   #listRoutes(): (readonly [source: NodePlan, target: NodePlan, service: LinkedService])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>
@@ -159,7 +160,7 @@ export class ProcessLinks {
       targetHost: address,
       ports,
       admit: this.#admit,
-      peerPorts: listPorts({ ...nodeUrls(target), client: [] }),
+      peerPorts: listPorts({ ...currentUrls(target), client: [] }),
       clock: this.#clock,
       prng: this.#prng.fork(`${source.name}>${target.name}`),
     });
@@ -168,7 +169,7 @@ export class ProcessLinks {
 
 /** A bare node runs no clients, so only its peers connect to other nodes. */
 function listStorePorts(node: NodePlan): readonly number[] {
-  return node.barePorts === undefined ? listPorts(nodeUrls(node)) : [node.barePorts.peer];
+  return node.barePorts === undefined ? listPorts(currentUrls(node)) : [node.barePorts.peer];
 }
 
 function linkKey({ from, to }: DirectedLink): string {

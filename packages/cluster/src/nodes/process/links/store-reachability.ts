@@ -10,7 +10,8 @@ import { hasListener } from '../../host/socket-owner.js';
 const pollIntervalMs = 20;
 
 export type StoreReachabilityOptions = {
-  readonly urls: readonly string[];
+  /** The URLs may change while the store starts, once its real settings are known. */
+  readonly getUrls: () => readonly string[];
   readonly clock: Clock;
   readonly onChange: (isReachable: boolean) => Promise<void>;
 };
@@ -35,15 +36,18 @@ export class StoreReachability {
   }
 
   async #notifyWhenListening(generation: number): Promise<void> {
-    const { urls, clock, onChange } = this.#options;
-    for (const url of urls) {
-      while (!(await isListening(url))) {
-        await clock.sleep(pollIntervalMs);
-        if (generation !== this.#generation) return;
-      }
+    const { getUrls, clock, onChange } = this.#options;
+    while (!(await areListening(getUrls()))) {
+      await clock.sleep(pollIntervalMs);
+      if (generation !== this.#generation) return;
     }
     if (generation === this.#generation) await onChange(true);
   }
+}
+
+async function areListening(urls: readonly string[]): Promise<boolean> {
+  for (const url of urls) if (!(await isListening(url))) return false;
+  return true;
 }
 
 /**

@@ -40,6 +40,7 @@ function createNodeOptions(
     isNew: () => false,
     ensureNetwork: noop,
     onStarted: noop,
+    onStoreChange: () => Promise.resolve(),
     onResumed: noop,
     clock,
     logger: silentLogger,

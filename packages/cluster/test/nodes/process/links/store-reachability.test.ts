@@ -35,7 +35,11 @@ function createFixture(...urls: string[]): {
     notifications.push(isReachable);
     return Promise.resolve();
   };
-  return { reachability: new StoreReachability({ urls, clock, onChange }), clock, notifications };
+  return {
+    reachability: new StoreReachability({ getUrls: () => urls, clock, onChange }),
+    clock,
+    notifications,
+  };
 }
 
 /** Waits until a port check has failed and its retry timer is pending. */
