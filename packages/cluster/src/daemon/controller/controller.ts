@@ -28,6 +28,7 @@ import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
+import { withCurrentMembers } from '../../model/planner/current-members.js';
 import { planAddedNode } from '../../model/planner/plan.js';
 import type { ClusterPlan, NodePlan, Role } from '../../model/plan/cluster-plan.js';
 import type {
@@ -547,13 +548,14 @@ export class Controller {
 
   /**
    * Rereads the cloud-config of a node that is down, so that it boots with the file's current
-   * contents. See `reloadNodeConfig`.
+   * contents and the cluster's current members. See `reloadNodeConfig`.
    */
   async #reloadCloudConfig(name: string): Promise<void> {
     const { state } = await this.#getHandle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
     const before = this.#getHandle(name).plan;
-    const { node, warnings } = reloadNodeConfig(this.#plan, before);
+    const { node: reloaded, warnings } = reloadNodeConfig(this.#plan, before);
+    const node = withCurrentMembers(this.#plan, this.#membership.current, reloaded);
     this.#warnings.set(name, warnings);
     if (node === before) return;
     this.#handles.set(name, this.#options.runtime.create(node));
