@@ -37,6 +37,7 @@ export const packagesByTestFile = {
   'e2e/tests/scenarios/matrix.test.ts': ['cluster'],
   'e2e/tests/scenarios/docker-setups.test.ts': ['cluster'],
   'e2e/tests/scenarios/production.test.ts': ['flannel', 'fleet', 'images'],
+  'e2e/tests/scenarios/reconfigured-nodes.test.ts': ['cluster'],
   'e2e/tests/scenarios/reset.test.ts': ['cluster'],
   'e2e/tests/scenarios/runtimes.test.ts': ['cluster'],
   'e2e/tests/packaging/archive.test.ts': ['images'],

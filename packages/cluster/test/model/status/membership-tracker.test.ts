@@ -158,6 +158,33 @@ describe('a list with a lower applied index', () => {
     expect(tracker.isRemoved('n3')).toBe(true);
   });
 
+  it('is accepted from a new cluster while the known one is down, as after a restore from a backup', async () => {
+    const tracker = await trackNewerList();
+    const restored = await startNode('e5', leader, [{ ...nodeMembers[0], id: 'e5' }]);
+
+    await refresh(tracker, [restored, unresponsive, unresponsive]);
+
+    const foreign = { isForeign: true };
+    expect(tracker.current.nodes).toEqual({ n1: { id: 'e5' }, n2: foreign, n3: foreign });
+    // Their data may be the only good copy, so they must be able to start.
+    expect(tracker.isRemoved('n2')).toBe(false);
+  });
+
+  it('is kept if a node forms a cluster of its own, even with a higher index', async () => {
+    const tracker = await trackNewerList();
+    const alone = [{ ...nodeMembers[0], id: 'e5' }];
+    const n1 = await startNode('e5', { ...leader, applied: 99 }, alone);
+
+    await refresh(tracker, [n1, await startNode('b2', newerLeader, nodeMembers), unresponsive]);
+
+    expect(tracker.current.nodes).toEqual({
+      n1: { isForeign: true },
+      n2: { id: 'b2' },
+      n3: { id: 'c3' },
+    });
+    expect(tracker.current.others).toMatchObject([{ id: 'a1' }]);
+  });
+
   it('is accepted from a majority that includes an external member', async () => {
     const tracker = await trackNewerList([...nodeMembers, await startExternalLeader(withoutN3)]);
     const n1 = await startNode('a1', raft, withoutN3);

@@ -61,6 +61,22 @@ it('accepts an https member regardless of who signed its certificate', async () 
   );
 });
 
+it.each(['TLSv1.2', 'TLSv1.3'] as const)(
+  'tells a member that demands a client certificate from one that is down, with %s',
+  async (maxVersion) => {
+    const { server } = issueCertificates({ authorityName: 'a', hosts: ['n1'], now: Date.now() });
+    const member = createSecureServer({ ...server, maxVersion, requestCert: true });
+    member.listen(0, '127.0.0.1');
+    onTestFinished(() => void member.close());
+    await once(member, 'listening');
+    const url = `https://127.0.0.1:${(member.address() as AddressInfo).port}/`;
+
+    expect(await httpProbeWithReason(url, {})).toBe('rejected');
+    await new Promise((resolve) => member.close(resolve));
+    expect(await httpProbeWithReason(url, {})).toBe('none');
+  },
+);
+
 it.each([
   ['{"message":"no member \\"n1\\" at \\u003curl\\u003e"}', 'no member "n1" at <url>'],
   ['{"error":"etcdserver: no leader"}', 'etcdserver: no leader'],
