@@ -93,7 +93,9 @@ export function mapAddresses(
   const mapped = { ...environment };
   for (const name of urlVariables) {
     const value = mapped[name];
-    if (value !== undefined) mapped[name] = mapLocalHosts(value, address);
+    if (value === undefined) continue;
+    // The node's address and 127.0.0.1 become the same URL, on which etcd can listen only once.
+    mapped[name] = [...new Set(mapLocalHosts(value, address).split(','))].join();
   }
   return mapped;
 }
