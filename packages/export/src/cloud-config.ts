@@ -12,8 +12,9 @@ import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.j
 
 const storeUnitName = 'etcd2.service';
 const defaultDataDir = '/var/lib/etcd2';
+const groupNameLengthMax = 100;
 
-/** Nodes that have the same cloud-config, and therefore share one exported file. */
+/** Nodes that have the same cloud-config and settings, and therefore share one exported file. */
 type NodeGroup = {
   readonly file: string;
   readonly nodes: readonly [ExportedNode, ...ExportedNode[]];
@@ -36,6 +37,7 @@ export const cloudConfigWriter: Writer = (cluster) => {
     omissions.push(...body.omissions, ...publicDiscoveryOmissions(body.text, group.file));
     return { group, body };
   });
+  omissions.push(...mixedBootstrapOmissions(files));
   const [first, ...others] = files.map(({ group, body }) => ({
     name: group.file,
     text: insertHeader(
@@ -54,18 +56,40 @@ export const cloudConfigWriter: Writer = (cluster) => {
 
 function groupByCloudConfig(cluster: ExportedCluster): readonly NodeGroup[] {
   return [membersOf(cluster), proxiesOf(cluster)].flatMap((roleNodes) => {
-    const byText = new Map<string, [ExportedNode, ...ExportedNode[]]>();
+    const groups = new Map<string, [ExportedNode, ...ExportedNode[]]>();
     for (const node of roleNodes) {
-      const groupNodes = byText.get(node.cloudConfig);
-      if (groupNodes === undefined) byText.set(node.cloudConfig, [node]);
+      const key = JSON.stringify([node.cloudConfig, Object.entries(node.asked ?? {}).sort()]);
+      const groupNodes = groups.get(key);
+      if (groupNodes === undefined) groups.set(key, [node]);
       else groupNodes.push(node);
     }
-    return [...byText.values()].map((nodes) => {
+    return [...groups.values()].map((nodes) => {
       const role = nodes[0].role === 'member' ? 'central' : 'worker';
-      const name = byText.size === 1 ? role : nodes.map((node) => node.name).join('-');
-      return { file: `${name}.yaml`, nodes };
+      return { file: `${groups.size === 1 ? role : nameGroup(nodes)}.yaml`, nodes };
     });
   });
+}
+
+/** A list of many nodes would exceed the maximum length of a file name. */
+function nameGroup(nodes: NodeGroup['nodes']): string {
+  const name = nodes.map((node) => node.name).join('-');
+  return name.length <= groupNameLengthMax ? name : `${nodes[0].name}-and-${nodes.length - 1}-more`;
+}
+
+/** In Corral, the planner reconciles such files. Machines that boot from them would not find each other. */
+function mixedBootstrapOmissions(
+  files: readonly { readonly group: NodeGroup; readonly body: FileBody }[],
+): readonly Omission[] {
+  const memberFiles = files.filter(({ group }) => group.nodes[0].role === 'member');
+  const staticFiles = memberFiles.filter(({ body }) => body.discoveryUsage.length === 0);
+  if (staticFiles.length === 0 || staticFiles.length === memberFiles.length) return [];
+  return [
+    {
+      what: `discovery in ${staticFiles.map(({ group }) => group.file).join(' ')}`,
+      why: 'only the files of the other members use it',
+      instead: 'give all members the same discovery URL, or the same initial-cluster',
+    },
+  ];
 }
 
 function usageLines(

@@ -60,8 +60,12 @@ function formatServiceDefaults(cluster: ExportedCluster): string {
   stop_grace_period: 30s
   # CHANGE: the memory limit of each node.
   mem_limit: 2g
-${loggingBlock}  healthcheck:
-    test: ${formatList(healthCheckCommand(cluster, 'quorum'))}
+${loggingBlock}${formatHealthCheck(cluster)}`;
+}
+
+function formatHealthCheck(cluster: ExportedCluster, node?: ExportedNode): string {
+  return `  healthcheck:
+    test: ${formatList(healthCheckCommand(cluster, 'quorum', node))}
     interval: 15s
     timeout: 10s
     retries: 3
@@ -69,6 +73,7 @@ ${loggingBlock}  healthcheck:
 }
 
 function formatService(cluster: ExportedCluster, node: ExportedNode): string {
+  const healthCheck = formatHealthCheck(cluster, node);
   const mounts = [
     node.role === 'member' ? `      - ${formatValue(`${serviceName(node)}:${volumeDir}`)}\n` : '',
     tlsFileNames(cluster).size > 0 ? formatBindMount('./tls', tlsDir) : '',
@@ -76,6 +81,7 @@ function formatService(cluster: ExportedCluster, node: ExportedNode): string {
   ];
   return [
     `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${formatValue(node.name)}\n`,
+    healthCheck === formatHealthCheck(cluster) ? '' : healthCheck.replace(/^ /gm, '   '),
     formatStoreConfig(
       cluster,
       node,

@@ -1,17 +1,19 @@
 // The container health check for a node's store. It uses the exec form, because the images have no
 // shell.
 import { memberProbePath } from '@corral/kit';
-import type { ExportedCluster } from './exported-cluster.js';
+import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { clientPort, membersOf } from './store-settings.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
 
 /**
  * The `quorum` check passes if the node can write, and the `process` check if it responds at all.
- * Use `process` with an orchestrator that kills unhealthy containers.
+ * Use `process` with an orchestrator that kills unhealthy containers. `node` defaults to the first
+ * member.
  */
 export function healthCheckCommand(
   cluster: ExportedCluster,
   kind: 'quorum' | 'process',
+  node?: ExportedNode,
 ): readonly string[] {
   if (cluster.store.kind === 'corral') {
     // Use the probe path, because any other request may block until the member first has a quorum.
@@ -20,7 +22,8 @@ export function healthCheckCommand(
   }
   const [first] = membersOf(cluster);
   if (first === undefined) return ['NONE'];
-  const { clientTls } = first;
+  // A gateway passes connections through, so it presents the members' TLS.
+  const { clientTls } = node?.role === 'member' ? node : first;
   const names = tlsFileNames(cluster);
   const tlsPath = (path = ''): string => `${tlsDir}/${names.get(path) ?? ''}`;
   return [
@@ -28,7 +31,7 @@ export function healthCheckCommand(
     '/usr/local/bin/etcdctl',
     'endpoint',
     kind === 'quorum' ? 'health' : 'status',
-    `--endpoints=${clientTls === undefined ? 'http' : 'https'}://127.0.0.1:${clientPort(first)}`,
+    `--endpoints=${clientTls === undefined ? 'http' : 'https'}://127.0.0.1:${clientPort(node ?? first)}`,
     ...(clientTls === undefined ? [] : ['--insecure-skip-tls-verify']),
     ...(clientTls?.checksClients === true
       ? [`--cert=${tlsPath(clientTls.certificate)}`, `--key=${tlsPath(clientTls.key)}`]

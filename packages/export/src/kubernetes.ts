@@ -2,7 +2,13 @@
 // them, and a PodDisruptionBudget that protects their quorum.
 import { shellQuote } from '@corral/kit';
 import { copyKeysUsage, dataOmissions } from './key-import.js';
-import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
+import type {
+  ExportedCluster,
+  ExportedNode,
+  Omission,
+  TlsFiles,
+  Writer,
+} from './exported-cluster.js';
 import { formatHeader } from './header.js';
 import { dataDirToMount, initialDataDir } from './initial-data.js';
 import {
@@ -81,10 +87,10 @@ function proxyOmissions(cluster: ExportedCluster): readonly Omission[] {
 /** All pods of a StatefulSet have the same settings. */
 function differingSettingOmissions(members: readonly ExportedNode[]): readonly Omission[] {
   const [first, ...others] = members;
-  const variables = new Set(members.flatMap(({ settings }) => Object.keys(settings)));
+  const variables = new Set(members.flatMap((member) => Object.keys(listPodSettings(member))));
   return [...variables].flatMap((variable) => {
-    const value = first?.settings[variable];
-    const differing = others.filter(({ settings }) => settings[variable] !== value);
+    const value = first && listPodSettings(first)[variable];
+    const differing = others.filter((member) => listPodSettings(member)[variable] !== value);
     if (differing.length === 0) return [];
     return [
       {
@@ -94,6 +100,22 @@ function differingSettingOmissions(members: readonly ExportedNode[]): readonly O
       },
     ];
   });
+}
+
+/** Returns the settings that a pod takes from its member, by the name to show. */
+function listPodSettings(member: ExportedNode): Readonly<Record<string, string>> {
+  const describeTls = (tls: TlsFiles | undefined): string => {
+    if (tls === undefined) return 'off';
+    const files = [tls.certificate, tls.key, tls.trustedCa].filter((path) => path !== undefined);
+    return `${files.join(' ') || 'on'}${tls.checksClients ? ', requires certificates' : ''}`;
+  };
+  return {
+    ...member.settings,
+    'the client port': String(clientPort(member)),
+    'the peer port': String(peerPort(member)),
+    'the client TLS': describeTls(member.clientTls),
+    'the peer TLS': describeTls(member.peerTls),
+  };
 }
 
 function usageLines(cluster: ExportedCluster, member: ExportedNode): readonly string[] {

@@ -95,15 +95,16 @@ function labelCommands(label: string, nodes: readonly ExportedNode[]): readonly 
   );
 }
 
-function warningLines({ store, nodes: [node] }: ExportedCluster): readonly string[] {
-  const isPortOpen = node !== undefined && node.clientTls?.checksClients !== true;
+function warningLines(cluster: ExportedCluster): readonly string[] {
+  const { store } = cluster;
+  const openMembers = membersOf(cluster).filter(
+    ({ clientTls }) => clientTls?.checksClients !== true,
+  );
   return [
-    ...(isPortOpen
-      ? [
-          '',
-          `Port ${clientPort(node)} is open to anyone who can reach the machines: Docker bypasses firewalls such as ufw.`,
-        ]
-      : []),
+    ...[...new Set(openMembers.map(clientPort))].flatMap((port) => [
+      '',
+      `Port ${port} is open to anyone who can reach the machines: Docker bypasses firewalls such as ufw.`,
+    ]),
     ...(store.kind === 'corral'
       ? [
           '',
