@@ -33,7 +33,7 @@ export type { FaultOptions } from './client/fault-shorthands.js';
 export type { Fleet, FleetWaitOptions } from './client/fleet/fleet.js';
 export type { FleetPlacement, FleetStatus, FleetUnit } from './client/fleet/units.js';
 export type { Progress } from './model/planner/up-options.js';
-export type { UpOptions } from './model/planner/up-options.js';
+export type { AddNodeOptions, UpOptions } from './model/planner/up-options.js';
 export type { DevOptions } from './client/rollouts.js';
 export type { CodeRolloutReport } from './daemon/dev/code-rollout.js';
 export type { RolloutNodeResult } from './daemon/rollout/rollout.js';
@@ -42,6 +42,7 @@ export type { UpgradeOptions } from './client/rollouts.js';
 export type { UpgradeReport } from './daemon/upgrade/upgrade-nodes.js';
 export type { PlannedNode, UpgradePlan } from './daemon/upgrade/upgrade-plan.js';
 export { readCloudConfig } from './model/plan/cloud-config.js';
+export { findRoleCloudConfig, inferNodeCounts } from './model/plan/node-slots.js';
 export { ClusterError, exitCodes } from './model/errors.js';
 export type { ClusterErrorCode } from './model/errors.js';
 export type { ExportOptions } from './client/export/describe.js';
@@ -49,6 +50,7 @@ export type {
   ClusterPlan,
   ClusterSpec,
   CloudConfigFile,
+  CloudConfigTarget,
   InitialData,
   NodePlan,
   Role,

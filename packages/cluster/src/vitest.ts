@@ -8,6 +8,7 @@ import { test as base } from '@corral/trials/vitest';
 import { removeAbandonedClusters } from './client/garbage-collection.js';
 import { Cluster } from './client/cluster.js';
 import { defaultRuntime } from './nodes/choose-runtime.js';
+import { inferNodeCounts } from './model/plan/node-slots.js';
 import { presetLayouts } from './model/plan/presets.js';
 import type { ClusterSpec } from './model/plan/cluster-plan.js';
 
@@ -65,8 +66,7 @@ async function bootTestCluster(
     },
     spec: {
       runtime: runtime ?? hostRuntime,
-      central,
-      workers: 0,
+      ...inferNodeCounts({ central, workers: 0 }, spec.cloudConfigs ?? {}),
       cloudConfigs: {},
       ignoreUnknown: false,
       ...spec,

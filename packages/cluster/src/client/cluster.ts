@@ -1,6 +1,7 @@
 // The library's main class, with one instance for each cluster. It holds no cluster state itself
 // and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
 import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Timeline, ClusterWaiter, Workload } from '@corral/trials';
@@ -47,7 +48,7 @@ import type { ClientOptions, Etcd3ClientOptions } from './store-clients.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
 import { resolveTarget, listStoreAddresses } from '../model/status/targets.js';
-import { checkSpec } from '../model/planner/check-spec.js';
+import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
 import {
   listChangedFileWarnings,
   listDifferences,
@@ -83,7 +84,7 @@ import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
 import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
 import { formatUpCommand } from '../model/planner/up-command.js';
-import type { Progress, UpOptions } from '../model/planner/up-options.js';
+import type { AddNodeOptions, Progress, UpOptions } from '../model/planner/up-options.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -242,6 +243,7 @@ export class Cluster extends FaultShorthands {
    */
   async checkSame(spec: ClusterSpec): Promise<void> {
     checkSpec(spec);
+    checkCloudConfigTargets(spec, this.plan.nodes);
     const running = await this.isRunning();
     if (listDifferences(spec, this.plan, running).length === 0) return;
     // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
@@ -526,13 +528,17 @@ export class Cluster extends FaultShorthands {
    * before the promise rejects. If authentication is enabled, adding or removing a central node
    * requires `user` as `root:PASSWORD`.
    */
-  async addNode(
-    role: Role,
-    { signal, user }: { readonly signal?: AbortSignal; readonly user?: string | undefined } = {},
-  ): Promise<string> {
+  async addNode(role: Role, options: AddNodeOptions = {}): Promise<string> {
+    const { signal, user, cloudConfig, ignoreUnknown = false, onProgress: onEvent } = options;
     const nodeCountBefore = this.plan.nodes.length;
     try {
-      return await this.#daemon.call('addNode', { role, user }, { signal });
+      if (cloudConfig === undefined)
+        return await this.#daemon.call('addNode', { role, user }, { signal, onEvent });
+      // The daemon has another working directory.
+      const { path } = cloudConfig;
+      const file = { ...cloudConfig, ...(path && { path: resolve(path) }) };
+      const params = { role, user, cloudConfig: file, ignoreUnknown };
+      return await this.#daemon.call('addNodeWithCloudConfig', params, { signal, onEvent });
     } catch (error) {
       if (signal?.aborted === true) {
         await waitForTeardown('the new node to be removed', () =>

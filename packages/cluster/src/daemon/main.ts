@@ -208,7 +208,10 @@ const handlers: CallHandlers = {
     await controller.requestFaults.cancelPending();
     return undefined;
   },
-  addNode: ({ role, user }, { signal }) => controller.addNode(role, signal, user),
+  addNode: ({ role, user }, context) =>
+    controller.addNode(role, context.signal, user, { warn: warningEmitter(context) }),
+  addNodeWithCloudConfig: ({ role, user, ...ownFile }, context) =>
+    controller.addNode(role, context.signal, user, { ownFile, warn: warningEmitter(context) }),
   async removeNode({ node, user }, context) {
     await controller.removeNode(node, warningEmitter(context), user);
     return controller.status();

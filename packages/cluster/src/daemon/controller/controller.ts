@@ -28,8 +28,9 @@ import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
+import { prepareAddedNode } from '../../model/planner/added-node.js';
+import type { NodeFileRequest } from '../../model/planner/added-node.js';
 import { withCurrentMembers } from '../../model/planner/current-members.js';
-import { planAddedNode } from '../../model/planner/plan.js';
 import type { ClusterPlan, NodePlan, Role } from '../../model/plan/cluster-plan.js';
 import type {
   HealTarget,
@@ -383,11 +384,14 @@ export class Controller {
     role: Role,
     signal: AbortSignal = new AbortController().signal,
     user?: string,
+    { ownFile, warn }: { readonly ownFile?: NodeFileRequest; readonly warn?: Warn } = {},
   ): Promise<string> {
     return this.#serialize(async () => {
       const { runtime, clock } = this.#options;
       const startedAt = clock.wallTime();
-      const placedNode = await runtime.allocate(planAddedNode(this.#plan, role));
+      const { node, warnings } = prepareAddedNode(this.#plan, role, ownFile);
+      for (const text of warnings) warn?.(text);
+      const placedNode = await runtime.allocate(node);
       const environment =
         role === 'central'
           ? await registerMember(placedNode, await this.#membershipView(user), this.#store)

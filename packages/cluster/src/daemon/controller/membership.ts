@@ -13,6 +13,7 @@ import {
 } from '../../model/status/missing-nodes.js';
 import type { QuorumView } from '../../model/status/missing-nodes.js';
 import { findMemberOfNode } from '../../model/status/membership.js';
+import { readOwnIdentity } from '../../model/planner/added-node.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type {
@@ -41,7 +42,9 @@ export async function registerMember(
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<Record<string, string>> {
-  const peerUrl = store.getPeerUrl(newNode);
+  const identity = readOwnIdentity(newNode);
+  const memberName = identity?.name ?? newNode.name;
+  const peerUrl = identity?.peerUrl ?? store.getPeerUrl(newNode);
   const clientUrl = `http://${newNode.address}:${newNode.barePorts?.client ?? 2379}`;
   const urls = listMemberUrls(view, newNode.name);
   const addResponse = await retryWhileUnhealthy(view, undefined, () =>
@@ -62,13 +65,17 @@ export async function registerMember(
       );
     return {
       ...newNode.environment,
-      ETCD_NAME: newNode.name,
-      ETCD_INITIAL_CLUSTER: [...existingMembers, `${newNode.name}=${peerUrl}`].join(','),
+      ETCD_NAME: memberName,
+      ETCD_INITIAL_CLUSTER: [...existingMembers, `${memberName}=${peerUrl}`].join(','),
       ETCD_INITIAL_CLUSTER_STATE: 'existing',
       ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl,
-      ETCD_LISTEN_PEER_URLS: toListenUrl(newNode, peerUrl),
-      ETCD_LISTEN_CLIENT_URLS: clientUrl,
-      ETCD_ADVERTISE_CLIENT_URLS: clientUrl,
+      ...(identity === undefined
+        ? {
+            ETCD_LISTEN_PEER_URLS: toListenUrl(newNode, peerUrl),
+            ETCD_LISTEN_CLIENT_URLS: clientUrl,
+          }
+        : { ETCD_DISCOVERY_SRV: '' }),
+      ETCD_ADVERTISE_CLIENT_URLS: identity?.clientUrls ?? clientUrl,
       ETCD_DISCOVERY: '',
     };
   } catch (error) {

@@ -10,7 +10,8 @@ import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';
 import type { ComponentName } from '../dev/components.js';
 import type { CodeRolloutReport } from '../dev/code-rollout.js';
 import type { ClusterUpdate, EventHistory } from '../../model/events/events.js';
-import type { Role } from '../../model/plan/cluster-plan.js';
+import type { CloudConfigFile, Role } from '../../model/plan/cluster-plan.js';
+import type { NodeFileRequest } from '../../model/planner/added-node.js';
 import type { Progress } from '../../model/planner/up-options.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type { NewSystem } from '../upgrade/system-change.js';
@@ -77,7 +78,14 @@ export type DaemonCalls = {
   readonly forgetFailures: CallSignature<NoParams, undefined>;
   readonly addNode: CallSignature<
     { readonly role: Role; readonly user?: string | undefined },
-    string
+    string,
+    Progress
+  >;
+  /** A call of its own, because an older daemon would ignore an unknown parameter of `addNode`. */
+  readonly addNodeWithCloudConfig: CallSignature<
+    DaemonCalls['addNode']['words'] & NodeFileRequest,
+    string,
+    Progress
   >;
   readonly removeNode: CallSignature<
     { readonly node: string; readonly user?: string | undefined },
@@ -169,6 +177,11 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       role: params.oneOf('role', ['central', 'worker']),
       user: params.optionalText('user'),
     }),
+    addNodeWithCloudConfig: (params) => ({
+      ...paramParsers.addNode(params),
+      cloudConfig: parseCloudConfigFile(params.inner('cloudConfig')),
+      ignoreUnknown: params.flag('ignoreUnknown'),
+    }),
     removeNode: (params) => ({ node: params.text('node'), user: params.optionalText('user') }),
     dev: (params) => ({
       component: params.oneOf('component', componentNames),
@@ -182,6 +195,11 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
     idle: noParams,
     shutdown: (params) => ({ remove: params.flag('remove'), orderly: params.flag('orderly') }),
   };
+
+function parseCloudConfigFile(params: CallParams): CloudConfigFile {
+  const path = params.optionalText('path');
+  return { file: params.text('file'), text: params.text('text'), ...(path && { path }) };
+}
 
 function parseSystem(params: CallParams): NewSystem {
   const system = params.inner('system');

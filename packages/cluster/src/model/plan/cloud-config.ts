@@ -104,6 +104,11 @@ export function hasUnknownKeys(node: NodePlan): boolean {
   return getUserData(node).findings.some(isUnknownKey);
 }
 
+/** Marks the node's file as its own, so that neither its role's file replaces it nor another node copies it. */
+export function asOwnCloudConfig(node: NodePlan): NodePlan {
+  return { ...node, ownCloudConfig: { hasUnknownKeys: hasUnknownKeys(node) } };
+}
+
 export function hostnameOf(node: NodePlan): string {
   const data = getUserData(node);
   return data.kind === 'cloud-config' ? data.config.hostname : '';

@@ -5,6 +5,11 @@ import type { Preset } from './presets.js';
 
 export type Role = 'central' | 'worker';
 
+/** A central node (`n1`) or a worker (`w2`) by its position, even if a `hostname` renames it. */
+export type NodeSlot = `n${number}` | `w${number}`;
+
+export type CloudConfigTarget = Role | NodeSlot;
+
 export type CloudConfigFile = {
   /** The name to show in messages. */
   readonly file: string;
@@ -27,14 +32,18 @@ export type ClusterSpec = {
   readonly isBare?: boolean | undefined;
   readonly central: number;
   readonly workers: number;
-  readonly cloudConfigs: Readonly<Partial<Record<Role, CloudConfigFile>>>;
+  /**
+   * The file for a role, or for a single node such as `w2`, which then does not use its role's. In
+   * an existing cluster, a node keeps its own file until it is given another.
+   */
+  readonly cloudConfigs: Readonly<Partial<Record<CloudConfigTarget, CloudConfigFile>>>;
   /** Provides the cloud-config for roles that have none. Defaults to `plain`, which runs only etcd. */
   readonly preset?: Preset | undefined;
   /**
-   * The roles for which the user gave no file. In an existing cluster, their nodes keep their
+   * The roles and nodes for which the user gave no file. In an existing cluster, they keep their
    * current cloud-config.
    */
-  readonly kept?: readonly Role[];
+  readonly kept?: readonly CloudConfigTarget[];
   /** The etcd implementation on the central nodes. Defaults to `corral`. */
   readonly store?: StoreKind | undefined;
   /**
@@ -98,6 +107,8 @@ export type NodePlan = {
   readonly hostname: string;
   readonly machineId: string;
   readonly cloudConfig: CloudConfigFile;
+  /** Present if `cloudConfig` was given for this node alone, and not for its role. */
+  readonly ownCloudConfig?: { readonly hasUnknownKeys: boolean };
   /** Environment variables for the node's etcd. They override the cloud-config, but not a later drop-in. */
   readonly environment: Readonly<Record<string, string>>;
   /**
@@ -141,6 +152,11 @@ export type ClusterPlan = {
   /** Absent in plans from older versions, whose nodes keep outside addresses, with a warning. */
   readonly outsideEtcd?: OutsideEtcd;
   readonly nodes: readonly NodePlan[];
+  /**
+   * The files that were requested for the roles. An added node gets one if no other node uses its
+   * role's file. Absent in plans from older versions.
+   */
+  readonly roleCloudConfigs?: Readonly<Partial<Record<Role, CloudConfigFile>>>;
   readonly createdAt: string;
   /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
   readonly etcd?: RealEtcd;

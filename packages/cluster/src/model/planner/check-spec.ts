@@ -4,9 +4,24 @@ import { presetLayouts, constrainNodeCounts } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { checkSettings } from '../store-settings/requested-settings.js';
 import { checkFailover } from '../store-settings/failover-setting.js';
-import type { ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
+import type {
+  CloudConfigFile,
+  ClusterPlan,
+  ClusterSpec,
+  NodePlan,
+  Role,
+} from '../plan/cluster-plan.js';
+import {
+  countKeys,
+  isCloudConfigTarget,
+  listNodeFiles,
+  listSlots,
+  roles,
+  slotIndex,
+} from '../plan/node-slots.js';
 import { inferPreset, planToSpec, formatUpCommand } from './up-command.js';
-import { checkBareSize } from '../plan/bare-limits.js';
+import { checkBareSize, linuxRemedies } from '../plan/bare-limits.js';
+import { addNodeWithFileCommand } from '../status/missing-nodes.js';
 
 const centralMax = 99;
 const workersMax = 140;
@@ -54,11 +69,49 @@ export function checkSpec(spec: ClusterSpec): void {
   );
 }
 
-/** Throws ClusterError E_CONFIG if the cluster's preset does not allow another node of this role. */
-export function checkCanAddNode(plan: ClusterPlan, role: Role): void {
+/** Throws ClusterError E_CONFIG if the spec has a file for a node that the cluster will not have. */
+export function checkCloudConfigTargets(
+  spec: ClusterSpec,
+  existingNodes: readonly NodePlan[] = [],
+): void {
+  const unknownKey = Object.keys(spec.cloudConfigs).find((key) => !isCloudConfigTarget(key));
+  if (unknownKey !== undefined) {
+    throw new ClusterError('E_CONFIG', `cloudConfigs.${unknownKey}: not a role or a node`, {
+      remedies: ['use central, worker, or the position of a node, such as n1 or w2'],
+    });
+  }
+  for (const role of roles) {
+    const slots = listSlots(existingNodes, role, spec[countKeys[role]]);
+    const missing = listNodeFiles(spec.cloudConfigs, role).find(([slot]) => !slots.includes(slot));
+    if (missing === undefined) continue;
+    const [slot, { file }] = missing;
+    const label = role === 'central' ? 'central nodes' : 'workers';
+    const nodesText =
+      slots.length === 0 ? `it has no ${label}` : `its ${label} are ${slots.join(' ')}`;
+    throw new ClusterError(
+      'E_CONFIG',
+      `${file} is for ${slot}, but "${spec.name}" has no such node: ${nodesText}`,
+      {
+        remedies: [
+          existingNodes.length === 0
+            ? `--${countKeys[role]} ${slotIndex(slot)}`
+            : addNodeWithFileCommand(role, file, spec.name),
+          'give the file to another node',
+        ],
+      },
+    );
+  }
+}
+
+/** Throws ClusterError if the cluster does not allow another node of this role, or one with `ownFile`. */
+export function checkCanAddNode(plan: ClusterPlan, role: Role, ownFile?: CloudConfigFile): void {
+  if (plan.portBlock !== undefined && ownFile !== undefined) {
+    const message = 'cloud-configs need Linux or container nodes';
+    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, { remedies: linuxRemedies });
+  }
   const spec = planToSpec(plan);
   const preset = inferPreset(spec);
-  const countKey = role === 'central' ? 'central' : 'workers';
+  const countKey = countKeys[role];
   const grownSpec = { ...spec, [countKey]: spec[countKey] + 1 };
   if (plan.portBlock !== undefined) checkBareSize(grownSpec);
   const reason = explainFixedCount(preset, countKey, grownSpec[countKey]);

@@ -1,22 +1,24 @@
 // Describes how an existing cluster differs from the requested spec, and suggests commands that
 // reconcile them without losing data.
 import { resolve } from 'node:path';
-import { ClusterError, joinRemedies, shellQuote } from '@corral/kit';
+import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { readCloudConfig } from '../plan/cloud-config.js';
-import { addNodesCommand, nameFlag } from '../status/missing-nodes.js';
+import { cloudConfigOption, listSlots, nodesSharingFile, slotOf } from '../plan/node-slots.js';
+import { addNodesCommand, addNodeWithFileCommand, nameFlag } from '../status/missing-nodes.js';
 import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
 import { withCloudConfig } from './reload.js';
 import { findChangedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
 import { outsideEtcdCommand } from '../store-settings/outside-etcd.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
-import { formatPortOptions, formatUpCommand } from './up-command.js';
+import { formatPortOptions, formatUpCommand, toNewClusterSpec } from './up-command.js';
 import type {
   CloudConfigFile,
   ClusterPlan,
   ClusterSpec,
   NodePlan,
+  NodeSlot,
   Role,
 } from '../plan/cluster-plan.js';
 
@@ -88,6 +90,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
       diffs.push(...compareCloudConfig(spec, plan, role, requested));
     }
   }
+  if (running) diffs.push(...compareNodeFiles(spec, plan));
   return diffs;
 }
 
@@ -104,13 +107,50 @@ function compareNodeCount(spec: ClusterSpec, plan: ClusterPlan, role: Role): rea
   const missingCount = requestedCount - names.length;
   const remedy =
     missingCount > 0
-      ? addNodesCommand(role, missingCount, spec.name)
+      ? formatAddCommands(
+          spec,
+          role,
+          listSlots(plan.nodes, role, requestedCount).slice(names.length),
+        )
       : joinRemedies(
           names
             .slice(Math.max(requestedCount, 0))
             .map((name): Remedy => `corral node rm ${name}${flag}`),
         );
   return [{ text, remedy }];
+}
+
+function formatAddCommands(spec: ClusterSpec, role: Role, newSlots: readonly NodeSlot[]): Remedy {
+  const { name, ignoreUnknown } = spec;
+  const files = newSlots.map((slot) => spec.cloudConfigs[slot]);
+  if (files.every((file) => file === undefined)) return addNodesCommand(role, files.length, name);
+  return joinRemedies(
+    files.map((file) =>
+      file === undefined
+        ? addNodesCommand(role, 1, name)
+        : addNodeWithFileCommand(role, file.file, name, ignoreUnknown),
+    ),
+  );
+}
+
+/** Compares the files that `spec` has for single nodes. One restart applies all new files. */
+function compareNodeFiles(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
+  const changes = plan.nodes.flatMap((node) => {
+    const requested = spec.cloudConfigs[slotOf(node)];
+    if (requested === undefined || requested.text === node.cloudConfig.text) return [];
+    const isEdited = requested.path !== undefined && requested.path === node.cloudConfig.path;
+    return [{ node, file: requested.file, isEdited }];
+  });
+  const options = changes.map(({ node, file }) => cloudConfigOption(slotOf(node), file));
+  if (spec.ignoreUnknown) options.push('--ignore-unknown');
+  return changes.map(({ node, file, isEdited }): Difference =>
+    isEdited
+      ? describeChangedFile(node, [node.name], plan)
+      : {
+          text: `${node.name} cloud-config: ${node.cloudConfig.file} -> ${file}`,
+          remedy: `corral stop ${spec.name} && corral up ${spec.name} ${options.join(' ')}`,
+        },
+  );
 }
 
 function compareCloudConfig(
@@ -125,7 +165,9 @@ function compareCloudConfig(
   const isSame = ({ cloudConfig }: NodePlan): boolean =>
     cloudConfig.text === text ||
     (spec.cloudConfigs[role] === undefined && cloudConfig.file === name);
-  const differingNodes = plan.nodes.filter((node) => node.role === role && !isSame(node));
+  const differingNodes = nodesSharingFile(plan.nodes, role).filter(
+    (node) => spec.cloudConfigs[slotOf(node)] === undefined && !isSame(node),
+  );
   const [first] = differingNodes;
   if (first === undefined || spec.kept?.includes(role) === true) return [];
   const { file, path } = first.cloudConfig;
@@ -152,7 +194,7 @@ function formatCloudConfigFlag(
 ): string {
   return cloudConfigs[role] === undefined
     ? `--preset ${preset}`
-    : `--cloud-config ${shellQuote(`${role}=${requested.file}`)}`;
+    : cloudConfigOption(role, requested.file);
 }
 
 function describeChangedFile(
@@ -163,7 +205,7 @@ function describeChangedFile(
   const flag = nameFlag(plan.name);
   const { file } = node.cloudConfig;
   return {
-    text: `${node.role} cloud-config: ${file} has changed since ${names.join(' ')} started`,
+    text: `${node.ownCloudConfig === undefined ? node.role : node.name} cloud-config: ${file} has changed since ${names.join(' ')} started`,
     remedy:
       findRequiredFix(node, plan) ??
       joinRemedies(names.map((name): Remedy => `corral node restart ${name}${flag}`)),
@@ -192,14 +234,18 @@ function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined 
 
 /**
  * Returns a warning for each cloud-config file that has changed since its nodes started, with the
- * commands that apply the change. Skips deleted files, and roles for which `spec` requests a file.
+ * commands that apply the change. Skips deleted files, and nodes for which `spec` requests a file.
  */
 export function listChangedFileWarnings(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
   const groups = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
   for (const node of plan.nodes) {
     const { name, role, cloudConfig } = node;
-    if (spec.kept?.includes(role) !== true || !hasChanged(cloudConfig)) continue;
-    const file = `${role} ${cloudConfig.path}`;
+    const isOwn = node.ownCloudConfig !== undefined;
+    const isKept =
+      spec.cloudConfigs[slotOf(node)] === undefined &&
+      (isOwn || spec.kept?.includes(role) === true);
+    if (!isKept || !hasChanged(cloudConfig)) continue;
+    const file = `${isOwn ? name : role} ${cloudConfig.path}`;
     const group = groups.get(file);
     if (group === undefined) groups.set(file, { first: node, names: [name] });
     else group.names.push(name);
@@ -232,6 +278,7 @@ export function clusterExistsError(
     diffs.length === 0 ? '' : `; your options differ from it: ${descriptions.join(', ')}`;
   const sizeText = `${count('central')}+${count('worker')} nodes`;
   const state = running ? `has been running since ${plan.createdAt}` : 'already exists (stopped)';
+  const newSpec = toNewClusterSpec(spec, plan);
   const remedies = [
     ...new Set(diffs.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
   ];
@@ -250,8 +297,8 @@ export function clusterExistsError(
           : running
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
-        `${formatUpCommand(spec, '--recreate')}  # deletes its data`,
-        `${formatUpCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
+        `${formatUpCommand(newSpec, '--recreate')}  # deletes its data`,
+        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
       ],
     },
   );

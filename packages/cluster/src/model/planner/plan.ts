@@ -1,10 +1,17 @@
 // Turns a cluster spec into a plan with names, numbers, addresses and cloud-configs. The plan is
 // stored on disk, so that a restarted cluster is the same cluster. Does no I/O.
 import { createHash } from 'node:crypto';
-import { ClusterError } from '@corral/kit';
 import { nodeAddress } from '../plan/addresses.js';
-import { checkCanAddNode, checkSpec } from './check-spec.js';
-import { hostnameOf, validateCloudConfig, findKeyLine } from '../plan/cloud-config.js';
+import { checkCanAddNode, checkCloudConfigTargets, checkSpec } from './check-spec.js';
+import { asOwnCloudConfig, validateCloudConfig } from '../plan/cloud-config.js';
+import {
+  findFreeIndex,
+  findRoleCloudConfig,
+  nodeNumber,
+  roles,
+  slotName,
+} from '../plan/node-slots.js';
+import { applyHostnames, nameAddedNode } from './hostnames.js';
 import { inferPreset, planToSpec } from './up-command.js';
 import { publicPortUrl, portBehindPublicPort } from '../plan/client-proxy-addresses.js';
 import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
@@ -39,11 +46,6 @@ type SharedSettings = Pick<
   'runtime' | 'number' | 'portBlock' | 'discoveryPort' | 'token'
 >;
 
-/** A valid hostname (RFC 1123). It also becomes the name of the node and of its directory. */
-const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
-/** Names that commands interpret as something other than a node name. */
-const reservedNamePattern = /^(leader|follower|worker|any|discovery|\d+)$/;
-
 /** Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
 export function makePlan(
   spec: ClusterSpec,
@@ -57,6 +59,7 @@ export function makePlan(
   },
 ): { readonly plan: ClusterPlan; readonly warnings: readonly PlanWarning[] } {
   checkSpec(spec);
+  checkCloudConfigTargets(spec);
   const warnings: PlanWarning[] = [];
   if (spec.central % 2 === 0) {
     const oddCount = spec.central - 1;
@@ -66,18 +69,17 @@ export function makePlan(
   }
   const { runtime = 'process', outsideEtcd = 'redirect' } = spec;
   const shared = { ...allocation, runtime };
-  const nodes: NodePlan[] = [];
-  for (let i = 1; i <= spec.central; i += 1) {
-    const node = planNode(spec, 'central', i, shared);
-    nodes.push(spec.store === 'etcd' ? node : withInitialDefaults(node));
-  }
+  const members = Array.from({ length: spec.central }, (_, i) =>
+    planNode(spec, 'central', i + 1, shared),
+  );
+  const nodes = spec.store === 'etcd' ? members : withInitialDefaults(members);
   for (let i = 1; i <= spec.workers; i += 1) {
     nodes.push(planNode(spec, 'worker', i, shared));
   }
   for (const node of nodes) {
     warnings.push(...validateCloudConfig(node, spec));
   }
-  const namedNodes = applyHostnames(nodes, spec);
+  const namedNodes = applyHostnames(nodes);
   const { bootstrap, ...stores } = planStores(
     namedNodes,
     buildDiscoveryUrl(shared),
@@ -99,6 +101,7 @@ export function makePlan(
     meeting: bootstrap,
     outsideEtcd,
     nodes: stores.nodes,
+    ...planRoleCloudConfigs(spec, shared),
     createdAt: allocation.createdAt,
     ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
     ...(spec.ports === undefined ? {} : { ports: spec.ports }),
@@ -108,19 +111,13 @@ export function makePlan(
   return { plan, warnings: unique(warnings) };
 }
 
-/** The node gets the next free name for its role. */
-export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
-  checkCanAddNode(plan, role);
-  const used = new Set(plan.nodes.map((node) => node.name));
-  let index = 1;
-  while (used.has(nodeName(role, index))) index += 1;
-  const template = plan.nodes.find((node) => node.role === role);
+/** The node gets the next free slot of its role, and `ownFile` or else its role's file. */
+export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConfigFile): NodePlan {
+  checkCanAddNode(plan, role, ownFile);
+  const index = findFreeIndex(plan.nodes, role);
   // A bare node's cloud-config contains its ports, so it cannot be shared.
-  const cloudConfigs =
-    template === undefined || plan.portBlock !== undefined ? {} : { [role]: template.cloudConfig };
-  if (template !== undefined && hostnameOf(template) !== '') {
-    throw sharedHostnameError(template, plan.nodes.filter((node) => node.role === role).length + 1);
-  }
+  const roleFile = plan.portBlock === undefined ? findRoleCloudConfig(plan, role) : undefined;
+  const cloudConfigs = { [role]: roleFile, [slotName(role, index)]: ownFile };
   const preset = inferPreset(planToSpec(plan));
   const spec = {
     name: plan.name,
@@ -133,7 +130,7 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
     set: requestedSettings(plan),
     ignoreUnknown: true,
   };
-  const node = withInheritedDefaults(plan, planNode(spec, role, index, plan));
+  const node = withInheritedDefaults(plan, nameAddedNode(planNode(spec, role, index, plan), plan));
   return withStoreOverrides(
     node,
     getBootstrap(plan),
@@ -193,15 +190,12 @@ export function candidateClusterNumbers(name: string): readonly number[] {
   return Array.from({ length: 249 }, (_, i) => 2 + ((first + i) % 249));
 }
 
-function nodeName(role: Role, index: number): string {
-  return `${role === 'central' ? 'n' : 'w'}${index}`;
-}
-
 function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSettings): NodePlan {
-  const number = role === 'central' ? index : 100 + index;
-  const name = nodeName(role, index);
+  const number = nodeNumber(role, index);
+  const name = slotName(role, index);
   const machineId = createHash('md5').update(`${spec.name}/${name}`).digest('hex');
-  const userFile = spec.cloudConfigs[role];
+  const ownFile = spec.cloudConfigs[name];
+  const userFile = ownFile ?? spec.cloudConfigs[role];
   const bare = shared.portBlock === undefined ? undefined : placeBareNode(shared.portBlock, number);
   const memberPorts = bare?.barePorts ?? spec.memberPorts;
   const cloudConfig =
@@ -213,13 +207,14 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   const publicProxy = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
   const environment = { ...nameSetting, ...publicProxyEnvironment(address, publicProxy) };
   const identity = { name, role, number, address, hostname: name, machineId };
-  const node = {
+  const baseNode = {
     ...identity,
     ...bare,
     cloudConfig,
     environment,
     ...(publicProxy && { openDoor: publicProxy }),
   };
+  const node = ownFile === undefined ? baseNode : asOwnCloudConfig(baseNode);
   const configured = spec.set === undefined ? node : withSettings(node, spec.set);
   if (spec.store === 'etcd') return configured;
   return withCorralOptions(configured, {
@@ -263,9 +258,21 @@ export function withCorralOptions(
 export function requestedCloudConfig(
   { cloudConfigs, preset }: Pick<ClusterSpec, 'cloudConfigs' | 'preset'>,
   role: Role,
-  plan: ClusterPlan,
+  plan: SharedSettings,
 ): CloudConfigFile | undefined {
   return cloudConfigs[role] ?? (preset && builtInCloudConfig(role, plan, preset));
+}
+
+/** Records the files that `spec` requests for the roles, in addition to those that `plan` has. */
+export function planRoleCloudConfigs(
+  spec: ClusterSpec,
+  plan: SharedSettings & Pick<ClusterPlan, 'roleCloudConfigs'>,
+): Pick<ClusterPlan, 'roleCloudConfigs'> {
+  const files = roles.flatMap((role) => {
+    const file = requestedCloudConfig(spec, role, plan) ?? plan.roleCloudConfigs?.[role];
+    return file === undefined ? [] : [[role, file] as const];
+  });
+  return files.length === 0 ? {} : { roleCloudConfigs: Object.fromEntries(files) };
 }
 
 /** Returns the discovery URL as the cluster's nodes reach it. */
@@ -285,50 +292,6 @@ export function builtInCloudConfig(
     buildDiscoveryUrl(shared),
   );
   return { file: builtInName(role, preset), text };
-}
-
-/**
- * Renames each node to the `hostname` in its cloud-config. A `hostname` in a file that several
- * nodes share is an error.
- */
-function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan[] {
-  const namedNodes = nodes.map((node) => {
-    const hostname = hostnameOf(node);
-    if (hostname === '') return node;
-    const count = node.role === 'central' ? spec.central : spec.workers;
-    if (count > 1) throw sharedHostnameError(node, count);
-    if (hostnamePattern.test(hostname) && !reservedNamePattern.test(hostname)) {
-      return { ...node, name: hostname, hostname };
-    }
-    throw new ClusterError(
-      'E_CLOUD_CONFIG',
-      `${node.cloudConfig.file} sets hostname: ${hostname}, which is not a valid node name`,
-      {
-        remedies: [
-          'use at most 63 letters, digits, ".", "-" and "_", and not a role name such as leader',
-        ],
-      },
-    );
-  });
-  // Each node has a directory of its name, and the file system of macOS ignores case.
-  const ignoresCase = process.platform !== 'linux';
-  const names = namedNodes.map(({ name }) => (ignoresCase ? name.toLowerCase() : name));
-  const duplicate = names.find((name, i) => names.indexOf(name) !== i);
-  if (duplicate === undefined) return namedNodes;
-  throw new ClusterError('E_CONFIG', `two nodes are named ${duplicate}`, {
-    remedies: ['set a unique hostname in each cloud-config, other than n1 n2 w1 w2'],
-  });
-}
-
-export function sharedHostnameError(node: NodePlan, count: number): ClusterError {
-  const option = node.role === 'central' ? 'central' : 'workers';
-  return new ClusterError(
-    'E_CLOUD_CONFIG',
-    `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} but is ` +
-      `used for ${count} nodes, which would all have the same name (line ` +
-      `${findKeyLine(node.cloudConfig.text, 'hostname')})`,
-    { remedies: ['remove hostname from the file', `use the file for one node: --${option} 1`] },
-  );
 }
 
 function unique(warnings: readonly PlanWarning[]): PlanWarning[] {

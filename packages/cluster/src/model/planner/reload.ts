@@ -3,8 +3,8 @@
 import { ClusterError } from '@corral/kit';
 import { checkCentralNodes } from './check-central-nodes.js';
 import {
+  asOwnCloudConfig,
   hasUnknownKeys,
-  hostnameOf,
   validateCloudConfig,
   locateSetting,
   readCloudConfig,
@@ -14,11 +14,13 @@ import {
   requestedCloudConfig,
   centralNodes,
   getBootstrap,
-  sharedHostnameError,
+  planRoleCloudConfigs,
   withCorralOptions,
   withStoreOverrides,
 } from './plan.js';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
+import { slotOf } from '../plan/node-slots.js';
+import { withChangedHostname } from './hostnames.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
 import { validateSettings, withSettings } from '../store-settings/requested-settings.js';
@@ -51,15 +53,15 @@ export function withCloudConfig(
   plan: ClusterPlan,
   node: NodePlan,
   cloudConfig: CloudConfigFile,
+  ignoreUnknown = false,
 ): ReloadedNode {
-  const changed = { ...node, cloudConfig };
+  const withFile = { ...node, cloudConfig };
+  const changed = node.ownCloudConfig === undefined ? withFile : asOwnCloudConfig(withFile);
   // Reject unknown keys as `up` does, unless the node's previous file already had some.
-  const warnings = validateCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
-  const hostname = hostnameOf(changed);
-  const siblings = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
-  if (hostname !== '' && siblings.length > 0)
-    throw sharedHostnameError(changed, siblings.length + 1);
-  const withHostname = hostname === '' ? changed : { ...changed, hostname };
+  const warnings = validateCloudConfig(changed, {
+    ignoreUnknown: ignoreUnknown || hasUnknownKeys(node),
+  });
+  const withHostname = withChangedHostname(changed, plan);
   const central = centralNodes(plan.nodes).map((other) =>
     other.name === node.name ? withHostname : other,
   );
@@ -111,8 +113,10 @@ function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
   if (ports.some((port) => published[port] !== undefined)) return;
   const location = locateSetting(node, 'ETCD_LISTEN_CLIENT_URLS');
   const message = `${location} the container of ${node.name} does not publish port ${ports.join(', ')}`;
-  const { cloudConfigs, ...spec } = planToSpec(plan);
-  const newSpec = { ...spec, cloudConfigs: { ...cloudConfigs, [node.role]: node.cloudConfig } };
+  const nodes = plan.nodes.map((other) => (other.name === node.name ? node : other));
+  const spec = planToSpec({ ...plan, nodes });
+  const roleFile = node.ownCloudConfig === undefined ? { [node.role]: node.cloudConfig } : {};
+  const newSpec = { ...spec, cloudConfigs: { ...spec.cloudConfigs, ...roleFile } };
   throw new ClusterError('E_CLOUD_CONFIG', message, {
     remedies: [`${formatUpCommand(newSpec, '--recreate')}  # deletes its data`],
   });
@@ -131,28 +135,38 @@ export function withCloudConfigs(
     failover: failover === effectiveFailover(plan) ? undefined : failover,
   };
   const nodesWithSettings = plan.nodes.map((node) => {
-    const configured = withCorralOptions(node, requested);
+    const getsOwnFile = spec.cloudConfigs[slotOf(node)] !== undefined;
+    const configured = withCorralOptions(getsOwnFile ? asOwnCloudConfig(node) : node, requested);
     return spec.set === undefined ? configured : withSettings(configured, spec.set);
   });
-  const nodes = nodesWithSettings.map((node): NodePlan => {
-    const file = requestedCloudConfig(spec, node.role, plan);
-    if (file === undefined || spec.kept?.includes(node.role) === true) return node;
-    if (file.text === node.cloudConfig.text) return { ...node, cloudConfig: file };
-    // The built-in file's text differs only because another version of Corral generated it. The
-    // user requested no change, so keep the old text.
-    const isBuiltIn = spec.cloudConfigs[node.role] === undefined;
-    if (isBuiltIn && file.file === node.cloudConfig.file) return node;
-    const reloaded = withCloudConfig(plan, node, file);
+  // Each node is checked against the files that the nodes before it have just been given.
+  const nodes = [...nodesWithSettings];
+  for (const [i, node] of nodesWithSettings.entries()) {
+    const reloaded = withRequestedFile({ ...plan, nodes }, node, spec);
     for (const warning of reloaded.warnings) warnings.add(warning);
-    return reloaded.node;
-  });
+    nodes[i] = reloaded.node;
+  }
   for (const { text } of validateSettings(nodes, { ...spec, from: plan.data?.path }))
     warnings.add(text);
   const { ports } = spec;
-  const newPlan = { ...plan, nodes, ...(ports && { ports }) };
+  const newPlan = { ...plan, nodes, ...planRoleCloudConfigs(spec, plan), ...(ports && { ports }) };
   if (plan.outsideEtcd !== storedPlan.outsideEtcd) {
     for (const text of nodes.flatMap((node) => outsideEtcdWarnings(newPlan, node)))
       warnings.add(text);
   }
   return { plan: newPlan, warnings: [...warnings] };
+}
+
+function withRequestedFile(plan: ClusterPlan, node: NodePlan, spec: ClusterSpec): ReloadedNode {
+  const isOwn = node.ownCloudConfig !== undefined;
+  const target = isOwn ? slotOf(node) : node.role;
+  const file = isOwn ? spec.cloudConfigs[target] : requestedCloudConfig(spec, node.role, plan);
+  if (file === undefined || spec.kept?.includes(target) === true) return { node, warnings: [] };
+  if (file.text === node.cloudConfig.text)
+    return { node: { ...node, cloudConfig: file }, warnings: [] };
+  // The built-in file's text differs only because another version of Corral generated it. The user
+  // requested no change, so keep the old text.
+  const isBuiltIn = spec.cloudConfigs[target] === undefined;
+  if (isBuiltIn && file.file === node.cloudConfig.file) return { node, warnings: [] };
+  return withCloudConfig(plan, node, file, spec.ignoreUnknown);
 }

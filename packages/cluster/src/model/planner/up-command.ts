@@ -6,9 +6,24 @@ import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
 import { requestedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
 import { requestedFailover } from '../store-settings/failover-setting.js';
-import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
-
-const roles = ['central', 'worker'] as const;
+import type {
+  CloudConfigFile,
+  ClusterPlan,
+  ClusterSpec,
+  CloudConfigTarget,
+  Role,
+} from '../plan/cluster-plan.js';
+import {
+  cloudConfigOption,
+  countKeys,
+  findRoleCloudConfig,
+  listNodeFiles,
+  listSlots,
+  roles,
+  slotIndex,
+  slotName,
+  slotOf,
+} from '../plan/node-slots.js';
 
 /** Returns undefined for a user's own file. */
 function findPresetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
@@ -28,12 +43,14 @@ export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
 
 export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
   const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
+  const formatFile = (target: CloudConfigTarget, file: CloudConfigFile): string =>
+    cloudConfigOption(target, cloudConfigArgument(file, spec.kept?.includes(target) === true));
   const files = roles.flatMap((role) => {
     const file = spec.cloudConfigs[role];
-    if (file === undefined || findPresetOfFile(role, file) !== undefined) return [];
-    const isFromStoredPlan = spec.kept?.includes(role) === true;
+    const isUserFile = file !== undefined && findPresetOfFile(role, file) === undefined;
     return [
-      `--cloud-config ${shellQuote(`${role}=${cloudConfigArgument(file, isFromStoredPlan)}`)}`,
+      ...(isUserFile ? [formatFile(role, file)] : []),
+      ...listNodeFiles(spec.cloudConfigs, role).map((entry) => formatFile(...entry)),
     ];
   });
   const preset = inferPreset(spec);
@@ -67,14 +84,13 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
   const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
     nodes.filter((node) => node.role === role);
   const cloudConfigs = Object.fromEntries(
-    roles.flatMap((role) =>
-      nodesWithRole(role)
-        .slice(0, 1)
-        .map((node) => [role, node.cloudConfig]),
-    ),
+    roles.flatMap((role) => {
+      const file = findRoleCloudConfig(plan, role);
+      return file === undefined ? [] : [[role, file]];
+    }),
   );
   const failover = requestedFailover({ nodes });
-  return {
+  const spec = {
     name,
     runtime,
     central: nodesWithRole('central').length,
@@ -89,6 +105,36 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
     set: requestedSettings(plan),
     ignoreUnknown: nodes.some(hasUnknownKeys),
   };
+  return toNewClusterSpec(spec, plan);
+}
+
+/**
+ * Turns a spec for an existing cluster into one for a new cluster, in which the nodes still have
+ * their own files. A new cluster has no gaps, so the file of w3 moves to w2 if w2 was removed.
+ */
+export function toNewClusterSpec(spec: ClusterSpec, { nodes }: ClusterPlan): ClusterSpec {
+  const cloudConfigs: { -readonly [Target in CloudConfigTarget]?: CloudConfigFile } = {};
+  const kept = [...(spec.kept ?? [])];
+  let { ignoreUnknown } = spec;
+  for (const role of roles) {
+    const roleFile = spec.cloudConfigs[role];
+    if (roleFile !== undefined) cloudConfigs[role] = roleFile;
+    const slots = listSlots(nodes, role, spec[countKeys[role]]).toSorted(
+      (a, b) => slotIndex(a) - slotIndex(b),
+    );
+    for (const [i, slot] of slots.entries()) {
+      const newSlot = slotName(role, i + 1);
+      const requested = spec.cloudConfigs[slot];
+      const node = nodes.find((candidate) => slotOf(candidate) === slot);
+      if (requested !== undefined) cloudConfigs[newSlot] = requested;
+      else if (node?.ownCloudConfig !== undefined) {
+        cloudConfigs[newSlot] = node.cloudConfig;
+        kept.push(newSlot);
+        ignoreUnknown ||= hasUnknownKeys(node);
+      }
+    }
+  }
+  return { ...spec, cloudConfigs, kept, ignoreUnknown };
 }
 
 /**

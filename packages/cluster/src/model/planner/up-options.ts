@@ -1,6 +1,6 @@
-// The options of a boot, and the progress events that it reports.
+// The options of a boot and of an added node, and the progress events that they report.
 import type { Step } from '@corral/kit';
-import type { ClusterSpec } from '../plan/cluster-plan.js';
+import type { CloudConfigFile, ClusterSpec } from '../plan/cluster-plan.js';
 import type { Environment } from '../runtime/provider.js';
 
 export type UpOptions = {
@@ -16,6 +16,16 @@ export type UpOptions = {
   readonly isTemporary?: boolean;
   /** Selects the Docker daemon, through the same variables as the docker CLI (DOCKER_HOST and so on). */
   readonly environment?: Environment;
+};
+
+export type AddNodeOptions = {
+  /** A cloud-config for this node alone. By default, the node gets the file of its role. */
+  readonly cloudConfig?: CloudConfigFile | undefined;
+  /** Reports unknown keys in `cloudConfig` as warnings instead of errors. */
+  readonly ignoreUnknown?: boolean | undefined;
+  readonly user?: string | undefined;
+  readonly onProgress?: (progress: Progress) => void;
+  readonly signal?: AbortSignal;
 };
 
 export type Progress = Step | { readonly kind: 'warning'; readonly text: string };

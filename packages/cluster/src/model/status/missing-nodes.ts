@@ -1,7 +1,7 @@
 // Explains why central nodes are missing from the quorum, and which command brings each one back.
 // Used in the status output and in errors about membership changes. Pure, so it also runs in a
 // browser.
-import { joinRemedies } from '@corral/kit/page';
+import { joinRemedies, shellQuote } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
@@ -131,16 +131,33 @@ export function addNodesCommand(role: Role, count: number, cluster: string): Rem
   return count === 1 ? add : `for i in $(seq ${count}); do ${add} || break; done`;
 }
 
+export function addNodeWithFileCommand(
+  role: Role,
+  file: string,
+  cluster: string,
+  ignoreUnknown = false,
+): Remedy {
+  const options = `--cloud-config ${shellQuote(file)}${ignoreUnknown ? ' --ignore-unknown' : ''}`;
+  return `corral node add --role ${role} ${options}${nameFlag(cluster)}`;
+}
+
 /**
- * A central node is removed first, to make room in the membership. A worker is removed last,
- * because the new worker copies its cloud-config from an existing one.
+ * A central node is removed first, to make room in the membership. So is a node with its own file,
+ * to free its hostname. Any other worker is removed last, because the new worker copies its
+ * cloud-config from an existing one.
  */
 export function replaceNodeCommand(
-  node: Pick<NodePlan, 'name' | 'role' | 'observedRole'>,
+  node: Pick<NodePlan, 'name' | 'role'> & Partial<NodePlan>,
   cluster: string,
 ): Remedy {
-  const [name, role] = [node.name, currentRole(node)];
+  const { name, cloudConfig, ownCloudConfig } = node;
+  const role = currentRole(node);
   const flag = nameFlag(cluster);
+  if (ownCloudConfig !== undefined && role === node.role) {
+    const file = cloudConfig?.path ?? 'FILE';
+    const add = addNodeWithFileCommand(role, file, cluster, ownCloudConfig.hasUnknownKeys);
+    return joinRemedies([`corral node rm ${name}${flag}`, add]);
+  }
   const steps: Remedy[] = [
     `corral node add --role ${role}${flag}`,
     `corral node rm ${name}${flag}`,

@@ -23,8 +23,15 @@ export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
   return isDecided || !servesV3({ nodes: [node] }) ? undefined : '3.6';
 }
 
-export function withInitialDefaults(node: NodePlan): NodePlan {
-  return withDefaults(node, node.environment[defaultsVariable] ?? chooseDefaultsVersion(node));
+/** All members get the same defaults, so the file of one member can select 2.3 for the others. */
+export function withInitialDefaults(members: readonly NodePlan[]): NodePlan[] {
+  const selectsOldDefaults = (node: NodePlan): boolean =>
+    chooseDefaultsVersion(node) === undefined &&
+    !storeSettings(node).variables.has(defaultsVariable);
+  if (members.some(selectsOldDefaults)) return [...members];
+  return members.map((node) =>
+    withDefaults(node, node.environment[defaultsVariable] ?? chooseDefaultsVersion(node)),
+  );
 }
 
 /** Gives an added node the same defaults as the existing members, whichever release created them. */

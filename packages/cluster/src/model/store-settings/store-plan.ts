@@ -34,12 +34,41 @@ const urlVariables = [
   'ETCD_LISTEN_PEER_URLS',
 ] as const;
 
-/** `localDiscoveryUrl` is a URL of the cluster's own discovery service. */
+type BootstrapPlan = { readonly bootstrap: Bootstrap; readonly warnings: readonly PlanWarning[] };
+
+/**
+ * The file of the first central node decides. `localDiscoveryUrl` is a URL of the cluster's own
+ * discovery service.
+ */
 export function planBootstrap(
   central: readonly NodePlan[],
   localDiscoveryUrl: string,
   outsideEtcd: OutsideEtcd,
-): { readonly bootstrap: Bootstrap; readonly warnings: readonly PlanWarning[] } {
+): BootstrapPlan {
+  const { bootstrap, warnings } = chooseBootstrap(central, localDiscoveryUrl, outsideEtcd);
+  const [first, ...others] = central;
+  if (first === undefined || bootstrap.by !== 'discovery') return { bootstrap, warnings };
+  const overridden = others
+    .filter((node) => node.cloudConfig.text !== first.cloudConfig.text && !usesBuiltInConfig(node))
+    .flatMap((node) => {
+      const settings = storeSettings(node);
+      const url = settings.variables.get(discoveryVariable) ?? '';
+      const list = resolveNodeNames(settings.variables.get(initialClusterVariable) ?? '', central);
+      if (url === bootstrap.url) return [];
+      const reason = hasUsableDiscovery(settings)
+        ? `${locateSetting(node, discoveryVariable)} has a different discovery token than ${first.name}`
+        : explainUnusableBootstrap(node, { url, list, nodes: central });
+      const text = `${describeOutsideDiscovery(node) ?? reason}: the node uses the discovery token of ${first.name} instead`;
+      return [{ text }];
+    });
+  return { bootstrap, warnings: [...warnings, ...overridden] };
+}
+
+function chooseBootstrap(
+  central: readonly NodePlan[],
+  localDiscoveryUrl: string,
+  outsideEtcd: OutsideEtcd,
+): BootstrapPlan {
   const localDiscovery = { by: 'discovery', url: localDiscoveryUrl } as const;
   const [first] = central;
   const settings = first === undefined ? emptySettings : storeSettings(first);
@@ -60,7 +89,7 @@ export function planBootstrap(
   if (hasUsableDiscovery(settings)) {
     return { bootstrap: { by: 'discovery', url }, warnings: [] };
   }
-  if (url === '' && list !== '' && listsAllMembers(central)) {
+  if (url === '' && list !== '' && central.every((node) => listsAllMembers(node, central))) {
     return { bootstrap: { by: 'members', list }, warnings: [] };
   }
   if (url === '' && listsOnlyItself(first)) return { bootstrap: { by: 'file' }, warnings: [] };
@@ -94,6 +123,7 @@ export function planStore(
   if (node.role === 'worker') joinAsWorker(context, outsideEtcd);
   else joinAsMember(context);
   fillUrls(context);
+  if (node.ownCloudConfig !== undefined) fixListenUrls(context);
   if (!isProxyMode(settings)) fixAdvertisedUrls(context);
   const names = new Set([...variables.keys(), ...settings.keys()]);
   const changed = [...names].filter((name) => variables.get(name) !== settings.get(name));
@@ -216,6 +246,24 @@ function fillUrls({ node, bootstrap, settings }: JoinContext): void {
     fill('ETCD_ADVERTISE_CLIENT_URLS', mappedUrls('ETCD_LISTEN_CLIENT_URLS'));
 }
 
+/** The file of a single machine often has that machine's address, which is the one that it advertises. */
+function fixListenUrls({ node, settings, warnings }: JoinContext): void {
+  const readUrls = (name: string): readonly string[] =>
+    (settings.get(name) ?? '').split(',').filter((url) => url.trim() !== '');
+  const machineHosts = findForeignHosts(advertiseVariables.flatMap(readUrls), [node], node);
+  const isMachineUrl = (url: string): boolean =>
+    findForeignHosts([url], [node], node).some((host) => machineHosts.includes(host));
+  for (const name of ['ETCD_LISTEN_CLIENT_URLS', 'ETCD_LISTEN_PEER_URLS']) {
+    const urls = readUrls(name);
+    if (!urls.some(isMachineUrl)) continue;
+    const fixedUrls = urls.map((url) => (isMachineUrl(url) ? withHost(url, node.address) : url));
+    settings.set(name, [...new Set(fixedUrls)].join(','));
+    const hosts = findForeignHosts(urls.filter(isMachineUrl), [node], node);
+    const text = `${hosts.join(', ')} is not the node's address: the node listens on its own address instead`;
+    warnings.push({ text: `${locateSetting(node, name)} ${text}` });
+  }
+}
+
 /** Replaces advertised addresses that do not lead to the member itself. */
 function fixAdvertisedUrls({ node, settings, warnings }: JoinContext): void {
   for (const name of advertiseVariables) {
@@ -240,6 +288,9 @@ function explainUnusableBootstrap(
     return `${locateSetting(node, discoveryVariable)} ${storeSettings(node).discoveryProblem ?? url}`;
   const location = locateSetting(node, list === '' ? discoveryVariable : initialClusterVariable);
   if (list === '') return `${location} neither discovery nor initial-cluster is set for etcd2`;
+  const dissenter = nodes.find((member) => !listsAllMembers(member, nodes));
+  if (node.role === 'central' && dissenter !== undefined && listsAllMembers(node, nodes))
+    return `${location} lists all central nodes in initial-cluster, but ${dissenter.cloudConfig.file} does not`;
   const foreignHosts = findForeignHosts(
     parseInitialCluster(list).map((member) => member.url),
     nodes,
@@ -261,18 +312,22 @@ function describeOutsideDiscovery(node: NodePlan): string | undefined {
   return `${locateSetting(node, discoveryVariable)} discovery names a service outside this cluster (${host})`;
 }
 
-/** Whether every node's `initial-cluster` lists exactly the central nodes, each under its member name. */
-function listsAllMembers(central: readonly NodePlan[]): boolean {
-  return central.every((configOwner) => {
-    const list = storeSettings(configOwner).variables.get(initialClusterVariable) ?? '';
-    const listedMembers = parseInitialCluster(resolveNodeNames(list, central));
-    const isListed = (member: NodePlan): boolean =>
-      listedMembers.some(
-        ({ name, url }) => name === getMemberName(member) && pointsToNode(member, url, configOwner),
-      );
-    const urls = listedMembers.map(({ url }) => url);
-    return central.every(isListed) && findForeignHosts(urls, central, configOwner).length === 0;
-  });
+/** Whether `configOwner` bootstraps from a list of exactly the central nodes, each under its member name. */
+function listsAllMembers(configOwner: NodePlan, central: readonly NodePlan[]): boolean {
+  const { variables } = storeSettings(configOwner);
+  const list = variables.get(initialClusterVariable) ?? '';
+  const listedMembers = parseInitialCluster(resolveNodeNames(list, central));
+  const isListed = (member: NodePlan): boolean =>
+    listedMembers.some(
+      ({ name, url }) => name === getMemberName(member) && pointsToNode(member, url, configOwner),
+    );
+  const urls = listedMembers.map(({ url }) => url);
+  return (
+    !isSet(variables, discoveryVariable) &&
+    !isSet(variables, srvVariable) &&
+    central.every(isListed) &&
+    findForeignHosts(urls, central, configOwner).length === 0
+  );
 }
 
 /** Whether the node's `initial-cluster` makes it a single-member cluster. */

@@ -1,15 +1,23 @@
-// Predicts how `corral up` would handle a cloud-config for one role (central or worker). The other
-// role is assumed to use the built-in cloud-config.
+// Predicts how `corral up` would handle a cloud-config for one role (central or worker) or one
+// node. The other nodes use the built-in cloud-config, unless they are given a file too.
 import { ClusterError } from '@corral/kit';
 import { parseUserData } from '@corral/cloudinit';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { validateCloudConfig } from '../../model/plan/cloud-config.js';
 import type {
   CloudConfigFile,
+  CloudConfigTarget,
   ClusterSpec,
   Role,
   RuntimeKind,
 } from '../../model/plan/cluster-plan.js';
+import {
+  listNodeFiles,
+  nodesSharingFile,
+  slotIndex,
+  slotOf,
+  targetRole,
+} from '../../model/plan/node-slots.js';
 import { makePlan } from '../../model/planner/plan.js';
 import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
 
@@ -25,32 +33,51 @@ export type RoleDryRun = {
   readonly refusal?: ClusterError;
 };
 
-/** Matches the default of `corral up`. A file that sets a hostname is checked with one central node instead. */
+/** Matches the default of `corral up`. A role's file that sets a hostname is checked with one central node instead. */
 const defaultCentralCount = 3;
 const placeholderInputs = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
 
-export function dryRunRole(file: CloudConfigFile, role: Role, runtime: RuntimeKind): RoleDryRun {
+export function dryRunRole(
+  file: CloudConfigFile,
+  target: CloudConfigTarget,
+  runtime: RuntimeKind,
+  otherFiles: ClusterSpec['cloudConfigs'] = {},
+): RoleDryRun {
+  const cloudConfigs = { ...otherFiles, [target]: file };
+  const countNodes = (role: Role, countMin: number): number => {
+    const nodeFiles = listNodeFiles(cloudConfigs, role);
+    const indexes = nodeFiles.map(([slot]) => slotIndex(slot));
+    // Leave a node for the role's file.
+    return Math.max(countMin, ...indexes, target === role ? nodeFiles.length + 1 : 0);
+  };
+  const isSingleMachine = target === targetRole(target) && setsHostname(file);
   const spec = {
     name: 'forecast',
     runtime,
-    central: defaultCentralCount,
-    workers: 1,
+    central: countNodes('central', isSingleMachine ? 1 : defaultCentralCount),
+    workers: countNodes('worker', 1),
     ignoreUnknown: false,
-    cloudConfigs: { [role]: file },
+    cloudConfigs,
   };
   try {
-    return dryRunSpec(setsHostname(file) ? { ...spec, central: 1 } : spec, role);
+    return dryRunSpec(spec, target);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { warnings: [], settings: [], refusal: error };
   }
 }
 
-function dryRunSpec(spec: ClusterSpec, role: Role): RoleDryRun {
+function dryRunSpec(spec: ClusterSpec, target: CloudConfigTarget): RoleDryRun {
   const { plan, warnings } = makePlan(spec, placeholderInputs);
   checkCentralNodes(plan);
-  const nodes = plan.nodes.filter((node) => node.role === role);
-  const findings = nodes.flatMap((node) => validateCloudConfig(node, spec)).map(({ text }) => text);
+  const role = targetRole(target);
+  const nodes =
+    target === role
+      ? nodesSharingFile(plan.nodes, role)
+      : plan.nodes.filter((node) => slotOf(node) === target);
+  const findings = plan.nodes
+    .flatMap((node) => validateCloudConfig(node, spec))
+    .map(({ text }) => text);
   const planWarnings = warnings.map(({ text }) => text).filter((text) => !findings.includes(text));
   const processWarnings = nodes.flatMap((node) => loopbackWarnings(plan, node));
   const variables = nodes.flatMap(({ store = {} }) => Object.keys(store));

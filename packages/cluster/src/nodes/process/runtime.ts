@@ -20,6 +20,7 @@ import { ClientProxies } from '../client-proxy/client-proxies.js';
 import { ClusterDiscovery } from './discovery/discovery.js';
 import { unitLimitsWithoutNamespaces } from './sandbox/namespaces.js';
 import { NamespaceSupport } from './sandbox/node-sandbox.js';
+import { requirePorts } from '../host/preflight.js';
 import { ProcessLinks } from './links/links.js';
 import type { ProgramPaths } from '../../model/installation/installation.js';
 import { ProcessNode } from './node.js';
@@ -83,9 +84,10 @@ export class ProcessRuntime implements NodeRuntime {
   }
 
   /** Adds a new node to the other nodes' hosts files, so that they can resolve its name by the time it starts. */
-  allocate(node: NodePlan): Promise<NodePlan> {
+  async allocate(node: NodePlan): Promise<NodePlan> {
+    if (node.ownCloudConfig !== undefined) await requirePorts(node, '. No node was added');
     this.#updateHostsFiles([...this.#plan.nodes, node]);
-    return Promise.resolve(node);
+    return node;
   }
 
   create(node: NodePlan): NodeHandle {

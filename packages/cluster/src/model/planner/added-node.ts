@@ -1,0 +1,103 @@
+// Plans a node that is added to a running cluster, and validates its cloud-config before anything
+// changes.
+import { ClusterError } from '@corral/kit';
+import { readCloudConfig, locateSetting, validateCloudConfig } from '../plan/cloud-config.js';
+import type { CloudConfigFile, ClusterPlan, NodePlan, Role } from '../plan/cluster-plan.js';
+import { nodesSharingFile } from '../plan/node-slots.js';
+import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
+import { validateSettings } from '../store-settings/requested-settings.js';
+import { storeVariables } from '../store-settings/store-settings.js';
+import { findForeignHosts, mapLocalHosts, nodeUrls } from '../store-settings/store-urls.js';
+import { checkCentralNodes } from './check-central-nodes.js';
+import { loopbackWarnings } from './loopback-warnings.js';
+import { centralNodes, getBootstrap, planAddedNode, withStoreOverrides } from './plan.js';
+
+/** A cloud-config for the added node alone. */
+export type NodeFileRequest = {
+  readonly cloudConfig: CloudConfigFile;
+  /** Reports unknown keys as warnings instead of errors. */
+  readonly ignoreUnknown: boolean;
+};
+
+/** Without `request`, the node gets its role's file. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
+export function prepareAddedNode(
+  plan: ClusterPlan,
+  role: Role,
+  request?: NodeFileRequest,
+): { readonly node: NodePlan; readonly warnings: readonly string[] } {
+  if (request === undefined && nodesSharingFile(plan.nodes, role).length > 0) {
+    return { node: planAddedNode(plan, role), warnings: [] };
+  }
+  // No node has booted with this file, so it has not been validated.
+  const currentPlan = request === undefined ? withCurrentRoleFile(plan, role) : plan;
+  const node = planAddedNode(currentPlan, role, request?.cloudConfig);
+  const fileWarnings = validateCloudConfig(node, request ?? { ignoreUnknown: true });
+  checkCentralNodes({ nodes: [node] });
+  if (role === 'central') checkOwnIdentity(node, plan);
+  const nodes = [...plan.nodes, node];
+  const store = withStoreOverrides(node, getBootstrap(plan), centralNodes(nodes), plan.outsideEtcd);
+  const settingWarnings = validateSettings([node], plan.etcd ? { store: 'etcd' } : {});
+  const warnings = [
+    ...[...fileWarnings, ...store.warnings, ...settingWarnings].map(({ text }) => text),
+    ...outsideEtcdWarnings({ ...plan, nodes }, node),
+    ...loopbackWarnings(plan, node),
+  ];
+  return { node, warnings };
+}
+
+type MemberIdentity = {
+  readonly name: string;
+  readonly peerUrl: string;
+  readonly clientUrls: string;
+};
+
+/** Returns what a new member advertises according to its own cloud-config, or undefined if it has none. */
+export function readOwnIdentity(node: NodePlan): MemberIdentity | undefined {
+  const variables = node.ownCloudConfig && storeVariables(node);
+  if (variables === undefined) return undefined;
+  const { client, peer } = nodeUrls(node);
+  const readUrls = (name: string, fallback: readonly string[]): string =>
+    mapLocalHosts(variables.get(name) ?? fallback.join(), node.address);
+  // A member is registered with one peer URL, and must advertise exactly that one.
+  const [peerUrl = ''] = readUrls('ETCD_INITIAL_ADVERTISE_PEER_URLS', peer).split(',');
+  return {
+    name: variables.get('ETCD_NAME') ?? node.name,
+    peerUrl: peerUrl.trim(),
+    clientUrls: readUrls('ETCD_ADVERTISE_CLIENT_URLS', client),
+  };
+}
+
+/** A node rereads its file at each start, but nothing keeps the file of a role without nodes current. */
+function withCurrentRoleFile(plan: ClusterPlan, role: Role): ClusterPlan {
+  const stored = plan.roleCloudConfigs?.[role];
+  if (stored?.path === undefined) return plan;
+  try {
+    return { ...plan, roleCloudConfigs: { [role]: readCloudConfig(stored.file, stored.path) } };
+  } catch {
+    // The node reports the unreadable file when it starts with the stored text.
+    return plan;
+  }
+}
+
+/** A member that is registered but cannot start may cost the cluster its quorum. */
+function checkOwnIdentity(node: NodePlan, plan: ClusterPlan): void {
+  const name = readOwnIdentity(node)?.name;
+  if (name === undefined) return;
+  const [foreignHost] = findForeignHosts(nodeUrls(node).peer, [node], node);
+  if (foreignHost !== undefined) {
+    throw new ClusterError(
+      'E_CLOUD_CONFIG',
+      `${locateSetting(node, 'ETCD_LISTEN_PEER_URLS')} ${foreignHost} is not the node's address`,
+      { remedies: ['use $private_ipv4 or 0.0.0.0 in the cloud-config'] },
+    );
+  }
+  const owner = centralNodes(plan.nodes).find(
+    (member) => storeVariables(member)?.get('ETCD_NAME') === name,
+  );
+  if (owner === undefined) return;
+  throw new ClusterError(
+    'E_CLOUD_CONFIG',
+    `${locateSetting(node, 'ETCD_NAME')} the member on ${owner.name} is already named ${name}`,
+    { remedies: ['set another name in the etcd2 section'] },
+  );
+}
