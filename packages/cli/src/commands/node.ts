@@ -20,11 +20,17 @@ import { withTimeout } from '../options/timeout.js';
 import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { openCluster, openRunningCluster, createProgress } from '../options/options.js';
+import { readNodeFile } from '../options/cloud-configs.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
 import { reportAction, settleTimeoutMs, loadStatusView } from '../status-view/report.js';
 
-export type AddFlags = UserFlags & { readonly role: string; readonly timeout?: string };
+export type AddFlags = UserFlags & {
+  readonly role: string;
+  readonly cloudConfig?: readonly string[];
+  readonly ignoreUnknown?: boolean;
+  readonly timeout?: string;
+};
 export type RemoveFlags = UserFlags & { readonly dryRun?: boolean };
 
 export async function runNodeList(
@@ -114,6 +120,7 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
   if (role !== 'worker' && role !== 'central') {
     throw new UsageError(`--role ${role}: expected worker or central`);
   }
+  const cloudConfig = readNodeFile(flags.cloudConfig ?? [], context);
   const user = readRootCredentials(flags, context);
   const cluster = await openRunningCluster(flags, context);
   const progress = createProgress(flags, context, 'corral node add');
@@ -131,7 +138,14 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
         cleanupMessage,
         cluster: () => cluster,
       },
-      (signal) => cluster.addNode(role, { signal, user }),
+      (signal) =>
+        cluster.addNode(role, {
+          signal,
+          user,
+          cloudConfig,
+          ignoreUnknown: flags.ignoreUnknown,
+          onProgress: progress.on,
+        }),
     ),
   );
   const status = await progress.during('settling', cluster.settle({ withinMs: settleTimeoutMs }));

@@ -36,10 +36,15 @@ export function addCloudConfigCommands(program: Command, context: Context, exit:
   addOutputOption(
     addAddressOption(
       addSubcommand('plan', 'list the steps that a node performs for a cloud-config, in order')
-        .argument('<file>', 'a cloud-config file, or "-" for stdin')
+        .argument('<file>', 'a cloud-config file, or "-" for stdin; w2=FILE means FILE --role w2')
         .option(
           '--role <role>',
-          'also show how a cluster uses the file for this role: central or worker',
+          'also show how a cluster uses the file for this role (central, worker) or node (n1, w2)',
+        )
+        .option(
+          '--cloud-config <role=file>',
+          'with --role: the file of other nodes, as in corral up; repeatable',
+          collect,
         )
         .option(
           '--runtime <runtime>',

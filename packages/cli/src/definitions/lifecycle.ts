@@ -106,7 +106,7 @@ function addUpCommand(program: Command, context: Context): void {
     .option('--workers <n>', 'number of workers (default: 2, or as in the preset)')
     .option(
       '--cloud-config <role=file>',
-      'the cloud-config for a role, as central=FILE or worker=FILE; repeatable',
+      'the cloud-config for a role (central=FILE, worker=FILE) or for one node (n1=FILE, w2=FILE); repeatable',
       collect,
       [],
     )

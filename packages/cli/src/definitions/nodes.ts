@@ -9,6 +9,7 @@ import {
   addListOutputOption,
   addClusterOptions,
   addOutputOption,
+  collect,
   nodeHelp,
   userOption,
 } from './options.js';
@@ -41,6 +42,12 @@ export function addNodeCommands(program: Command, context: Context): void {
         .command('add')
         .description('add a worker, or add a central node as a new etcd member')
         .option('--role <role>', 'worker or central', 'worker')
+        .option(
+          '--cloud-config <file>',
+          'a cloud-config for this node (default: that of its role)',
+          collect,
+        )
+        .option('--ignore-unknown', 'treat unknown keys in that file as warnings')
         .option('--timeout <duration>', 'fail after this long, and remove the new node')
         .option(...userOption),
     ),

@@ -33,6 +33,31 @@ function createFixture(files: Readonly<Record<string, string>>) {
   return { home, run };
 }
 
+describe('a cloud-config for a single node', () => {
+  const member = (name: string): string => `#cloud-config
+hostname: ${name}
+coreos: {etcd2: {name: ${name}, initial-cluster: "a=http://a:2380,b=http://b:2380,c=http://c:2380"}}
+`;
+
+  it('is planned together with the files of the other nodes', async () => {
+    const { home, run } = createFixture({ a: member('a'), b: member('b'), c: member('c') });
+    const others = [`--cloud-config=n1=${join(home, 'a')}`, `--cloud-config=n3=${join(home, 'c')}`];
+    const alone = await run('plan', 'n2=b');
+    const together = await run('plan', 'b', '--role', 'n2', ...others, '-o', 'json');
+
+    expect(alone.stdout).toMatch(/As the central node n2\n {2}b:3 initial-cluster lists hosts/);
+    expect(JSON.parse(together.stdout)).toMatchObject({
+      cluster: { role: 'central', node: 'n2', warnings: [] },
+    });
+  });
+
+  it('is not confused with a file whose name contains an equals sign', async () => {
+    const { run } = createFixture({ 'n2=b': validConfig });
+
+    expect((await run('plan', 'n2=b')).stdout).toContain('does with n2=b');
+  });
+});
+
 describe('corral cloud-config check', () => {
   const configWithWarning = '#cloud-config\ncoreos: {units: [{name: web, command: start}]}\n';
 

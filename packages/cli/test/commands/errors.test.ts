@@ -27,6 +27,8 @@ describe('command line parsing', () => {
       ['up', '--cloud-config', 'x.yaml'],
       /--cloud-config x.yaml: expected central=FILE or worker=FILE/,
     ],
+    [['node', 'add', '--cloud-config', 'n4=a'], /omit "n4=", and pass --role central/],
+    [['node', 'add', '--cloud-config=a', '--cloud-config=b'], /b: a node has only one file/],
     [['ls', '-o', 'xml'], /-o xml: expected one of: table, wide, name, json, yaml\n/],
   ])('rejects %j with exit code 2', async (args, message) => {
     const { code, stderr, stdout } = await run(...args);

@@ -8,14 +8,21 @@ import {
   substituteAddresses,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
-import { dryRunRole, dryRunUnits } from '@corral/cluster/forecast';
-import type { DryRunUnit, Role, RoleDryRun, RuntimeKind } from '@corral/cluster/forecast';
+import { dryRunRole, dryRunUnits, isCloudConfigTarget, targetRole } from '@corral/cluster/forecast';
+import type {
+  CloudConfigTarget,
+  DryRunUnit,
+  Role,
+  RoleDryRun,
+  RuntimeKind,
+} from '@corral/cluster/forecast';
 import { escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { formatBytes, wrap } from '../../render/table.js';
+import { parseFileArgument, readCloudConfigs } from '../../options/cloud-configs.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import { readNodeAddress, parseCloudConfig, readUserFile } from './user-file.js';
@@ -35,6 +42,8 @@ type FilePlan = {
   readonly units: readonly DryRunUnit[];
   readonly cluster?: {
     readonly role: Role;
+    /** Present if the file is for a single node, such as `w2`. */
+    readonly node?: string;
     readonly warnings: readonly string[];
     readonly settings: readonly string[];
     /** The reason why `corral up` would reject the file. `remedies` says how to fix it. */
@@ -46,17 +55,22 @@ type FilePlan = {
 export type PlanFlags = CommonOptions &
   AddressFlags & {
     readonly role?: string;
+    readonly cloudConfig?: readonly string[];
     readonly runtime?: string;
     readonly showContent?: boolean;
   };
 
-export async function runPlan(name: string, flags: PlanFlags, context: Context): Promise<void> {
+export async function runPlan(argument: string, flags: PlanFlags, context: Context): Promise<void> {
   const format = readOutputFormat(flags);
   const runtime = readChoice('--runtime', flags.runtime ?? defaultRuntime(context), [
     'process',
     'docker',
   ]);
-  const role = flags.role && readChoice('--role', flags.role, ['central', 'worker']);
+  const { file: name, target: prefix } = parseFileArgument(argument, context.folder);
+  const target = readTarget(prefix, flags);
+  const otherFiles = readCloudConfigs(flags.cloudConfig ?? [], (text) =>
+    printErr(context, `  warning  ${text}\n`),
+  );
   const nodeAddress = readNodeAddress(flags);
   const file = await readUserFile(name, context);
   const config = parseCloudConfig(file, nodeAddress.addresses);
@@ -86,16 +100,37 @@ export async function runPlan(name: string, flags: PlanFlags, context: Context):
         ...(reason === undefined ? {} : { reason: toUserText(reason) }),
         warnings: warnings.map(toUserText),
       })),
-    ...(role ? { cluster: { role, ...toClusterSection(dryRunRole(file, role, runtime)) } } : {}),
+    ...(target && {
+      cluster: toClusterSection(target, dryRunRole(file, target, runtime, otherFiles)),
+    }),
   };
   if (format !== 'table') await printObject(context, format, plan);
   else printOut(context, renderPlan(plan, nodeAddress, context));
 }
 
-function toClusterSection(dryRun: RoleDryRun): Omit<NonNullable<FilePlan['cluster']>, 'role'> {
+function readTarget(
+  prefix: CloudConfigTarget | undefined,
+  { role, cloudConfig }: PlanFlags,
+): CloudConfigTarget | undefined {
+  if (!role) {
+    if (prefix !== undefined || cloudConfig === undefined) return prefix;
+    throw new UsageError('--cloud-config requires --role');
+  }
+  if (!isCloudConfigTarget(role))
+    throw new UsageError(`--role ${role}: must be central or worker, or a node such as n1 or w2`);
+  if (prefix === undefined || prefix === role) return role;
+  throw new UsageError(`--role ${role}: the file is already given for ${prefix}`);
+}
+
+function toClusterSection(
+  target: CloudConfigTarget,
+  dryRun: RoleDryRun,
+): NonNullable<FilePlan['cluster']> {
   const { refusal: rejection, ...rest } = dryRun;
-  if (rejection === undefined) return rest;
-  return { ...rest, refusal: rejection.message, remedies: rejection.remedies };
+  const role = targetRole(target);
+  const section = { role, ...(target !== role && { node: target }), ...rest };
+  if (rejection === undefined) return section;
+  return { ...section, refusal: rejection.message, remedies: rejection.remedies };
 }
 
 function encodeContent(bytes: Buffer): { readonly content: string } | { readonly base64: string } {
@@ -230,7 +265,7 @@ function describeUnitProblems({ state, reason = '', warnings }: DryRunUnit): rea
 
 function formatClusterSection({ cluster }: FilePlan, width: number): readonly string[] {
   if (cluster === undefined) return [];
-  const { role, refusal: rejection, remedies = [], warnings, settings } = cluster;
+  const { role, node, refusal: rejection, remedies = [], warnings, settings } = cluster;
   const settingLines =
     settings.length === 0 ? [] : [`etcd2 options set by the cluster: ${settings.join(', ')}`];
   const rejectionLines = [
@@ -239,7 +274,11 @@ function formatClusterSection({ cluster }: FilePlan, width: number): readonly st
   ];
   const messages = rejection === undefined ? [...warnings, ...settingLines] : rejectionLines;
   const lines = messages.length === 0 ? ['the cluster uses the file unchanged'] : messages;
-  return ['', `As a ${role} node`, ...lines.map((line) => wrap(escapeControls(line), width, '  '))];
+  return [
+    '',
+    node === undefined ? `As a ${role} node` : `As the ${role} node ${node}`,
+    ...lines.map((line) => wrap(escapeControls(line), width, '  ')),
+  ];
 }
 
 type ExplainedSteps = ReturnType<typeof explainPlanWithContent>;

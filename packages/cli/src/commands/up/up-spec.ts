@@ -5,13 +5,14 @@ import {
   requestedSettings,
   constrainNodeCounts,
   presets,
-  readCloudConfig,
+  findRoleCloudConfig,
+  inferNodeCounts,
 } from '@corral/cluster';
-import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
+import type { ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
 import { UsageError } from '../../render/error.js';
 import { readChoice, readFailover, readSettings, readStore } from '../../options/options.js';
 import { readPorts } from '../../options/ports.js';
-import { rejectUncopiedExample } from '../../options/shipped-examples.js';
+import { readCloudConfigs } from '../../options/cloud-configs.js';
 
 export type SpecFlags = {
   readonly central?: string;
@@ -36,17 +37,18 @@ export function readSpec(
   name: string,
   flags: SpecFlags,
   existing: ClusterPlan | undefined,
+  warn: (text: string) => void,
 ): ClusterSpec {
   const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
     existing?.nodes.filter((node) => node.role === role) ?? [];
-  const configsFromFlags = readCloudConfigs(flags.cloudConfig);
+  const configsFromFlags = readCloudConfigs(flags.cloudConfig, warn, existing?.nodes);
   const preset = presets.find((candidate) => candidate === flags.preset);
   if (preset === undefined && flags.preset !== undefined) {
     throw new UsageError(`--preset ${flags.preset}: expected one of: ${presets.join(', ')}`);
   }
   const cloudConfigs = { ...configsFromFlags };
   const keptRoles = (['central', 'worker'] as const).filter((role) => {
-    const existingConfig = nodesWithRole(role)[0]?.cloudConfig;
+    const existingConfig = existing && findRoleCloudConfig(existing, role);
     if (
       configsFromFlags[role] !== undefined ||
       existingConfig === undefined ||
@@ -57,13 +59,14 @@ export function readSpec(
     return true;
   });
   const kind = preset ?? 'plain';
-  const { central, workers } =
+  const defaultCounts =
     existing === undefined
       ? presetLayouts[kind]
-      : constrainNodeCounts(kind, {
-          central: nodesWithRole('central').length,
-          workers: nodesWithRole('worker').length,
-        });
+      : { central: nodesWithRole('central').length, workers: nodesWithRole('worker').length };
+  const { central, workers } = constrainNodeCounts(
+    kind,
+    inferNodeCounts(defaultCounts, configsFromFlags, existing?.nodes),
+  );
   return {
     name,
     central: flags.central === undefined ? central : readCount('--central', flags.central),
@@ -83,21 +86,6 @@ export function readSpec(
     ports: readPorts(flags.port) ?? existing?.ports,
     ignoreUnknown: flags.ignoreUnknown === true,
   };
-}
-
-function readCloudConfigs(list: readonly string[]): Partial<Record<Role, CloudConfigFile>> {
-  const configs: Partial<Record<Role, CloudConfigFile>> = {};
-  for (const option of list) {
-    const equalsIndex = option.indexOf('=');
-    const role = option.slice(0, Math.max(0, equalsIndex));
-    const file = option.slice(equalsIndex + 1);
-    if (role !== 'central' && role !== 'worker') {
-      throw new UsageError(`--cloud-config ${option}: expected central=FILE or worker=FILE`);
-    }
-    rejectUncopiedExample(file);
-    configs[role] = readCloudConfig(file);
-  }
-  return configs;
 }
 
 function readCount(flag: string, text: string): number {

@@ -74,7 +74,8 @@ export async function runUp(
   const existing = attachIfExists(context.home, name);
   const replaced = flags.recreate === true ? existing : undefined;
   const keptPlan = replaced === undefined ? existing?.plan : undefined;
-  const requestedSpec = readSpec(name, flags, keptPlan);
+  const flagWarnings: string[] = [];
+  const requestedSpec = readSpec(name, flags, keptPlan, (text) => flagWarnings.push(text));
   const { runtime, why: reason } = await selectRuntime(
     requestedSpec,
     requestedRuntime,
@@ -88,6 +89,7 @@ export async function runUp(
       `corral ${version()} · runtime: ${runtime}${reasonSuffix} · cluster "${name}"\n`,
     );
   }
+  for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
   const spec = { ...requestedSpec, runtime };
   if (replaced !== undefined) await Cluster.check(context.home, spec, context.environment);
   if (flags.dryRun === true) {
