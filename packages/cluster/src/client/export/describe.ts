@@ -1,5 +1,6 @@
 // Describes a cluster for the exporters. The description has the members' settings, without the
 // addresses and the discovery settings that only apply on this host.
+import { ClusterError } from '@corral/kit';
 import type {
   ExportedCluster,
   ExportedNode,
@@ -22,6 +23,7 @@ import {
   selectPortableSettings,
   listOmittedSettings,
 } from './omissions.js';
+import { addNodesCommand } from '../../model/status/missing-nodes.js';
 
 export type ExportOptions = {
   /** The etcd implementation that the new cluster runs. Defaults to the one that this cluster runs. */
@@ -31,10 +33,18 @@ export type ExportOptions = {
 /** 3.5 is the last release line that still serves the v2 API. quay.io has an image of this version. */
 const defaultEtcdVersion = '3.5.33';
 
+/** Describes the nodes as they were created. Throws ClusterError E_CONFIG if that leaves no member. */
 export function describeForExport(
   plan: ClusterPlan,
   { store: kind = plan.etcd === undefined ? 'corral' : 'etcd' }: ExportOptions = {},
 ): ExportedCluster {
+  if (!plan.nodes.some(({ role }) => role === 'central')) {
+    throw new ClusterError(
+      'E_CONFIG',
+      `the members of "${plan.name}" run on promoted workers, whose cloud-configs describe no member`,
+      { remedies: [addNodesCommand('central', 1, plan.name)] },
+    );
+  }
   const etcdNodes = plan.nodes.filter((node) => storeVariables(node) !== undefined);
   const otherNodes = plan.nodes.filter((node) => !etcdNodes.includes(node));
   const omittedSettings = listOmittedSettings(etcdNodes, kind);
@@ -56,6 +66,7 @@ export function describeForExport(
         why: 'its cloud-config does not start etcd',
       })),
       ...omittedSettings.others,
+      ...describeManualChanges(plan.nodes),
     ],
   };
 }
@@ -88,6 +99,15 @@ function describeMissingImage({ kind, image }: ExportedStore): readonly Omission
   if (kind === 'etcd') return [];
   const instead = 'build it with "corral image build etcd2"';
   return [{ what: `the image ${image}`, why: 'it is not published in any registry', instead }];
+}
+
+function describeManualChanges(nodes: readonly NodePlan[]): readonly Omission[] {
+  return nodes
+    .filter((node) => node.observedRole !== undefined || node.observedSettings !== undefined)
+    .map(({ name }) => ({
+      what: `the changed role or settings of etcd on ${name}`,
+      why: 'they were made on the node, and are not in its cloud-config',
+    }));
 }
 
 function describeNode(node: NodePlan, kind: StoreKind): ExportedNode {

@@ -121,3 +121,13 @@ it.each([
 
   expect(describeForExport(plan).store.lacksDiscovery).toBe(expected);
 });
+
+it('names the nodes that were reconfigured by hand, and rejects a cluster with only promoted members', () => {
+  const plan = createPlan();
+  const promoted = { ...plan.nodes[1]!, observedRole: 'central' } as const;
+
+  const { omissions } = describeForExport({ ...plan, nodes: [plan.nodes[0]!, promoted] });
+
+  expect(omissions.map(({ what }) => what)).toContain('the changed role or settings of etcd on w1');
+  expect(() => describeForExport({ ...plan, nodes: [promoted] })).toThrow('promoted workers');
+});
