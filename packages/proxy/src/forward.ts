@@ -75,10 +75,10 @@ export async function forward(
   }
   const isSafeToRetry =
     request.method === 'GET' || request.method === 'HEAD' || v3RangePattern.test(request.url);
-  const wireRequest = serializeRequest(request, client.address, options.viaToken);
   let triedCount = 0;
   for (const url of urls) {
     triedCount += 1;
+    const wireRequest = serializeRequest(request, url, client.address, options.viaToken);
     const context = { options, url, request, client, wireRequest, startedAt };
     const connection = isPipelined ? pool.acquirePipelined(url) : pool.acquire(url, true);
     let attempt = await tryEndpoint(context, connection);
@@ -215,6 +215,7 @@ function responseTimeoutMs({ method, url = '' }: RequestLine): number | undefine
 /** Serializes the request for a member, as a string with one character per byte. */
 function serializeRequest(
   { method, url, headers, body }: BufferedRequest,
+  memberUrl: string,
   address: string,
   viaToken: string,
 ) {
@@ -227,7 +228,9 @@ function serializeRequest(
   const proxies = via === undefined ? `1.1 ${viaToken}` : `${via}, 1.1 ${viaToken}`;
   const clients = forwardedFor === undefined ? address : `${String(forwardedFor)}, ${address}`;
   const proxyHeaders = `via: ${proxies}\r\nx-forwarded-for: ${clients}\r\n`;
-  const head = `${method} ${url} HTTP/1.1\r\n${proxyHeaders}${lines}\r\n`;
+  // Host is optional in HTTP/1.0, which health checks of load balancers use, but required in HTTP/1.1.
+  const hostLine = headers.host === undefined ? `host: ${new URL(memberUrl).host}\r\n` : '';
+  const head = `${method} ${url} HTTP/1.1\r\n${proxyHeaders}${hostLine}${lines}\r\n`;
   return body.length === 0 ? head : head + body.toString('latin1');
 }
 

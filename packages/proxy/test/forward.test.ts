@@ -3,6 +3,7 @@
 import { connect } from 'node:net';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
+import { RawClient } from './support/raw-client.js';
 import {
   sendRequest,
   readAll,
@@ -106,6 +107,31 @@ describe('forwarding a request', () => {
 
     expect([result.status, viaHeaders.length]).toEqual([502, 1]);
     expect(result.text).toContain('forwarding loop');
+  });
+});
+
+describe('HTTP/1.0 without Host', () => {
+  it.each([
+    ['GET /health', 'one two'],
+    ['GET /v2/keys/a', 'one two'],
+    ['OPTIONS /', 'one two'],
+    ['HEAD /health', ''],
+  ])('forwards %s, and ends the response by closing the connection', async (line, expectedBody) => {
+    const upstream = await startMember((response) => {
+      response.write('one ');
+      response.end('two');
+    });
+    const { url } = await startProxyFor([upstream.url]);
+    const client = new RawClient(url);
+
+    client.socket.write(`${line} HTTP/1.0\r\n\r\n`);
+    await waitUntil(() => client.isClosed);
+
+    const [head, body] = client.text.split('\r\n\r\n');
+    expect(head).toMatch(/^HTTP\/1\.1 200 /);
+    expect(head).not.toMatch(/transfer-encoding/i);
+    expect(body).toBe(expectedBody);
+    expect(upstream.requests[0]?.headers.host).toBe(new URL(upstream.url).host);
   });
 });
 
