@@ -32,7 +32,7 @@ export const helpText = `usage: discovery-service [flags]
 
   --addr, -a HOST:PORT    address to listen on (DISC_ADDR, default :8087)
   --etcd, -e URL          etcd in which tokens are stored (DISC_ETCD, default: a built-in store)
-  --host, -h URL          base of the URLs that /new returns (DISC_HOST, default: the listen address)
+  --host, -h URL          base of the URLs that /new returns (DISC_HOST, default: as the client requested)
   --data-dir DIR          data directory of the built-in store (DISC_DATA_DIR, default discovery.data)
   --token NAME=SIZE       create a token with this name and cluster size; repeatable
   --strict-compat         behave like the original service: only 32-digit tokens, no extra validation

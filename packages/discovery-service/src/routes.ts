@@ -20,7 +20,7 @@ import type { Registration } from './tokens.js';
 export type AppOptions = {
   readonly store: BackingStore;
   readonly clock: Clock;
-  /** Returns the base of the URLs that /new issues. It is a function because the port may not be known yet. */
+  /** Returns the base of the URLs that /new issues. */
   readonly host: (request: FastifyRequest) => string;
   readonly strict: boolean;
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;

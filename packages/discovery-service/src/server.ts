@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
 import { BackingStore, DiscoveryServiceError } from './backing-store.js';
+import { requestOrigin } from './request-origin.js';
 import { createApp, issueNamedToken } from './routes.js';
 import type { AppOptions } from './routes.js';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
@@ -14,7 +15,7 @@ export type DiscoveryServiceOptions = {
   readonly listen: { readonly host: string; readonly port: number };
   /** A second address, without TLS. */
   readonly plain?: { readonly host: string; readonly port: number } | undefined;
-  /** The base of the URLs that /new returns. Defaults to the listen address. */
+  /** The base of the URLs that /new returns. Defaults to the origin that the client requested. */
   readonly host?: string | undefined;
   /** The client URL of an etcd. Without it, an embedded store runs in `dataDir`. */
   readonly etcd?: string | undefined;
@@ -53,15 +54,8 @@ export async function startDiscoveryService(
   const store = new BackingStore({ url: embedded?.clientUrl ?? options.etcd ?? '', clock, ca });
   const scheme = tls === undefined ? 'http' : 'https';
   let url = `${scheme}://${bracketHost(listen.host)}:${listen.port}`;
-  const isWildcard = listen.host === '0.0.0.0' || listen.host === '::';
-  // Returns the base URL of new tokens. A wildcard listen address is useless to clients, so the
-  // request's Host header is used instead.
-  const tokenBaseUrl = (request: FastifyRequest): string => {
-    const hostHeader = request.headers.host;
-    return (
-      options.host ?? (isWildcard && hostHeader !== undefined ? `${scheme}://${hostHeader}` : url)
-    );
-  };
+  const tokenBaseUrl = (request: FastifyRequest): string =>
+    options.host ?? requestOrigin(request.raw);
   let app: FastifyInstance | undefined;
   let plainServer: Server | undefined;
   const close = async (): Promise<void> => {

@@ -84,7 +84,7 @@ describe('/new', () => {
     expect((await sendRequest(url, '/new?size=5')).headers['warning']).toBeUndefined();
   });
 
-  it('bases the token URL on --host, or else on the Host header when listening on 0.0.0.0', async () => {
+  it('bases the token URL on --host, or else on the Host header', async () => {
     const port = await freePort();
     const withHostFlag = await startService({ host: 'https://discovery.test/' });
     const onAllAddresses = await startService({ listen: { host: '0.0.0.0', port } });

@@ -69,6 +69,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
     );
     this.#service ??= await startDiscoveryService({
       listen: { host: '127.0.0.1', port },
+      // Unlike the public host name, this address also works without the discovery proxy.
+      host: `http://127.0.0.1:${port}`,
       dataDir: join(clusterDir, 'discovery'),
       tokens: [token, ...publicTokens].map((name) => ({ name, size })),
       strict: false,
