@@ -19,7 +19,7 @@ import type {
   FlagsResult,
   ProgramSpec,
 } from '@corral/server-kit';
-import { peersFile } from './member-directory.js';
+import { peersFile } from './saved-cluster.js';
 import { proxyFlags, readProxySettings } from './flags.js';
 
 type FlagRow = readonly [name: string, kind: FlagKind, fallback: string, help: string];

@@ -1,24 +1,11 @@
 // Keeps the proxy's list of members up to date. Their peer URLs are saved in DATA/proxy/cluster,
 // and each refresh fetches their advertised client URLs from a peer port (etcd 2.3, etcdmain
 // proxy).
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  writeSync,
-} from 'node:fs';
-import { join } from 'node:path';
-import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
 import { HttpTransport, fetchCluster, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
 import type { EndpointBalancer } from './endpoints.js';
-
-const fileBytesMax = 1024 * 1024;
-
-export class ProxyError extends CodedError<'E_PROXY_DATA' | 'E_PROXY_LISTEN'> {}
+import { loadPeerUrls, savePeerUrls } from './saved-cluster.js';
 
 const fetchTimeoutMs = 10_000;
 /** The refresh interval while no endpoint is known, or a member has not published its client URLs yet. */
@@ -42,13 +29,8 @@ export type MemberDirectoryOptions = {
   readonly isSelf: (url: string) => boolean;
 };
 
-export function peersFile(dataDir: string): string {
-  return join(dataDir, 'proxy', 'cluster');
-}
-
 export class MemberDirectory {
   readonly #options: MemberDirectoryOptions;
-  readonly #file: string;
   #peerUrls: readonly string[];
   #clusterId: string | undefined;
   #timer: Timer | undefined;
@@ -60,9 +42,8 @@ export class MemberDirectory {
   /** Throws ProxyError when the data directory cannot be used. */
   constructor(options: MemberDirectoryOptions) {
     this.#options = options;
-    this.#file = peersFile(options.dataDir);
-    this.#peerUrls = this.#loadPeerUrls() ?? options.peerUrls;
-    this.#savePeerUrls(this.#peerUrls);
+    this.#peerUrls = loadPeerUrls(options.dataDir) ?? options.peerUrls;
+    savePeerUrls(options.dataDir, this.#peerUrls);
   }
 
   /** Refreshes now, and then periodically. */
@@ -107,7 +88,7 @@ export class MemberDirectory {
     logger.info('proxy: updated peer urls', { from: this.#peerUrls, to: peerUrls });
     this.#peerUrls = peerUrls;
     try {
-      this.#savePeerUrls(peerUrls);
+      savePeerUrls(this.#options.dataDir, peerUrls);
     } catch (error) {
       // The proxy still has the members in memory, and tries to save again at the next change.
       logger.error('proxy: cannot save the peer list', { error: errorMessage(error) });
@@ -169,47 +150,5 @@ export class MemberDirectory {
       this.#isRefreshRequested = false;
       void this.refresh().finally(() => this.#schedule());
     });
-  }
-
-  /**
-   * Reads the saved peer URLs. Returns undefined if the file is missing or its list is empty, so
-   * that the configured peers are used instead.
-   */
-  #loadPeerUrls(): readonly string[] | undefined {
-    if (!existsSync(this.#file)) return undefined;
-    try {
-      // Match the field name case-insensitively, as etcd does.
-      const parsed: unknown = JSON.parse(decodeText(readLimitedSync(this.#file, fileBytesMax)));
-      const fields = Object.entries((parsed ?? {}) as Readonly<Record<string, unknown>>);
-      const urls = fields.find(([name]) => name.toLowerCase() === 'peerurls')?.[1];
-      if (!Array.isArray(urls)) throw new Error('it has no PeerURLs');
-      return urls.length === 0 ? undefined : urls.map(String);
-    } catch (error) {
-      throw new ProxyError(
-        'E_PROXY_DATA',
-        `cannot read ${this.#file}: ${errorMessage(error)}. Delete the file to use the ` +
-          'peers from --initial-cluster or --discovery',
-        { cause: error },
-      );
-    }
-  }
-
-  #savePeerUrls(peerUrls: readonly string[]): void {
-    try {
-      mkdirSync(join(this.#options.dataDir, 'proxy'), { recursive: true, mode: 0o700 });
-      const text = JSON.stringify({ PeerURLs: peerUrls });
-      const file = openSync(`${this.#file}.bak`, 'w', 0o600);
-      try {
-        writeSync(file, text);
-        fsyncSync(file);
-      } finally {
-        closeSync(file);
-      }
-      renameSync(`${this.#file}.bak`, this.#file);
-    } catch (error) {
-      throw new ProxyError('E_PROXY_DATA', `cannot write ${this.#file}: ${errorMessage(error)}`, {
-        cause: error,
-      });
-    }
   }
 }

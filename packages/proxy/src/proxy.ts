@@ -22,13 +22,14 @@ import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { parseListenAddress, readBody } from '@corral/server-kit';
 import { NodeClient, FastPathClient } from './client.js';
 import type { Client, FastPathContext } from './client.js';
-import { MemberDirectory, ProxyError } from './member-directory.js';
+import { MemberDirectory } from './member-directory.js';
 import { EndpointBalancer } from './endpoints.js';
 import { forward, sendError } from './forward.js';
 import type { ForwardOptions } from './forward.js';
 import { ConnectionPool } from './connection-pool.js';
 import { MemberProber } from './member-prober.js';
 import { ProxyMetrics } from './proxy-metrics.js';
+import { ProxyError } from './saved-cluster.js';
 import { serializeRequestHead, tunnelToMember } from './tunnel.js';
 
 export type ProxyOptions = {

@@ -8,7 +8,7 @@ import {
   openPeerTls,
 } from '@corral/server-kit';
 import type { BootstrapConfig, ListenConfig, ServerContext } from '@corral/server-kit';
-import { peersFile } from './member-directory.js';
+import { peersFile } from './saved-cluster.js';
 import type { ProxySettings } from './flags.js';
 import { startProxy } from './proxy.js';
 import type { RunningProxy } from './proxy.js';

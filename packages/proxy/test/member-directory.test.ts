@@ -3,9 +3,10 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MemberDirectory, ProxyError } from '../src/member-directory.js';
+import { MemberDirectory } from '../src/member-directory.js';
 import type { MemberDirectoryOptions } from '../src/member-directory.js';
 import { EndpointBalancer } from '../src/endpoints.js';
+import { ProxyError } from '../src/saved-cluster.js';
 import {
   toMemberInfo,
   startMember,

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ProxyError } from '../src/member-directory.js';
+import { ProxyError } from '../src/saved-cluster.js';
 import {
   sendRequest,
   toMemberInfo,

@@ -1,0 +1,67 @@
+// Reads and writes DATA/proxy/cluster, which holds the peer URLs in etcd's format.
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  writeSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
+
+const fileBytesMax = 1024 * 1024;
+
+export class ProxyError extends CodedError<'E_PROXY_DATA' | 'E_PROXY_LISTEN'> {}
+
+export function peersFile(dataDir: string): string {
+  return join(dataDir, 'proxy', 'cluster');
+}
+
+/**
+ * Reads the saved peer URLs. Returns undefined if the file is missing or its list is empty, so
+ * that the configured peers are used instead. Throws ProxyError.
+ */
+export function loadPeerUrls(dataDir: string): readonly string[] | undefined {
+  const file = peersFile(dataDir);
+  if (!existsSync(file)) return undefined;
+  try {
+    // Match the field name case-insensitively, as etcd does.
+    const parsed: unknown = JSON.parse(decodeText(readLimitedSync(file, fileBytesMax)));
+    const fields = Object.entries((parsed ?? {}) as Readonly<Record<string, unknown>>);
+    const urls = fields.find(([name]) => name.toLowerCase() === 'peerurls')?.[1];
+    if (!Array.isArray(urls)) throw new Error('it has no PeerURLs');
+    return urls.length === 0 ? undefined : urls.map(String);
+  } catch (error) {
+    throw new ProxyError(
+      'E_PROXY_DATA',
+      `cannot read ${file}: ${errorMessage(error)}. Delete the file to use the ` +
+        'peers from --initial-cluster or --discovery',
+      { cause: error },
+    );
+  }
+}
+
+/** Throws ProxyError. */
+export function savePeerUrls(dataDir: string, peerUrls: readonly string[]): void {
+  replaceFile(peersFile(dataDir), JSON.stringify({ PeerURLs: peerUrls }));
+}
+
+function replaceFile(path: string, text: string): void {
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    const file = openSync(`${path}.bak`, 'w', 0o600);
+    try {
+      writeSync(file, text);
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    renameSync(`${path}.bak`, path);
+  } catch (error) {
+    throw new ProxyError('E_PROXY_DATA', `cannot write ${path}: ${errorMessage(error)}`, {
+      cause: error,
+    });
+  }
+}
