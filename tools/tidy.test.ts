@@ -311,6 +311,25 @@ describe('the source code', () => {
     expect(Object.fromEntries(counts)).toEqual(deleteCounts);
   });
 
+  it("opens TLS connections only through kit's helpers, which set the TCP options", () => {
+    const rawImportPattern =
+      /^import (\* as \w+|\w+|\{[^}]*\b(connect|Agent|globalAgent)\b[^}]*\}) from 'node:(tls|https)'|import\('node:tls'\)/m;
+    const requestImportPattern =
+      /^import \{[^}]*\b(request|get)\b[^}]*\} from 'node:https'|\bhttpsModule\.request\b/m;
+    const exempt = [
+      'packages/kit/src/net/tls-connect.ts',
+      // Its request options, including the agent, come from api-server-client.ts.
+      'packages/witness/src/kubernetes/connections/tunnel.ts',
+    ];
+    const bypassesHelpers = (text: string): boolean =>
+      rawImportPattern.test(text) ||
+      (requestImportPattern.test(text) && !text.includes('createHttpsAgent('));
+
+    expect(
+      productionFiles.filter((path) => !exempt.includes(path) && bypassesHelpers(read(path))),
+    ).toEqual([]);
+  });
+
   it('uses neither `export *` nor enums', () => {
     expect(grep(sourceFiles, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
   });

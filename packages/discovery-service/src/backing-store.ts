@@ -3,9 +3,9 @@
 // responses are streamed. Forwarded requests time out before the member would give up.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
+import { request as httpsRequest } from 'node:https';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
-import { CodedError, errorMessage, unbracketHost } from '@corral/kit';
+import { createHttpsAgent, CodedError, errorMessage, unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 export class DiscoveryServiceError extends CodedError<
@@ -41,7 +41,7 @@ export class BackingStore {
     const trust = ca === undefined ? {} : { ca: [...ca] };
     this.#connections = new HttpTransport({ ...trust, dialTimeoutMs: responseTimeoutMs });
     this.#agent = this.#isSecure
-      ? new TlsAgent({ keepAlive: true, ...trust })
+      ? createHttpsAgent({ keepAlive: true, ...trust })
       : new Agent({ keepAlive: true });
   }
 

@@ -3,10 +3,10 @@
 // no response arrived.
 import { Agent, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
-import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
+import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
-import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
+import { createHttpsAgent, serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import type { DialMap, Timer } from '@corral/kit';
 
 export type HttpRequest = {
@@ -102,7 +102,7 @@ export interface Transport {
 export class HttpTransport implements Transport {
   readonly #httpAgent = new Agent({ keepAlive: true, maxFreeSockets: 256 });
   /** Created on first use, because loading Node's TLS modules slows down the start of etcdctl. */
-  #httpsAgent: TlsAgent | undefined;
+  #httpsAgent: Agent | undefined;
   readonly #getTlsOptions: () => SecureContextOptions;
   readonly #secureContext: (() => SecureContext) | undefined;
   readonly #skipsCertificateCheck: boolean | undefined;
@@ -251,22 +251,25 @@ export class HttpTransport implements Transport {
     }
     const isHttps = url.protocol === 'https:';
     const hostname = unbracketHost(url.hostname);
-    const pooledAgent = isHttps
-      ? (this.#httpsAgent ??= new TlsAgent({ keepAlive: true, ...this.#getTlsOptions() }))
-      : this.#httpAgent;
     const options: RequestOptions = {
       host: this.#dialMap(hostname),
       port: url.port === '' ? (isHttps ? 443 : 80) : Number(url.port),
       method: request.method,
       path: request.path,
       headers,
-      agent: connection === 'pooled' ? pooledAgent : false,
+      agent: this.#selectAgent(isHttps, connection),
     };
     if (!isHttps) return httpRequest(options);
     const secureContext = this.#secureContext?.();
     const tlsOptions = secureContext === undefined ? this.#getTlsOptions() : { secureContext };
     const identity = serverIdentityOptions(hostname, this.#skipsCertificateCheck);
     return httpsRequest({ ...options, ...tlsOptions, ...identity });
+  }
+
+  #selectAgent(isHttps: boolean, connection: 'pooled' | 'new'): Agent {
+    if (connection === 'new') return isHttps ? createHttpsAgent() : new Agent();
+    if (!isHttps) return this.#httpAgent;
+    return (this.#httpsAgent ??= createHttpsAgent({ keepAlive: true, ...this.#getTlsOptions() }));
   }
 }
 

@@ -175,6 +175,7 @@ export {
   serverIdentityOptions,
   unbracketHost,
 } from './net/hosts.js';
+export { connectTls, createHttpsAgent } from './net/tls-connect.js';
 export { findWildcardConflict } from './net/wildcard-conflict.js';
 export { blockPortsMax, reservePortBlock } from './net/port-block.js';
 export { Listener, localhostAddresses } from './net/listener.js';

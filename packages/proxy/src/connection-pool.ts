@@ -4,8 +4,7 @@
 // proxy's work. Every other request gets its own connection.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { connect as tlsConnect } from 'node:tls';
-import { errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
+import { connectTls, errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions, Timer } from '@corral/kit';
 import { ResponseParser } from './response-parser.js';
 import type { ResponseChunk } from './response-parser.js';
@@ -290,7 +289,7 @@ export function dial(
     port: Number(port === '' ? (isSecure ? 443 : 80) : port),
   };
   if (!isSecure) return connect(target);
-  return tlsConnect({
+  return connectTls({
     ...target,
     ...(secureContext === undefined ? {} : { secureContext: secureContext() }),
     ...serverIdentityOptions(name),

@@ -3,7 +3,6 @@
 // only over gRPC, and the gateway rejects certificates that have a common name.
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { Readable } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
 import {
   httpStatusOf,
   readJson,
@@ -16,7 +15,7 @@ import {
 } from '@corral/etcd3';
 import type { Failure, Rpc } from '@corral/etcd3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
-import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
+import { connectTls, serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import { HttpTransport, toTlsOptions } from '../http-transport.js';
 import type {
   ConnectionOptions,
@@ -182,6 +181,9 @@ export class GrpcTransport implements Transport {
         host: dialMap?.(name) ?? name,
         port: port === '' ? 443 : Number(port),
         ALPNProtocols: ['h2', 'http/1.1'],
+        // As for HTTP/1.1, so that an idle watch notices when the member's machine is gone.
+        keepAlive: true,
+        keepAliveInitialDelay: 1_000,
         ...toTlsOptions(this.#options),
         ...serverIdentityOptions(name, this.#options.takesAnyCertificate),
       });

@@ -1,9 +1,15 @@
 // Sends HTTP requests to fleetd, over a Unix socket or TCP.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, RequestOptions } from 'node:http';
-import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
+import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { errorMessage, serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
+import {
+  createHttpsAgent,
+  errorMessage,
+  serverIdentityOptions,
+  systemErrorCode,
+  unbracketHost,
+} from '@corral/kit';
 import type { ClientTls, DialMap } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 
@@ -38,7 +44,7 @@ export class FleetApiClient {
     this.#acceptsStale = options.acceptsStale;
     this.#trace = options.trace;
     const isSecure = 'url' in options.address && options.address.url.protocol === 'https:';
-    this.#agent = isSecure ? new TlsAgent({ keepAlive: true }) : new Agent({ keepAlive: true });
+    this.#agent = isSecure ? createHttpsAgent({ keepAlive: true }) : new Agent({ keepAlive: true });
   }
 
   /** The address as it is shown in messages. */

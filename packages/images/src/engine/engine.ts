@@ -1,10 +1,10 @@
 // Connects to the Docker daemon, checks that it responds and is usable, and translates its errors.
 // This is the only module that opens a connection, and it loads dockerode on demand.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { Agent } from 'node:https';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import {
+  createHttpsAgent,
   ClusterError,
   errorMessage,
   currentUserId,
@@ -186,8 +186,9 @@ function connectionOptions(address: string, settings: EngineSettings = {}): Dock
     return certDir !== '' && existsSync(file) ? readDockerCliFile(file) : '';
   };
   const tlsFiles = { ca: readPem('ca.pem'), cert: readPem('cert.pem'), key: readPem('key.pem') };
-  const agent = verifiesTls ? {} : { agent: new Agent({ rejectUnauthorized: false }) };
-  return { ...tcpOptions, ...tlsFiles, ...agent, protocol: 'https' };
+  const agent = createHttpsAgent(verifiesTls ? { keepAlive: true } : { rejectUnauthorized: false });
+  const tlsOptions = { ...tlsFiles, agent };
+  return { ...tcpOptions, ...tlsOptions, protocol: 'https' };
 }
 
 function createConnectError(

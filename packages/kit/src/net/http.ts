@@ -11,12 +11,13 @@ import type {
 import type * as https from 'node:https';
 import type { LookupFunction, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { connect as tlsConnect, createSecureContext } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { TooLargeError } from '../files/read-limited.js';
 import { withoutPassword } from '../text/format.js';
 import type { DialMap } from './dial.js';
 import { serverIdentityOptions, unbracketHost } from './hosts.js';
+import { connectTls, createHttpsAgent } from './tls-connect.js';
 
 export type HttpOptions = {
   readonly dialMap: DialMap;
@@ -173,7 +174,8 @@ async function openRequest(
     const identity = serverIdentityOptions(unbracketHost(target.hostname));
     const tls = { secureContext: getSecureContext(options), ...identity };
     if (proxy === undefined) {
-      return send(httpsRequest({ ...base, ...dialTarget(target), ...tls, path }), body);
+      const agent = createHttpsAgent();
+      return send(httpsRequest({ ...base, ...dialTarget(target), ...tls, path, agent }), body);
     }
     const socket = await openTunnel(
       { ...proxy, ...dialTarget(proxy.url) },
@@ -184,7 +186,7 @@ async function openRequest(
     // Recent Node versions fail a request with "socket hang up" if its socket already has unread
     // bytes, as it does after a quick TLS handshake response. A plain stream has no such check.
     const stream = Duplex.from({ readable: socket, writable: socket });
-    const createConnection = (): Socket => tlsConnect({ socket: stream, ...tls });
+    const createConnection = (): Socket => connectTls({ socket: stream, ...tls });
     // An agent would dial the target itself instead of using the tunnel.
     const tunnelOptions = { ...base, agent: undefined, path, createConnection };
     return send(httpsRequest(tunnelOptions), body);
@@ -284,7 +286,8 @@ function parseProxy(text: string, options: HttpContext): Proxy {
   return {
     url,
     headers,
-    sendRequest: (requestOptions) => httpsRequest({ ...requestOptions, ...tls }),
+    sendRequest: (requestOptions) =>
+      httpsRequest({ ...requestOptions, ...tls, agent: createHttpsAgent() }),
   };
 }
 

@@ -1,8 +1,9 @@
 // A minimal Kubernetes API client that supports JSON requests and list-then-watch.
 import { once } from 'node:events';
-import { Agent, request } from 'node:https';
+import { request } from 'node:https';
+import type { Agent } from 'node:https';
 import type { IncomingMessage } from 'node:http';
-import { LineSplitter, systemClock } from '@corral/kit';
+import { createHttpsAgent, LineSplitter, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 
 export type KubernetesObject = {
@@ -58,7 +59,7 @@ export class KubernetesApi {
       'token' in options
         ? { authorization: `Bearer ${options.token}` }
         : { 'x-remote-user': testbedUser, 'x-remote-group': 'system:masters' };
-    this.#agent = new Agent({
+    this.#agent = createHttpsAgent({
       keepAlive: true,
       ca: options.ca,
       ...('front' in options && options.front),

@@ -2,8 +2,7 @@
 // after the response, because even a paused process accepts TCP connections.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { connect as tlsConnect } from 'node:tls';
-import { serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
+import { connectTls, serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions } from '@corral/kit';
 import { decodeHelloResponse, encodeJson, frameType, decodeLevel } from './codec.js';
 import type { Hello, HelloResponse } from './codec.js';
@@ -113,12 +112,11 @@ function openSocket(
   const peerPort = Number(port === '' ? (secure ? 443 : 80) : port);
   const target = { host: dialMap(name), port: dialPorts?.get(peerPort) ?? peerPort };
   if (!secure) return { socket: connect({ ...target, noDelay: true }), upEvent: 'connect' };
-  const socket = tlsConnect({
+  const socket = connectTls({
     ...target,
     ...(secureContext === undefined ? {} : { secureContext: secureContext() }),
     ...serverIdentityOptions(name, takesAnyCertificate),
   });
-  socket.setNoDelay(true);
   return { socket, upEvent: 'secureConnect' };
 }
 

@@ -1,8 +1,8 @@
 // Sends single HTTP requests to members. Each request has its own timeout, which bounds the delay
 // that a paused node can cause.
 import { Agent, request as httpRequest } from 'node:http';
-import { Agent as SecureAgent, request as httpsRequest } from 'node:https';
-import { systemClock } from '@corral/kit';
+import { request as httpsRequest } from 'node:https';
+import { createHttpsAgent, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 export type HttpResponse = {
@@ -37,7 +37,7 @@ const keepAliveOptions = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
 const skipVerification = { rejectUnauthorized: false };
 const agents = {
   http: new Agent(keepAliveOptions),
-  https: new SecureAgent({ ...keepAliveOptions, ...skipVerification }),
+  https: createHttpsAgent({ ...keepAliveOptions, ...skipVerification }),
 };
 
 /** Returns undefined if there is no response in time. */
@@ -82,7 +82,7 @@ function send(
     };
     const isSecure = url.startsWith('https:');
     const [request, agent] = isSecure
-      ? [httpsRequest, connection === 'pooled' ? agents.https : new SecureAgent(skipVerification)]
+      ? [httpsRequest, connection === 'pooled' ? agents.https : createHttpsAgent(skipVerification)]
       : [httpRequest, connection === 'pooled' ? agents.http : new Agent()];
     const outgoing = request(
       url,

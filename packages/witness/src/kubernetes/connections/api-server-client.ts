@@ -3,9 +3,10 @@
 // passes the user in `X-Remote-*` headers.
 import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import { Agent, request } from 'node:https';
-import type { RequestOptions } from 'node:https';
+import { request } from 'node:https';
+import type { Agent, RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { createHttpsAgent } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import type { Headers } from './headers.js';
 
@@ -55,9 +56,9 @@ export class ApiServerClient {
 
   constructor({ port, ca, front }: ApiServerAddress) {
     this.#port = port;
-    const agentOptions = { ca, keepAlive: true, noDelay: true, timeout: idleTimeoutMs };
-    this.#anonymousAgent = new Agent(agentOptions);
-    this.#frontProxyAgent = new Agent({ ...agentOptions, ...front });
+    const agentOptions = { ca, keepAlive: true, timeout: idleTimeoutMs };
+    this.#anonymousAgent = createHttpsAgent(agentOptions);
+    this.#frontProxyAgent = createHttpsAgent({ ...agentOptions, ...front });
   }
 
   /** Resolves once the response headers have arrived. */
