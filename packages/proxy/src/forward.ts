@@ -20,7 +20,7 @@ export type ForwardOptions = {
   readonly onPathNotFound: (url: string) => void;
   readonly metrics: ProxyMetrics;
   readonly pool: ConnectionPool;
-  readonly prober: Pick<MemberProber, 'areAllServing' | 'sortServingFirst'>;
+  readonly prober: Pick<MemberProber, 'areAllServing' | 'sortServingFirst' | 'recheck'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Identifies this proxy in Via headers. A request that arrives with this token is in a forwarding loop. */
@@ -87,6 +87,7 @@ export async function forward(
     }
     if (attempt.kind === 'responded') return;
     if (client.isDisconnected) {
+      prober.recheck(url);
       logger.info('proxy: a client closed request prematurely', { path: pathForLog(request.url) });
       return;
     }
@@ -103,7 +104,7 @@ export async function forward(
 
 /** Logs an endpoint's failure and marks it unavailable for a while. */
 export function markFailed(
-  { logger, metrics, endpoints, clock, onFailure }: ForwardOptions,
+  { logger, metrics, endpoints, clock, prober, onFailure }: ForwardOptions,
   request: RequestLine,
   { url, reason }: { readonly url: string; readonly reason: string },
 ): void {
@@ -111,6 +112,7 @@ export function markFailed(
   logger.info(`marked endpoint ${url} unavailable`);
   metrics.recordDropped(request, 'failed_sending_request');
   endpoints.markFailed(url, clock.now());
+  prober.recheck(url);
   onFailure();
 }
 

@@ -1,7 +1,8 @@
-// Probes members so that the proxy can avoid those that are not serving yet. A newly started member
+// Probes members so that the proxy can avoid those that are not serving. A newly started member
 // holds (delays) client requests until it first reaches a quorum. It holds them again only after a
 // restart, and a restart closes its connections. A "serving" result therefore stays valid while the
-// probe's connection is open.
+// probe's connection is open. A member that freezes keeps its connections, so a request that gets no
+// response causes another probe.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import { ConnectionPool } from './connection-pool.js';
 import type {
@@ -18,20 +19,31 @@ type ProbeResult =
   | { readonly kind: 'serving'; readonly connection: MemberConnection }
   /**
    * The member delays client requests until it has a quorum. A probe timeout also counts, because a
-   * real etcd in that state delays the probe too.
+   * real etcd in that state delays the probe too, and so does a frozen member.
    */
   | { readonly kind: 'holding'; readonly probedAt: number }
   /** The probe failed. The endpoint is marked as failed later, when a forwarded request fails too. */
   | { readonly kind: 'unreachable' };
 
+export type MemberProberOptions = Pick<ConnectionPoolOptions, 'clock' | 'dialling'> & {
+  /** Called when a member that was serving does not respond to a probe in time. */
+  readonly onUnresponsive: (url: string) => void;
+};
+
 export class MemberProber {
+  readonly #onUnresponsive: (url: string) => void;
   /** Probes use their own pool, because a forwarded request's connection is closed when its client disconnects. */
   readonly #pool: ConnectionPool;
   readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
+  readonly #busyConnections = new Set<MemberConnection>();
 
-  constructor(options: ConnectionPoolOptions) {
-    this.#pool = new ConnectionPool(options);
+  constructor(options: MemberProberOptions) {
+    this.#onUnresponsive = options.onUnresponsive;
+    // Only the probe's own timeout applies. A shorter one would make a silent member "unreachable",
+    // and every request would then wait for another probe.
+    const timeouts = { dialTimeoutMs: 0, writeTimeoutMs: 0, readTimeoutMs: 0 };
+    this.#pool = new ConnectionPool({ ...options, ...timeouts });
   }
 
   /**
@@ -61,8 +73,17 @@ export class MemberProber {
     return [...urls.filter((url) => !isHolding(url)), ...urls.filter(isHolding)];
   }
 
+  /**
+   * Probes a member again after a request got no response. The request alone proves nothing, because
+   * its client may have been impatient. The member keeps receiving requests until the probe fails.
+   */
+  recheck(url: string): void {
+    if (this.#isServing(url)) void this.#probe(url);
+  }
+
   close(): void {
     this.#pool.close();
+    for (const connection of this.#busyConnections) connection.close('this proxy is shutting down');
   }
 
   #isServing(url: string): boolean {
@@ -85,8 +106,10 @@ export class MemberProber {
   #sendProbe(url: string): Promise<ProbeResult> {
     const { clock } = this.#pool.options;
     const connection = this.#pool.acquire(url, true);
-    return new Promise((resolve) => {
+    this.#busyConnections.add(connection);
+    return new Promise<ProbeResult>((resolve) => {
       const timeout = clock.setTimer(probeTimeoutMs, () => {
+        if (this.#isServing(url)) this.#onUnresponsive(url);
         resolve({ kind: 'holding', probedAt: clock.now() });
         connection.close('the probe timed out');
       });
@@ -110,6 +133,6 @@ export class MemberProber {
       };
       const head = `GET ${memberProbePath} HTTP/1.1\r\nhost: ${new URL(url).host}\r\n\r\n`;
       connection.send(listener, 'GET', head);
-    });
+    }).finally(() => this.#busyConnections.delete(connection));
   }
 }

@@ -76,7 +76,13 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const directory = new MemberDirectory({ ...options, endpoints, isSelf });
   const clients = new ConnectionTracker({ most: options.clientsMax, mostPerAddress: 0 });
   const pool = new ConnectionPool(options);
-  const prober = new MemberProber(options);
+  const prober = new MemberProber({
+    ...options,
+    onUnresponsive(url) {
+      logger.warn('proxy: a member does not respond, and is tried last until it does', { url });
+      directory.refreshSoon();
+    },
+  });
   const handler = new RequestHandler(options, { directory, endpoints, clients, pool, prober });
   try {
     for (const url of options.listenClientUrls) {

@@ -62,6 +62,11 @@ export async function tunnelToMember(
       member.destroy();
     });
     for (const event of ['data', 'close']) member.once(event, () => firstByteTimer.cancel());
+    const onClientGone = (): void => {
+      client.off('close', onClientGone);
+      if (member.bytesRead === 0) prober.recheck(url);
+    };
+    for (const event of ['end', 'close']) client.once(event, onClientGone);
     member.write(firstBytes);
     pipeSocket(client, member);
     pipeSocket(member, client);

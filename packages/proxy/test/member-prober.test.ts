@@ -1,19 +1,21 @@
-// Tests that the proxy avoids a member that is still waiting for its first quorum, as long as
-// another member is serving.
+// Tests that the proxy avoids a member that is still waiting for its first quorum or is frozen,
+// as long as another member is serving.
 import type { Socket } from 'node:net';
-import { expect, it } from 'vitest';
+import { ManualClock } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
 import { RawClient } from './support/raw-client.js';
-import { sendRequest, startProxyFor, startRawMember } from './support/fixture.js';
+import { sendRequest, startProxyFor, startRawMember, waitUntil } from './support/fixture.js';
 
 const okResponse = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 
 /**
  * Starts a fake member whose probe response reports `serves`. It answers other requests with its
- * name even when it is not serving, so that a misrouted request is visible.
+ * name even when it is not serving, so that a misrouted request is visible. While `isSlow` is set, it
+ * answers only probes.
  */
 async function startProbedMember(name: string, serves: boolean | 'silent', port = 0) {
-  const state = { serves, probes: 0 };
+  const state = { serves, probes: 0, isSlow: false, requests: 0 };
   const respondToProbe = (): string | undefined => {
     state.probes += 1;
     return state.serves === 'silent'
@@ -21,7 +23,10 @@ async function startProbedMember(name: string, serves: boolean | 'silent', port 
       : okResponse(JSON.stringify({ serves: state.serves }));
   };
   const respond = (socket: Socket): void =>
-    void socket.on('data', () => socket.write(okResponse(name)));
+    void socket.on('data', () => {
+      state.requests += 1;
+      if (!state.isSlow) socket.write(okResponse(name));
+    });
   return { state, ...(await startRawMember(respond, { port, respondToProbe })) };
 }
 
@@ -69,4 +74,74 @@ it('forwards to a member that is not serving yet if there is no other', async ()
   const { url } = await startProxyFor([(await startProbedMember('a', false)).url]);
 
   expect(await respondingMembers(url)).toBe('a');
+});
+
+describe('a request that gets no response', () => {
+  const head = (line: string): string => `${line} HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n`;
+  const requests = [
+    ['a read', head('GET /v2/keys/a')],
+    ['a write', head('PUT /v2/keys/a')],
+    ['a watch', head('GET /v2/keys/a?wait=true')],
+    ['a v3 call', head('POST /v3/kv/put')],
+    ['a gRPC connection', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'],
+  ];
+
+  /** Sends `request` to member a, which leaves it unanswered. Member b is healthy. */
+  async function sendToSlowMember(request: string, serves: true | 'silent') {
+    const clock = new ManualClock();
+    const [a, b] = [await startProbedMember('a', true), await startProbedMember('b', true)];
+    const { url } = await startProxyFor([a.url, b.url], { clock });
+    // Members take turns, so the request after one to b goes to a.
+    while ((await sendRequest(url, '/version')).text !== 'b');
+    Object.assign(a.state, { serves, isSlow: true, requests: 0 });
+    b.state.requests = 0;
+    const client = new RawClient(url);
+    client.socket.write(request);
+    await waitUntil(() => a.state.requests === 1);
+    a.state.isSlow = false;
+    return { a, b, url, clock, client };
+  }
+
+  it.each(requests)(
+    'avoids a frozen member until it thaws, after the client of %s gives up',
+    async (_label, request) => {
+      const { a, b, url, clock, client } = await sendToSlowMember(request, 'silent');
+
+      client.socket.destroy();
+      await expect.poll(() => a.state.probes, { timeout: 10_000 }).toBe(2);
+      await clock.advance(1_000);
+
+      expect(b.state.requests, 'retries').toBe(0);
+      expect(await respondingMembers(url)).toBe('b');
+      a.state.serves = true;
+      await clock.advance(500);
+      await expect.poll(() => respondingMembers(url), { timeout: 10_000 }).toBe('a,b');
+    },
+  );
+
+  it.each(requests)(
+    'keeps using a healthy member after the client of %s gives up',
+    async (_label, request) => {
+      const { a, url, clock, client } = await sendToSlowMember(request, true);
+
+      client.socket.destroy();
+      await expect.poll(() => a.state.probes, { timeout: 10_000 }).toBe(2);
+      // The member has answered the probe, so the proxy has read that answer after these requests.
+      const duringProbe = await respondingMembers(url);
+      await clock.advance(1_000);
+
+      expect([duringProbe, await respondingMembers(url)]).toEqual(['a,b', 'a,b']);
+    },
+  );
+
+  it('still avoids a frozen member when failureWaitMs has passed after a timeout', async () => {
+    const { a, url, clock, client } = await sendToSlowMember(head('PUT /v2/keys/a'), 'silent');
+
+    await clock.advance(10_000);
+    await client.readUntil('the outcome of this write is unknown');
+    await expect.poll(() => a.state.probes, { timeout: 10_000 }).toBe(2);
+    await clock.advance(5_000);
+
+    expect(await respondingMembers(url)).toBe('b');
+  });
 });

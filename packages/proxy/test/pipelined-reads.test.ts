@@ -24,7 +24,11 @@ function sendBatch(url: string, paths: readonly string[], method = 'GET', header
     ...limits,
   });
   onTestFinished(() => pool.close());
-  const prober = { areAllServing: () => true, sortServingFirst: () => Promise.resolve([]) };
+  const prober = {
+    recheck: () => undefined,
+    areAllServing: () => true,
+    sortServingFirst: () => Promise.resolve([]),
+  };
   const dependencies = {
     clock,
     logger: silentLogger,
