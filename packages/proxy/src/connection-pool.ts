@@ -27,6 +27,8 @@ export type ConnectionPoolOptions = {
   readonly writeTimeoutMs: number;
   /** The longest stall while reading a response, or 0 for no limit, which long polls need. */
   readonly readTimeoutMs: number;
+  /** Called when a member closes or resets a connection on which it had responded. */
+  readonly onMemberDisconnect?: () => void;
 };
 
 /** The maximum number of idle connections per member. Any more are closed. */
@@ -268,6 +270,8 @@ export class MemberConnection {
     const reason =
       this.#closeReason ?? this.#error ?? 'the connection was closed without a response';
     const isStale = this.#hasResponded && this.#closeReason === undefined;
+    if (isStale && (hadError || this.#socket.readableEnded))
+      this.#pool.options.onMemberDisconnect?.();
     for (const { listener } of this.#pending.splice(0)) listener?.onAbort(reason, isStale);
   }
 }

@@ -3,11 +3,18 @@
 // proxy).
 import { errorMessage } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
-import { HttpTransport, fetchCluster, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
+import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
+import type { RemoteCluster } from '@corral/etcd-client';
 import type { EndpointBalancer } from './endpoints.js';
-import { loadPeerUrls, savePeerUrls } from './saved-cluster.js';
+import { fetchMembers, fetchTimeoutMs } from './fetch-members.js';
+import {
+  loadClusterId,
+  loadPeerUrls,
+  peersFile,
+  saveClusterId,
+  savePeerUrls,
+} from './saved-cluster.js';
 
-const fetchTimeoutMs = 10_000;
 /** The refresh interval while no endpoint is known, or a member has not published its client URLs yet. */
 const fastRefreshMs = 100;
 /**
@@ -15,11 +22,18 @@ const fastRefreshMs = 100;
  * changed. Failures cause at most one refresh in this interval.
  */
 const refreshAfterFailureMs = 500;
+/**
+ * The refresh interval while no peer responds, or only one member is known. If a sole member were
+ * replaced between two refreshes, no peer would be left to name its successor.
+ */
+const cautiousRefreshMs = 1_000;
 
 export type MemberDirectoryOptions = {
   readonly dataDir: string;
   /** The peer URLs from flags or discovery. Those saved in the data directory take precedence. */
   readonly peerUrls: readonly string[];
+  /** Looks up the configured peers again, for when no known peer responds. */
+  readonly findConfiguredPeers?: ((signal: AbortSignal) => Promise<readonly string[]>) | undefined;
   readonly refreshIntervalMs: number;
   readonly endpoints: EndpointBalancer;
   readonly clock: Clock;
@@ -27,12 +41,21 @@ export type MemberDirectoryOptions = {
   readonly dialling: DialOptions;
   /** Whether a client URL points back to this proxy. */
   readonly isSelf: (url: string) => boolean;
+  /** Called after each successful refresh. */
+  readonly onRefresh?: () => void;
 };
 
 export class MemberDirectory {
   readonly #options: MemberDirectoryOptions;
   #peerUrls: readonly string[];
+  #configuredPeerUrls: readonly string[];
+  /** When the configured peers may be looked up again. Infinity during a lookup. */
+  #nextLookupAt = 0;
   #clusterId: string | undefined;
+  /** Whether this process has fetched a member list. From then on, the cluster ID is fixed. */
+  #hasJoined = false;
+  #reportedClusterId: string | undefined;
+  #needsCaution = false;
   #timer: Timer | undefined;
   #hasUnpublishedMember = false;
   #isRefreshRequested = false;
@@ -42,7 +65,10 @@ export class MemberDirectory {
   /** Throws ProxyError when the data directory cannot be used. */
   constructor(options: MemberDirectoryOptions) {
     this.#options = options;
-    this.#peerUrls = loadPeerUrls(options.dataDir) ?? options.peerUrls;
+    const savedPeerUrls = loadPeerUrls(options.dataDir);
+    this.#peerUrls = savedPeerUrls ?? options.peerUrls;
+    this.#configuredPeerUrls = options.peerUrls;
+    if (savedPeerUrls !== undefined) this.#clusterId = loadClusterId(options.dataDir);
     savePeerUrls(options.dataDir, this.#peerUrls);
   }
 
@@ -54,41 +80,96 @@ export class MemberDirectory {
 
   /** Fetches the member list from the peers. Keeps the current list if no peer responds. Never rejects. */
   async refresh(): Promise<void> {
-    const { dialling: dialOptions, endpoints, logger } = this.#options;
-    const { signal } = this.#closing;
-    const fetchOptions = { timeoutMs: fetchTimeoutMs, ...dialOptions, signal };
-    const cluster = await fetchCluster(this.#peerUrls, fetchOptions);
-    if (signal.aborted) return;
+    const { endpoints, logger, onRefresh } = this.#options;
+    const cluster = await this.#fetchCluster();
+    if (this.#closing.signal.aborted) return;
+    this.#needsCaution = cluster === undefined || cluster.members.length === 1;
     if (cluster === undefined) {
       if (endpoints.size === 0) {
         logger.warn('proxy: could not fetch the member list from any member', {
           peers: this.#peerUrls,
         });
       }
+      void this.#lookUpConfiguredPeers();
       return;
     }
-    this.#clusterId ??= cluster.clusterId;
-    if (this.#clusterId !== cluster.clusterId) {
-      logger.error(
-        'proxy: the peers now belong to another cluster; keeping the last known members',
-        {
-          was: this.#clusterId,
-          is: cluster.clusterId,
-        },
-      );
-      return;
-    }
+    this.#hasJoined = true;
     this.#hasUnpublishedMember = cluster.members.some((member) => member.clientUrls.length === 0);
     const urls = cluster.members.flatMap((member) => member.clientUrls);
     const sizeBefore = endpoints.size;
     const sizeAfter = endpoints.refresh(urls.filter((url) => this.#isUsable(url)));
     if (sizeBefore === 0 && sizeAfter > 0) logger.info('proxy: endpoints found', { urls });
-    const peerUrls = [...new Set(cluster.members.flatMap((member) => member.peerUrls))].sort();
-    if (peerUrls.length === 0 || peerUrls.join() === this.#peerUrls.join()) return;
-    logger.info('proxy: updated peer urls', { from: this.#peerUrls, to: peerUrls });
-    this.#peerUrls = peerUrls;
+    this.#remember(cluster);
+    onRefresh?.();
+  }
+
+  /**
+   * Queries the known peers first, and then other places where the cluster may be now: the same
+   * addresses with TLS, and the configured peers. These must prove the cluster's ID.
+   */
+  async #fetchCluster(): Promise<RemoteCluster | undefined> {
+    const knownUrls = this.#peerUrls;
+    const fallbackUrls =
+      this.#clusterId === undefined
+        ? []
+        : [...knownUrls.map((url) => url.replace(/^http:/, 'https:')), ...this.#configuredPeerUrls];
+    let otherCluster: RemoteCluster | undefined;
+    const cluster = await fetchMembers([...knownUrls, ...fallbackUrls], {
+      ...this.#options,
+      signal: this.#closing.signal,
+      accept: (candidate, peerUrl) => {
+        if (candidate.clusterId === (this.#clusterId ?? candidate.clusterId)) return true;
+        if (knownUrls.includes(peerUrl) && !this.#hasJoined) otherCluster ??= candidate;
+        else this.#reportOtherCluster(peerUrl, candidate.clusterId);
+        return false;
+      },
+    });
+    // Restoring a backup changes the cluster ID. As with etcd, restarting the proxy makes it follow
+    // the restored cluster at the saved addresses.
+    return cluster ?? (this.#hasJoined ? undefined : otherCluster);
+  }
+
+  #reportOtherCluster(peerUrl: string, clusterId: string): void {
+    if (this.#reportedClusterId === clusterId) return;
+    this.#reportedClusterId = clusterId;
+    this.#options.logger.error(
+      'proxy: a peer belongs to another cluster and is ignored. To use that cluster, delete ' +
+        `${peersFile(this.#options.dataDir)} and restart the proxy`,
+      { peer: peerUrl, was: this.#clusterId, is: clusterId },
+    );
+  }
+
+  /** Runs beside the refreshes, because a discovery service that is down is retried indefinitely. */
+  async #lookUpConfiguredPeers(): Promise<void> {
+    const { findConfiguredPeers, clock, logger, refreshIntervalMs } = this.#options;
+    if (findConfiguredPeers === undefined || this.#clusterId === undefined) return;
+    if (clock.now() < this.#nextLookupAt) return;
+    this.#nextLookupAt = Infinity;
+    const { signal } = this.#closing;
     try {
-      savePeerUrls(this.#options.dataDir, peerUrls);
+      this.#configuredPeerUrls = await findConfiguredPeers(signal);
+    } catch (error) {
+      if (!signal.aborted)
+        logger.warn('proxy: cannot look up the configured peers', { error: errorMessage(error) });
+    }
+    this.#nextLookupAt = clock.now() + refreshIntervalMs;
+  }
+
+  /** Adopts the cluster's ID and peer URLs, and saves them if they have changed. */
+  #remember({ clusterId, members }: RemoteCluster): void {
+    const { dataDir, logger } = this.#options;
+    const peerUrls = [...new Set(members.flatMap((member) => member.peerUrls))].sort();
+    const hasNewPeers = peerUrls.length > 0 && peerUrls.join() !== this.#peerUrls.join();
+    const hasNewId = clusterId !== this.#clusterId;
+    this.#clusterId = clusterId;
+    if (hasNewPeers) {
+      logger.info('proxy: updated peer urls', { from: this.#peerUrls, to: peerUrls });
+      this.#peerUrls = peerUrls;
+    }
+    if (!hasNewPeers && !hasNewId) return;
+    try {
+      savePeerUrls(dataDir, this.#peerUrls);
+      saveClusterId(dataDir, clusterId);
     } catch (error) {
       // The proxy still has the members in memory, and tries to save again at the next change.
       logger.error('proxy: cannot save the peer list', { error: errorMessage(error) });
@@ -139,14 +220,14 @@ export class MemberDirectory {
   #schedule(): void {
     if (this.#closing.signal.aborted) return;
     const { endpoints, refreshIntervalMs, clock } = this.#options;
-    const needsFastRefresh = endpoints.size === 0 || this.#hasUnpublishedMember;
-    const delayMs = needsFastRefresh
-      ? fastRefreshMs
-      : this.#isRefreshRequested
-        ? refreshAfterFailureMs
-        : refreshIntervalMs;
+    const delayMs = Math.min(
+      endpoints.size === 0 || this.#hasUnpublishedMember ? fastRefreshMs : Infinity,
+      this.#isRefreshRequested ? refreshAfterFailureMs : Infinity,
+      this.#needsCaution ? cautiousRefreshMs : Infinity,
+      refreshIntervalMs,
+    );
     this.#timer?.cancel();
-    this.#timer = clock.setTimer(Math.min(delayMs, refreshIntervalMs), () => {
+    this.#timer = clock.setTimer(delayMs, () => {
       this.#isRefreshRequested = false;
       void this.refresh().finally(() => this.#schedule());
     });

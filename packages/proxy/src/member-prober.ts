@@ -25,7 +25,10 @@ type ProbeResult =
   /** The probe failed. The endpoint is marked as failed later, when a forwarded request fails too. */
   | { readonly kind: 'unreachable' };
 
-export type MemberProberOptions = Pick<ConnectionPoolOptions, 'clock' | 'dialling'> & {
+export type MemberProberOptions = Pick<
+  ConnectionPoolOptions,
+  'clock' | 'dialling' | 'onMemberDisconnect'
+> & {
   /** Called when a member that was serving does not respond to a probe in time. */
   readonly onUnresponsive: (url: string) => void;
 };
@@ -71,6 +74,11 @@ export class MemberProber {
     await Promise.all(probes);
     const isHolding = (url: string): boolean => this.#results.get(url)?.kind === 'holding';
     return [...urls.filter((url) => !isHolding(url)), ...urls.filter(isHolding)];
+  }
+
+  /** Keeps a probe connection open to each of `urls`, so that even an idle proxy notices a member's exit. */
+  connect(urls: readonly string[]): void {
+    for (const url of urls) if (!this.#isServing(url)) void this.#probe(url);
   }
 
   /**

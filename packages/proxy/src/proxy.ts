@@ -37,6 +37,8 @@ export type ProxyOptions = {
   readonly listenClientUrls: readonly string[];
   readonly dataDir: string;
   readonly peerUrls: readonly string[];
+  /** Looks up the configured peers again, for when no known peer responds. */
+  readonly findConfiguredPeers?: ((signal: AbortSignal) => Promise<readonly string[]>) | undefined;
   readonly failureWaitMs: number;
   readonly refreshIntervalMs: number;
   readonly dialTimeoutMs: number;
@@ -73,11 +75,13 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const servers: Server[] = [];
   const endpoints = new EndpointBalancer(options.failureWaitMs);
   const isSelf = (url: string): boolean => servers.some((server) => pointsToServer(url, server));
-  const directory = new MemberDirectory({ ...options, endpoints, isSelf });
+  const onRefresh = (): void => prober.connect(endpoints.list(clock.now()));
+  const directory = new MemberDirectory({ ...options, endpoints, isSelf, onRefresh });
   const clients = new ConnectionTracker({ most: options.clientsMax, mostPerAddress: 0 });
   const pool = new ConnectionPool(options);
   const prober = new MemberProber({
     ...options,
+    onMemberDisconnect: () => directory.refreshSoon(),
     onUnresponsive(url) {
       logger.warn('proxy: a member does not respond, and is tried last until it does', { url });
       directory.refreshSoon();

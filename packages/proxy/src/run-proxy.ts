@@ -25,8 +25,11 @@ const clientsMin = 16;
  * precedence. Throws `BootstrapError`.
  */
 export async function findPeers(options: RunProxyOptions): Promise<readonly string[]> {
-  const { dataDir, discovery } = options.config;
-  if (existsSync(peersFile(dataDir))) return [];
+  return existsSync(peersFile(options.config.dataDir)) ? [] : findConfiguredPeers(options);
+}
+
+async function findConfiguredPeers(options: RunProxyOptions): Promise<readonly string[]> {
+  const { discovery } = options.config;
   if (discovery === undefined) return [...(await lookUpInitialCluster(options)).values()].flat();
   const { waitForDiscoveredCluster } = await import('@corral/server-kit/discovery');
   return [
@@ -56,6 +59,7 @@ export async function runProxy(
       listenClientUrls: config.listenClientUrls,
       dataDir: config.dataDir,
       peerUrls,
+      findConfiguredPeers: (signal) => findConfiguredPeers({ ...options, signal }),
       failureWaitMs: config.proxyFailureWaitMs,
       refreshIntervalMs: config.proxyRefreshIntervalMs,
       dialTimeoutMs: config.proxyDialTimeoutMs,

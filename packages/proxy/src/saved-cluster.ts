@@ -1,4 +1,5 @@
-// Reads and writes DATA/proxy/cluster, which holds the peer URLs in etcd's format.
+// The files in DATA/proxy. `cluster` holds the peer URLs in etcd's format. `cluster-id`, which etcd
+// ignores, identifies the cluster that those peers belonged to.
 import {
   closeSync,
   existsSync,
@@ -46,6 +47,25 @@ export function loadPeerUrls(dataDir: string): readonly string[] | undefined {
 /** Throws ProxyError. */
 export function savePeerUrls(dataDir: string, peerUrls: readonly string[]): void {
   replaceFile(peersFile(dataDir), JSON.stringify({ PeerURLs: peerUrls }));
+}
+
+/** Returns undefined if the ID cannot be read, as in a directory from etcd or an earlier release. */
+export function loadClusterId(dataDir: string): string | undefined {
+  try {
+    const text = decodeText(readLimitedSync(clusterIdFile(dataDir), fileBytesMax));
+    return /^[0-9a-f]{1,16}$/i.exec(text.trim())?.[0];
+  } catch {
+    return undefined;
+  }
+}
+
+/** Throws ProxyError. */
+export function saveClusterId(dataDir: string, clusterId: string): void {
+  replaceFile(clusterIdFile(dataDir), clusterId);
+}
+
+function clusterIdFile(dataDir: string): string {
+  return join(dataDir, 'proxy', 'cluster-id');
 }
 
 function replaceFile(path: string, text: string): void {

@@ -1,7 +1,23 @@
 // Tests how the proxy fetches the member list from peer ports, and saves it in etcd's file format.
-import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer } from 'node:https';
 import { join } from 'node:path';
-import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
+import { createSecureContext } from 'node:tls';
+import {
+  ManualClock,
+  RecordingLog,
+  connectionRefusedUrl,
+  createTestAuthority,
+} from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemberDirectory } from '../src/member-directory.js';
 import type { MemberDirectoryOptions } from '../src/member-directory.js';
@@ -185,7 +201,115 @@ describe('refreshing the member list', () => {
   });
 });
 
+describe('a stale member list', () => {
+  /** Returns a data directory whose proxy knew cluster aa, and the only peer that it has saved. */
+  async function createUsedDataDir() {
+    const cluster = { id: 'aa' };
+    const savedPeer = await startPeer(
+      () => [toMemberInfo(`http://${cluster.id}`, savedPeer.url)],
+      () => cluster.id,
+    );
+    const dataDir = makeTestDir();
+    await createFixture({ dataDir, peerUrls: [savedPeer.url] }).directory.refresh();
+    return { dataDir, savedPeer, cluster };
+  }
+
+  const startPeerOf = (clusterId: string) =>
+    startPeer(
+      () => [toMemberInfo(`http://new-${clusterId}`, 'http://127.0.0.1:1')],
+      () => clusterId,
+    );
+
+  it('is replaced through the configured peers that have the saved cluster ID', async () => {
+    const { dataDir, savedPeer } = await createUsedDataDir();
+    await savedPeer.stop();
+    const configured = [(await startPeerOf('bb')).url, (await startPeerOf('aa')).url];
+    const findConfiguredPeers = () => Promise.resolve(configured);
+    const { directory, endpoints, file } = createFixture({ dataDir, findConfiguredPeers });
+
+    await directory.refresh();
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual(['http://new-aa']);
+    expect(readFileSync(file, 'utf8')).toBe('{"PeerURLs":["http://127.0.0.1:1"]}');
+  });
+
+  it.each(['another', 'unknown'])('is kept if the saved cluster ID is %s', async (savedId) => {
+    const { dataDir, savedPeer } = await createUsedDataDir();
+    await savedPeer.stop();
+    if (savedId === 'unknown') rmSync(join(dataDir, 'proxy', 'cluster-id'));
+    const peerUrls = [(await startPeerOf('bb')).url];
+    const { directory, endpoints, file } = createFixture({ dataDir, peerUrls });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual([]);
+    expect(readFileSync(file, 'utf8')).toContain(savedPeer.url);
+  });
+
+  it('leads to a restored cluster at the saved addresses after a restart', async () => {
+    const { dataDir, cluster } = await createUsedDataDir();
+    cluster.id = 'bb';
+    const { directory, endpoints } = createFixture({ dataDir });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual(['http://bb']);
+    expect(readFileSync(join(dataDir, 'proxy', 'cluster-id'), 'utf8')).toBe('bb');
+  });
+
+  it('leads to peers that have moved to https at the same addresses', async () => {
+    const { dataDir, savedPeer } = await createUsedDataDir();
+    await savedPeer.stop();
+    const authority = createTestAuthority(makeTestDir());
+    const { cert, key } = authority.issue('peer', { san: 'IP:127.0.0.1' });
+    const tls = { cert: readFileSync(cert), key: readFileSync(key) };
+    const server = createServer(tls, (_request, response) => {
+      response.setHeader('X-Etcd-Cluster-Id', 'aa');
+      response.end(JSON.stringify([toMemberInfo('https://c')]));
+    });
+    await once(server.listen(Number(new URL(savedPeer.url).port), '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const secureContext = () => createSecureContext({ ca: readFileSync(authority.cert) });
+    const { directory, endpoints } = createFixture({
+      dataDir,
+      dialling: { dialMap: (host) => host, secureContext },
+    });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual(['https://c']);
+  });
+});
+
 describe('refresh scheduling', () => {
+  it('queries the next peer when one has not responded for 1 s', async () => {
+    const frozen = await startRawMember((socket) => void socket.resume());
+    const goodPeer = await startPeer(() => [toMemberInfo('http://c')]);
+    const { directory, endpoints, clock } = createFixture({ peerUrls: [frozen.url, goodPeer.url] });
+    const refreshed = directory.refresh();
+    await waitUntil(() => frozen.sockets.size === 1);
+    expect(clock.pendingTimers).toBe(1);
+
+    await clock.advance(1_000);
+    await refreshed;
+
+    expect(endpoints.list(0)).toEqual(['http://c']);
+    await waitUntil(() => frozen.sockets.size === 0);
+  });
+
+  it('refreshes every second while only one member is known', async () => {
+    const urls = ['http://c'];
+    const peerServer = await startPeer(() => urls.map((url) => toMemberInfo(url, peerServer.url)));
+    const { directory, endpoints, clock } = createFixture({ peerUrls: [peerServer.url] });
+    await directory.start();
+
+    urls.push('http://d');
+    await clock.advance(1_000);
+
+    await expect.poll(() => endpoints.list(0), { timeout: 10_000 }).toEqual(urls);
+  });
+
   it('shortens the refresh interval while no member is known, and after a failure', async () => {
     let members: unknown[] = [];
     const peerServer = await startPeer(() => members);
@@ -196,7 +320,7 @@ describe('refresh scheduling', () => {
 
     await clock.advance(100);
     await waitForRequests(2);
-    members = [toMemberInfo('http://c', peerServer.url)];
+    members = ['http://c', 'http://d'].map((url) => toMemberInfo(url, peerServer.url));
     await waitUntil(() => clock.pendingTimers === 1);
     await clock.advance(100);
     await waitForRequests(3);

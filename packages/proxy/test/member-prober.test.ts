@@ -76,6 +76,24 @@ it('forwards to a member that is not serving yet if there is no other', async ()
   expect(await respondingMembers(url)).toBe('a');
 });
 
+it('refreshes the member list when a member exits, even without client requests', async () => {
+  const clock = new ManualClock();
+  const [a, b] = [await startProbedMember('a', true), await startProbedMember('b', true)];
+  const urls = [a.url, b.url];
+  const { proxy } = await startProxyFor(urls, { clock });
+  // Both probes have been answered when only the refresh timer is left.
+  await expect
+    .poll(() => [a.state.probes, clock.pendingTimers], { timeout: 10_000 })
+    .toEqual([1, 1]);
+
+  urls.shift();
+  await a.stop();
+
+  // The polls cannot advance the clock as far as the regular refresh.
+  const advanceAndList = () => clock.advance(100).then(() => proxy.endpoints());
+  await expect.poll(advanceAndList, { timeout: 10_000, interval: 50 }).toEqual([b.url]);
+});
+
 describe('a request that gets no response', () => {
   const head = (line: string): string => `${line} HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n`;
   const requests = [

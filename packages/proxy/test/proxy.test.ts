@@ -192,7 +192,10 @@ describe('member selection', () => {
     const clock = new ManualClock();
     const [frozen, healthy] = [await startMember(() => undefined), await startNamedMember('good')];
     const { url, proxy } = await startProxyFor([frozen.url, healthy.url], { clock });
-    const pending = [sendRequest(url, '/v2/keys/a'), sendRequest(url, '/v2/keys/a')];
+    // Members take turns, so the healthy one gets the first request.
+    const pending = [sendRequest(url, '/v2/keys/a')];
+    await pending[0];
+    pending.push(sendRequest(url, '/v2/keys/a'));
     await waitUntil(() => frozen.requests.length === 1);
 
     await clock.advance(4_999);
