@@ -1,7 +1,8 @@
 // Maintains a node's subnet lease while it runs, and reports the leases of other nodes. It rereads
 // all leases shortly after a change, and once a minute in case a watch hangs on a broken
 // connection.
-import { PeriodicTask, errorMessage, silentLogger } from '@corral/kit';
+import { PeriodicTask, errorMessage, etcdProblemPrefix, silentLogger } from '@corral/kit';
+import type { ProblemListener } from '@corral/kit';
 import { acquireSubnet } from './acquire-subnet.js';
 import type { AcquireSubnetOptions, AcquireSubnetResult } from './acquire-subnet.js';
 import { FlannelError } from './errors.js';
@@ -18,6 +19,8 @@ export type LeaseManagerOptions = Omit<AcquireSubnetOptions, 'signal'> & {
   readonly onSubnet: (subnet: Subnet) => void;
   /** Receives changes to the leases of other nodes. The first call reports all of them as added. */
   readonly onChanges?: (changes: LeaseChanges) => void;
+  /** Notified while the lease cannot be acquired or renewed. */
+  readonly onProblem?: ProblemListener;
 };
 
 export class LeaseManager {
@@ -85,13 +88,14 @@ export class LeaseManager {
       const message =
         this.#subnet === undefined ? 'no subnet acquired yet' : 'cannot maintain the lease';
       this.#options.logger.warn(message, { error: errorMessage(error) });
+      const prefix = error instanceof FlannelError ? 'cannot lease a subnet: ' : etcdProblemPrefix;
+      this.#options.onProblem?.(`${prefix}${errorMessage(error)}`);
     }
     this.#lastProblem = problem;
   }
 
   #notify({ subnet, leases }: AcquireSubnetResult): void {
     const { logger, onSubnet, onChanges } = this.#options;
-    this.#lastProblem = undefined;
     const previousSubnet = this.#subnet;
     if (previousSubnet?.first !== subnet.first) {
       onSubnet(subnet);
@@ -100,6 +104,8 @@ export class LeaseManager {
       if (previousSubnet === undefined) logger.info('acquired a subnet', fields);
       else logger.warn('lost the subnet and acquired another', fields);
     }
+    if (this.#lastProblem !== undefined) this.#options.onProblem?.('');
+    this.#lastProblem = undefined;
     const otherLeases = leases.filter((lease) => !overlap(lease.subnet, subnet));
     const changes = diffLeases(this.#otherLeases, otherLeases);
     this.#otherLeases = otherLeases;

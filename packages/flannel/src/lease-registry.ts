@@ -34,9 +34,9 @@ export class LeaseRegistry {
   }
 
   /** Resolves to undefined if no configuration has been written yet. */
-  async readConfig(): Promise<string | undefined> {
+  async readConfig(signal?: AbortSignal): Promise<string | undefined> {
     try {
-      return (await this.#etcd.keys.get(this.configKey, { quorum: true })).node.value ?? '';
+      return (await this.#etcd.keys.get(this.configKey, { quorum: true, signal })).node.value ?? '';
     } catch (error) {
       if (isEtcdError(error, keyNotFound)) return undefined;
       throw error;

@@ -41,6 +41,7 @@ Description=fleet daemon
 After=etcd2.service
 
 [Service]
+NotifyAccess=all
 ExecStart=/usr/bin/fleetd
 Restart=always
 `,
@@ -49,6 +50,7 @@ Description=Cluster reboot manager
 After=etcd2.service update-engine.service
 
 [Service]
+NotifyAccess=all
 EnvironmentFile=-/usr/share/coreos/update.conf
 EnvironmentFile=-/etc/coreos/update.conf
 ExecStart=/usr/bin/locksmithd

@@ -135,6 +135,14 @@ export {
 export { spawnGuarded } from './machine/spawn-guarded.js';
 export type { ReadinessReporter } from './machine/held-pipe.js';
 export {
+  EtcdProblemTracker,
+  etcdProblemPrefix,
+  isProblemStatus,
+  sharedNetworkReason,
+  startEtcdProbe,
+} from './machine/service-status.js';
+export type { ProblemListener } from './machine/service-status.js';
+export {
   Counter,
   DurationHistogram,
   fileDescriptorsMax,

@@ -1,6 +1,6 @@
 // Runs the system programs that configure the machine's network.
 import { execFile } from 'node:child_process';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, sharedNetworkReason } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 
 /**
@@ -45,7 +45,7 @@ export function isMissingProgram(error: unknown): boolean {
  * host's network and must not change it.
  */
 export const rejectingRunner: ProgramRunner = () => {
-  const reason = 'this node shares the network of the host, so flanneld does not change its routes';
+  const reason = `${sharedNetworkReason}, so flanneld does not change its routes`;
   const advice = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';
   return Promise.reject(new FlannelError('E_BACKEND', `${reason}. ${advice}`));
 };

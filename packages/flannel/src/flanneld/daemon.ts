@@ -1,8 +1,8 @@
 // Starts the flanneld daemon: waits for the network configuration, then maintains the lease, routes
 // and iptables rules. `main.ts` handles the process and its signals.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { errorMessage, readLimitedSync, replaceFile } from '@corral/kit';
-import type { Clock, Logger, Prng } from '@corral/kit';
+import { errorMessage, readLimitedSync, replaceFile, startEtcdProbe } from '@corral/kit';
+import type { Clock, Logger, Prng, ProblemListener } from '@corral/kit';
 import type { Backend, ExternalInterface } from '../backend/backend.js';
 import { syncKernel } from '../backend/kernel.js';
 import { openBackend } from '../backend/open-backend.js';
@@ -36,6 +36,8 @@ export type FlanneldOptions = {
   readonly onChange: (text: string) => void;
   /** Called with the reason why flanneld cannot start yet. */
   readonly onWait?: (reason: string) => void;
+  /** Notified of problems with the lease or with etcd, once there is a configuration. */
+  readonly onProblem?: ProblemListener;
   /**
    * How long to wait for a usable configuration before calling `onConfigTimeout`, which lets
    * dependent services start without a subnet. If undefined, there is no timeout.
@@ -78,8 +80,18 @@ export async function startFlanneld(
   else enableIpForwarding(logger);
   const enableForwarding = options.forwardRules && routeManager !== undefined;
   let filter: PacketFilter | undefined;
+  const { registry, clock, onProblem } = options;
+  const problems = { lease: '', etcd: '' };
+  const reportAs = (source: keyof typeof problems) => (text: string) => {
+    problems[source] = text;
+    onProblem?.(problems.lease || problems.etcd);
+  };
+  // The lease is only reread once a minute.
+  const probe =
+    onProblem && startEtcdProbe(clock, (abort) => registry.readConfig(abort), reportAs('etcd'));
   const leaseManager = new LeaseManager({
     ...options,
+    onProblem: reportAs('lease'),
     config,
     holder: { publicIp: external.publicIp, nodeId, backend: backend.info },
     previous: readPreviousSubnet(options.subnetFile),
@@ -107,7 +119,12 @@ export async function startFlanneld(
   return {
     cleanupCommand: routeManager && cleanupCommand(backend.device),
     async close() {
-      await Promise.all([leaseManager.close(), routeManager?.close(), filter?.close()]);
+      await Promise.all([
+        leaseManager.close(),
+        routeManager?.close(),
+        filter?.close(),
+        probe?.close(),
+      ]);
     },
   };
 }

@@ -106,6 +106,7 @@ async function main(): Promise<void> {
         if (command !== '') runOnChange(command, text, logger);
       },
       onWait: (reason) => supervisor.status(reason),
+      onProblem: (text) => supervisor.status(text),
     },
     closeController.signal,
   );

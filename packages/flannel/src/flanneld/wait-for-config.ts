@@ -1,6 +1,6 @@
 // Waits until etcd has a network configuration whose backend this node can use. Meanwhile, logs the
 // problem whenever it changes.
-import { errorMessage } from '@corral/kit';
+import { errorMessage, etcdProblemPrefix } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Backend } from '../backend/backend.js';
 import { FlannelError } from '../errors.js';
@@ -42,7 +42,8 @@ export async function waitForConfig(options: {
           key,
           problem: errorMessage(error),
         });
-        onWait?.(`waiting for the network configuration: ${errorMessage(error)}`);
+        const prefix = error instanceof FlannelError ? '' : etcdProblemPrefix;
+        onWait?.(`waiting for the network configuration: ${prefix}${errorMessage(error)}`);
       }
       lastProblem = problem;
       // etcd errors do not count toward the timeout, because etcd may still be starting.

@@ -2,7 +2,7 @@
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
 import { PeriodicTask, errorMessage } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, ProblemListener } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { desiredUnitsOn } from '../engine/desired-units.js';
@@ -32,6 +32,7 @@ export type AgentOptions = {
    */
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly fenceStorage: FenceStorage;
+  readonly onProblem?: ProblemListener | undefined;
 };
 
 /** How often to retry failed work when no change triggers a round. */

@@ -1,8 +1,8 @@
 // Sends a machine's heartbeats, which renew its key in the registry. Engines do not reschedule the
 // machine's units while that key exists. So once the key may have expired, the units may be running
 // elsewhere.
-import { PeriodicTask } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import { EtcdProblemTracker, PeriodicTask } from '@corral/kit';
+import type { Clock, Logger, ProblemListener } from '@corral/kit';
 import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Machine } from '../model/snapshot.js';
 
@@ -20,6 +20,7 @@ export type HeartbeatSenderOptions = {
    * store counts the key's TTL from `atMs` or later.
    */
   readonly onBeat: (atMs: number) => void;
+  readonly onProblem?: ProblemListener | undefined;
 };
 
 /**
@@ -38,12 +39,13 @@ export class HeartbeatSender {
   /** Starts sending heartbeats immediately. */
   constructor(options: HeartbeatSenderOptions) {
     this.#options = options;
-    const { clock, ttlMs, logger } = options;
+    const { clock, ttlMs, logger, onProblem = () => undefined } = options;
+    const tracker = new EtcdProblemTracker(clock, onProblem);
     this.#heartbeatTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
       gatherMs: 0,
-      round: () => this.#sendIfDue(),
+      round: () => tracker.track(() => this.#sendIfDue()),
       logger,
       failure: 'cannot send the heartbeat of this machine to the registry',
     });

@@ -3,7 +3,7 @@ import type { RequestListener } from 'node:http';
 import { EtcdClient } from '@corral/etcd-client';
 import type { EtcdClientOptions } from '@corral/etcd-client';
 import { errorMessage, collectProcessMetrics, renderMetricFamily } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, ProblemListener } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { FastifyInstance } from 'fastify';
 import { Agent } from '../agent/agent.js';
@@ -43,6 +43,8 @@ export type FleetdOptions = {
   readonly fenceMemory: FenceStorage;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Notified while the machine's heartbeats fail. */
+  readonly onProblem?: ProblemListener;
 };
 
 /**
@@ -94,6 +96,7 @@ export class Fleetd {
       units,
       ttlMs: agentTtlMs,
       fenceStorage: options.fenceMemory,
+      onProblem: options.onProblem,
       storeMembers: config.isFencing
         ? new EtcdMemberProber({
             etcd,

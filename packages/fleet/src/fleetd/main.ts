@@ -68,6 +68,7 @@ function buildOptions(config: FleetdConfig): FleetdOptions {
     fenceMemory: new FenceFile({ path: config.fenceFile, uptimeMs, logger }),
     clock: systemClock,
     logger,
+    onProblem: (text) => owner.status(text),
   };
 }
 
@@ -124,6 +125,7 @@ async function reload(): Promise<void> {
     if (result.kind === 'exit') return;
     const options = buildOptions(result.config);
     await daemon.abandon();
+    owner.status('');
     daemon = new Fleetd(options);
     logger.info('reloaded the settings');
   } catch (error) {

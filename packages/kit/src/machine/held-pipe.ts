@@ -34,6 +34,11 @@ export function connectToOwner(
   const pipe = Number.isInteger(fd) && fd > 2 ? openPipe(fd, onOwnerGone) : undefined;
   let reported = false;
   let hasStatus = false;
+  // Send one notification at a time, so that an old status cannot overtake a newer one.
+  let lastNotification = Promise.resolve();
+  const notifySystemd = (...args: readonly string[]): void => {
+    lastNotification = lastNotification.then(() => runSystemdNotify(args));
+  };
   return {
     ready({ keepsStatus = false } = {}) {
       if (reported) return;
@@ -44,7 +49,8 @@ export function connectToOwner(
     },
     status(text) {
       hasStatus = true;
-      if (environment['NOTIFY_SOCKET'] !== undefined) notifySystemd(`--status=${text}`);
+      if (environment['NOTIFY_SOCKET'] !== undefined)
+        notifySystemd(`--status=${text.replace(/\s+/g, ' ')}`);
     },
     close() {
       pipe?.destroy();
@@ -73,6 +79,6 @@ function openPipe(fd: number, onOwnerGone: () => void): Socket {
   return pipe;
 }
 
-function notifySystemd(...args: readonly string[]): void {
-  execFile('systemd-notify', args, () => undefined);
+function runSystemdNotify(args: readonly string[]): Promise<void> {
+  return new Promise((resolve) => execFile('systemd-notify', args, () => resolve()));
 }

@@ -2,6 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
 import {
+  connectToOwner,
   waitForExitCode,
   jsonLogger,
   localMachineId,
@@ -34,6 +35,7 @@ const machine: Machine = {
   },
 };
 
+const owner = connectToOwner(process.env, () => stopController.abort());
 const stderr = streamLogWriter(process.stderr);
 process.exitCode = await runLocksmithd(process.argv.slice(2), {
   stdout: (text) => void process.stdout.write(text),
@@ -46,4 +48,6 @@ process.exitCode = await runLocksmithd(process.argv.slice(2), {
   machine,
   machineId: localMachineId,
   statusFile: updateStatusFile,
+  onProblem: (text) => owner.status(text),
 });
+owner.close();

@@ -1,8 +1,8 @@
 // Starts locksmithd from its settings. Messages and exit codes match locksmith 0.6.
 import { dirname } from 'node:path';
 import type { EtcdClient } from '@corral/etcd-client';
-import { TlsFilesError, errorMessage, withoutPassword } from '@corral/kit';
-import type { Logger } from '@corral/kit';
+import { TlsFilesError, errorMessage, startEtcdProbe, withoutPassword } from '@corral/kit';
+import type { Logger, ProblemListener } from '@corral/kit';
 import { connect, describeConnectionError } from '../connect.js';
 import type { ConnectDependencies } from '../connect.js';
 import { RebootLock } from '../reboot-lock.js';
@@ -28,6 +28,8 @@ export type Io = ConnectDependencies &
     readonly machineId: () => string | undefined;
     /** Path of the machine's update status file. The coordinator's files go in the same directory. */
     readonly statusFile: string;
+    /** Notified while the reboot lock cannot be read. Without it, the lock is only read when needed. */
+    readonly onProblem?: ProblemListener;
   };
 
 const etcdPollIntervalMs = 10_000;
@@ -65,6 +67,7 @@ async function startDaemon({ strategy, window, options }: Settings, io: Io): Pro
   logWindow(window, io);
   const coordinator = await Coordinator.acquire(dirname(statusFile), strategy);
   let etcd: EtcdClient | undefined;
+  let probe: ReturnType<typeof startEtcdProbe> | undefined;
   try {
     const updates = new UpdateStatusWatcher({ path: statusFile, clock, logger });
     // The "reboot" strategy does not use the lock, so it needs no etcd client.
@@ -79,12 +82,15 @@ async function startDaemon({ strategy, window, options }: Settings, io: Io): Pro
     const lock = useLock ? candidateLock : undefined;
     const machineId = io.machineId() ?? '';
     if (lock && machineId === '') throw new Error('Failed to set up lock: Cannot read machine-id');
+    if (lock && io.onProblem)
+      probe = startEtcdProbe(clock, (abort) => lock.status({ signal: abort }), io.onProblem);
     const onStateChange = coordinator.setState.bind(coordinator);
     await runDaemon(
       { window, lock, machineId, updates, machine, clock, logger, onStateChange },
       signal,
     );
   } finally {
+    await probe?.close();
     etcd?.close();
     coordinator.close();
   }

@@ -8,7 +8,7 @@ import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { ExecLine } from '../options/command-line.js';
 import type { Service } from '../options/service.js';
-import { parseNotification } from '../processes/notify-socket.js';
+import { notifyUnavailableReason, parseNotification } from '../processes/notify-socket.js';
 import type { NotifySocket } from '../processes/notify-socket.js';
 import type { ProcessInfo } from '../processes/process-table.js';
 import type { ProcessExit, ProcessManager } from '../processes/processes.js';
@@ -57,6 +57,9 @@ export class MainProcess {
     this.#runToken = runToken;
     const [line] = service.execStart;
     if (!service.hasNotifySocket || line === undefined || builder.isCorralServer(line)) return;
+    // A service that only reports its status can run without the socket.
+    const needsSocket = service.type === 'notify' || service.watchdogMs > 0;
+    if (!needsSocket && notifyUnavailableReason !== undefined) return;
     const path = `/run/systemd/notify.${invocationId.slice(0, 12)}`;
     let socket: NotifySocket;
     try {
