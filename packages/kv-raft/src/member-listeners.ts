@@ -109,6 +109,7 @@ export async function bindListeners(
             v3: v3?.routes,
             serves: httpListeners.isServing,
             disk: server.diskProblem,
+            isCatchingUp: server.isCatchingUp,
           },
           response,
         ),

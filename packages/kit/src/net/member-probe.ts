@@ -18,6 +18,8 @@ export type MemberProbe = {
   readonly alarms: readonly { readonly alarm: string; readonly memberId: string }[];
   /** Why the member cannot save writes. Omitted if its disk works. */
   readonly disk?: 'full' | 'stalled' | undefined;
+  /** Whether the member is working on a snapshot or a large entry, so that `applied` may not advance. */
+  readonly isCatchingUp?: boolean;
 };
 
 /**

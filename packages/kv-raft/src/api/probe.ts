@@ -11,10 +11,11 @@ export type ProbeTarget = {
   /** Whether the member serves clients. It is false until the member first reaches quorum. */
   readonly serves: boolean;
   readonly disk: MemberProbe['disk'];
+  readonly isCatchingUp: boolean;
 };
 
 export function handleProbe(
-  { backend, v3, serves, disk }: ProbeTarget,
+  { backend, v3, serves, disk, isCatchingUp }: ProbeTarget,
   response: ServerResponse,
 ): void {
   const { role, term, commitIndex, appliedIndex, leaderId } = backend.raft;
@@ -29,6 +30,7 @@ export function handleProbe(
     learners: backend.members().flatMap(({ id, isLearner }) => (isLearner === true ? [id] : [])),
     alarms: v3?.alarms() ?? [],
     disk,
+    ...(isCatchingUp && { isCatchingUp }),
   };
   sendText(response, 200, ['Content-Type', 'application/json'], JSON.stringify(state));
 }

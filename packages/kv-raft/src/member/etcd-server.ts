@@ -283,6 +283,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     return this.#host.isDiskStalled ? 'stalled' : undefined;
   }
 
+  get isCatchingUp(): boolean {
+    return this.#host.isCatchingUp;
+  }
+
   /** Applies the recovered log and starts ticking. */
   start(): void {
     this.#isStarted = true;

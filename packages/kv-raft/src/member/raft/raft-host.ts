@@ -72,6 +72,8 @@ export type RaftHostOptions = {
 const readysPerIterationMax = 32;
 /** How many bytes of entries to apply before yielding to the event loop. Applying them takes a few milliseconds. */
 const applyBudgetBytes = 256 * 1024;
+/** A transfer counts as ongoing for this long after its last chunk. */
+const chunkGapMaxMs = 2_000;
 
 export class RaftHost {
   readonly #options: RaftHostOptions;
@@ -94,6 +96,7 @@ export class RaftHost {
   #ticks = 0;
   /** Peers that have sent a chunk of a large message since the last tick. */
   readonly #chunkSenders = new Set<NodeId>();
+  #leaderChunkAtMs = -Infinity;
 
   constructor(options: RaftHostOptions) {
     this.#options = options;
@@ -113,6 +116,14 @@ export class RaftHost {
     return (
       this.#snapshotBeingRestored !== undefined ||
       this.#lastChangeIndex > this.#options.applier.appliedIndex
+    );
+  }
+
+  /** Whether a snapshot or a large entry is being received, restored or applied. */
+  get isCatchingUp(): boolean {
+    const { applier, clock } = this.#options;
+    return (
+      this.isRestoring || applier.isBusy || clock.now() - this.#leaderChunkAtMs < chunkGapMaxMs
     );
   }
 
@@ -168,6 +179,7 @@ export class RaftHost {
     const { leader, term, role } = core;
     if (this.#chunkSenders.has(from)) return;
     this.#chunkSenders.add(from);
+    if (from === leader) this.#leaderChunkAtMs = this.#options.clock.now();
     const header = { from, to: self, term, readRound: 0 };
     if (from === leader) this.step({ kind: 'heartbeat', ...header, commit: 0 });
     else if (role === 'leader') this.step({ kind: 'heartbeatReply', ...header });
