@@ -100,6 +100,10 @@ export {
 } from './model/status/missing-nodes.js';
 export type { MissingNode, QuorumView } from './model/status/missing-nodes.js';
 export { describeVerdict, listSlowNodes, describeTolerance } from './model/status/verdict.js';
+export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
+export type { ProblemReport } from './model/status/problems.js';
+export { hasProblem } from './model/status/status.js';
+export type { NodeProblem } from './model/status/status.js';
 export type { UnitStatus } from './model/status/unit-status.js';
 export type {
   Stdio,

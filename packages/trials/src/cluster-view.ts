@@ -25,6 +25,14 @@ export type NodeView = {
   readonly learner?: true;
   /** Set if the member's disk cannot take writes. */
   readonly disk?: { readonly problem: string };
+  /** Why the member cannot be queried, although it is running. */
+  readonly unreachable?: string;
+  /** The node's services that do not work. */
+  readonly problems?: readonly {
+    readonly service: string;
+    readonly cause: string;
+    readonly isLimit?: true;
+  }[];
   readonly faults: readonly string[];
 };
 

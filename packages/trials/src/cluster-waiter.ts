@@ -18,18 +18,22 @@ export type WaitOptions = {
 
 export class ClusterWaiter<View extends ClusterView> {
   readonly #fetchStatus: () => Promise<View>;
+  readonly #fetchFullStatus: (() => Promise<View>) | undefined;
   readonly #api: () => ApiName;
   readonly #canSpeedUpFailover: () => boolean;
 
   /**
    * `api` returns the API version that the cluster serves. If `canSpeedUpFailover` returns true,
    * timeout errors may include advice on faster failover (see store/failover-advice.ts).
+   * `fetchFullStatus` confirms a healthy state, if `fetchStatus` may miss problems in order to be quick.
    */
   constructor(
     fetchStatus: () => Promise<View>,
     api: () => ApiName = () => 'v2',
     canSpeedUpFailover: () => boolean = () => false,
+    fetchFullStatus?: () => Promise<View>,
   ) {
+    this.#fetchFullStatus = fetchFullStatus;
     this.#fetchStatus = coalesce(fetchStatus);
     this.#api = api;
     this.#canSpeedUpFailover = canSpeedUpFailover;
@@ -53,13 +57,17 @@ export class ClusterWaiter<View extends ClusterView> {
   }
 
   /**
-   * Waits until all nodes are running, there is no fault, alarm or disk problem, and every voting
-   * member follows the leader.
+   * Waits until all nodes are running, there is no fault, alarm or disk problem, the stack's services
+   * work, and every voting member follows the leader.
    */
   healthy(options: WaitOptions = {}): Promise<View> {
     const check = (status: View): View | undefined =>
       status.state === 'healthy' ? status : undefined;
-    return this.until('a healthy cluster', check, options);
+    const fetchStatus = async (): Promise<View> => {
+      const status = await this.#fetchStatus();
+      return (status.state === 'healthy' && (await this.#fetchFullStatus?.())) || status;
+    };
+    return this.#poll('a healthy cluster', fetchStatus, check, options);
   }
 
   /**
@@ -90,17 +98,26 @@ export class ClusterWaiter<View extends ClusterView> {
    * Polls until `check` returns something other than undefined, and returns that. Throws
    * `ClusterError` E_TIMEOUT.
    */
-  async until<T>(
+  until<T>(
     description: string,
     check: (status: View) => T | undefined | Promise<T | undefined>,
-    { within = 15_000, signal }: WaitOptions = {},
+    options: WaitOptions = {},
+  ): Promise<T> {
+    return this.#poll(description, this.#fetchStatus, check, options);
+  }
+
+  async #poll<T>(
+    description: string,
+    fetchStatus: () => Promise<View>,
+    check: (status: View) => T | undefined | Promise<T | undefined>,
+    { within = 15_000, signal }: WaitOptions,
   ): Promise<T> {
     const timeoutMs = toMilliseconds(within);
     let lastStatus: View | undefined;
     try {
       return await poll(
         async () => {
-          lastStatus = await this.#fetchStatus();
+          lastStatus = await fetchStatus();
           return check(lastStatus);
         },
         {
@@ -115,9 +132,11 @@ export class ClusterWaiter<View extends ClusterView> {
       if (!(error instanceof PollTimeoutError)) throw error;
       const state = lastStatus === undefined ? 'no response' : describeCluster(lastStatus);
       const message = `waited ${timeoutMs} ms for ${description}; current state: ${state}`;
-      // A quicker failover does not help against a disk problem or an alarm.
+      // A quicker failover does not help against an alarm, or a problem of a disk or a service.
       const { nodes = [], alarms = [] } = lastStatus ?? {};
-      const hasWriteProblem = alarms.length > 0 || nodes.some(({ disk }) => disk !== undefined);
+      const hasWriteProblem =
+        alarms.length > 0 ||
+        nodes.some((node) => node.disk !== undefined || describeProblems(node) !== '');
       const advice = suggestQuickFailover(
         timeoutMs,
         !hasWriteProblem && this.#canSpeedUpFailover(),
@@ -153,16 +172,25 @@ function hasLostQuorum(
 function describeCluster({ state, nodes, alarms = [] }: ClusterView): string {
   const nodeSummaries = nodes.map((node) => {
     const { name, state: nodeState, raft, slowToAnswer, removed, disk, faults } = node;
-    if (removed === true) return `${name} removed`;
+    if (removed === true) return `${name} removed${describeProblems(node)}`;
     const role =
       raft === null ? nodeState : `${raft.role} term ${raft.term} applied ${raft.applied}`;
-    const slow = slowToAnswer === true ? ', slow to respond' : '';
+    const slow = slowToAnswer === true && node.unreachable === undefined ? ', slow to respond' : '';
     const diskText = disk === undefined ? '' : `, disk ${disk.problem}`;
-    return `${name} ${role}${slow}${diskText}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
+    return `${name} ${role}${slow}${diskText}${describeProblems(node)}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
   });
   return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...nodeSummaries].join(
     ', ',
   );
+}
+
+function describeProblems({ unreachable, problems = [] }: NodeView): string {
+  const texts = problems.flatMap(({ service, cause, isLimit }) =>
+    isLimit === true ? [] : `, ${service} ${cause}`,
+  );
+  const reachability =
+    unreachable === undefined ? '' : `, cannot be reached by Corral: it ${unreachable}`;
+  return `${reachability}${texts.join('')}`;
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   explainMissing,
   nameFlag,
   reportDisks,
+  reportProblems,
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
@@ -105,6 +106,10 @@ async function printNode(
     ...reportDisks([node]).map(
       ({ summary, location }) => ['', `${summary} (${location})`] as const,
     ),
+    ...reportProblems([node]).flatMap(({ summary, remedy, isLimit }) => [
+      [isLimit ? 'limit' : 'problem', summary] as const,
+      ...(remedy === undefined ? [] : [['', `fix: ${remedy}`] as const]),
+    ]),
     ['log', details.log],
     ...node.units.flatMap(({ name, state, reason, warnings = [] }) => [
       ['unit', `${name} ${state}${reason === undefined ? '' : `: ${reason}`}`] as const,

@@ -3,12 +3,12 @@
 import {
   isCentral,
   canUseQuickFailover,
+  describeProblems,
   describeWriteProblems,
   explainMissing,
   hasConnectedLeader,
   hasKey,
   nameFlag,
-  listSlowNodes,
 } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { isInState, unitStates, describeUnitLocation, withUnitType } from '@corral/cluster/fleet';
@@ -36,7 +36,8 @@ const conditions: Readonly<Record<string, Condition>> = {
   ready: (status) => status.state === 'healthy',
   leader: hasConnectedLeader,
   converged: (status) =>
-    listSlowNodes(status).length === 0 && new Set(appliedIndexes(status)).size === 1,
+    status.nodes.every((node) => node.slowToAnswer !== true) &&
+    new Set(appliedIndexes(status)).size === 1,
 };
 
 /** Throws ClusterError E_TIMEOUT, with the cluster's current state, if the condition is not met in time. */
@@ -56,7 +57,11 @@ export async function runWait(
   const waiting = poll(
     async () => {
       const current = await cluster.status({ units: false });
-      return (await isMet(current)) ? current : undefined;
+      if (!(await isMet(current))) return undefined;
+      if (flags.for !== 'ready') return current;
+      // The quick status does not show every problem of a service.
+      const full = await cluster.status();
+      return (await isMet(full)) ? full : undefined;
     },
     { clock: systemClock, what: flags.for, timeoutMs, signal: context.signal },
   );
@@ -129,12 +134,16 @@ async function describeState(cluster: Cluster): Promise<string> {
     raft === null ? [] : [`${name}:${raft.applied}`],
   );
   const workers = status.nodes.filter((node) => !isCentral(node) && node.state !== 'running');
+  const missing = explainMissing(view).missing.filter(({ node }) =>
+    status.nodes.every(({ name, unreachable }) => name !== node || unreachable === undefined),
+  );
   return [
     status.state,
     ...describeWriteProblems(status),
+    ...describeProblems(status),
     describeLeader(status),
     ...(applied.length === 0 ? [] : [`applied ${applied.join(' ')}`]),
-    ...explainMissing(view).missing.map(({ node, why: reason }) => `${node} ${reason}`),
+    ...missing.map(({ node, why: reason }) => `${node} ${reason}`),
     ...workers.map(({ name, state }) => `${name} ${state}`),
   ].join(', ');
 }

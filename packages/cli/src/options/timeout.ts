@@ -110,6 +110,8 @@ async function findSlowNode(
 }
 
 function describeDelay(node: NodeStatus, leader: string | null): string {
+  if (node.unreachable !== undefined)
+    return `Corral cannot reach ${node.name}, which ${node.unreachable}`;
   if (node.slowToAnswer === true) return `${node.name} is running, but is slow to respond`;
   if (node.waitsForQuorum === true) return `${node.name} is waiting for a quorum`;
   if (!isServing(node)) return describeNotReady(node);

@@ -2,6 +2,7 @@
 // active faults with the commands that fix them.
 import type { Hint, Remedy } from '@corral/kit';
 import {
+  hasProblem,
   isCentral,
   formatAge,
   alarmAdvice,
@@ -26,7 +27,7 @@ import { getClusterFaultTexts } from '@corral/trials/faults';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';
-import { formatUnitProblems } from './unit-problems.js';
+import { formatServiceProblems, formatUnitProblems } from './unit-problems.js';
 
 /** Columns to drop on a narrow terminal, least important first. `-o wide` shows all. */
 const optionalColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
@@ -51,6 +52,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     ...diskLines(status),
     ...alarmLines(status),
     ...missingLines(view, context),
+    ...formatServiceProblems(status),
     ...faultLines(view, context),
     ...formatUnitProblems(status, { warnings: wide }),
     ...(view.fleet === undefined ? [] : fleetLines(view.fleet, wide)),
@@ -234,11 +236,14 @@ function nodeCells(node: NodeStatus, highestCommit: number): readonly string[] {
   ];
 }
 
-function formatState({ state, slowToAnswer, waitsForQuorum, disk, removed }: NodeStatus): string {
+function formatState(node: NodeStatus): string {
+  const { state, slowToAnswer, unreachable, waitsForQuorum, disk, removed } = node;
   if (removed === true) return 'removed';
   if (disk !== undefined) return `disk-${disk.problem}`;
+  if (unreachable !== undefined) return 'unreachable';
   if (slowToAnswer === true) return 'slow';
   if (waitsForQuorum === true) return 'waiting';
+  if (hasProblem(node)) return 'impaired';
   return state === 'running' ? 'up' : state;
 }
 

@@ -1,6 +1,6 @@
-// Lists failed and skipped units and cloud-config warnings, each with its reason. A problem that
-// several nodes share is listed once.
-import { storeUnit } from '@corral/cluster';
+// Lists the problems of stack services, failed and skipped units, and cloud-config warnings, each
+// with its reason. A problem that several nodes share is listed once.
+import { reportProblems, storeUnit } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 
 type Unit = ClusterStatus['nodes'][number]['units'][number];
@@ -11,6 +11,31 @@ type Unit = ClusterStatus['nodes'][number]['units'][number];
  */
 const transitionReasons: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
+export function formatServiceProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): readonly string[] {
+  // `formatUnitProblems` names the limit that keeps a unit from running.
+  const reports = reportProblems(
+    nodes.map((node) => ({
+      ...node,
+      problems: (node.problems ?? []).filter(
+        ({ service, isLimit }) =>
+          isLimit !== true ||
+          !node.units.some(({ name, state }) => name === service && state !== 'active'),
+      ),
+    })),
+  );
+  const problemLines = reports
+    .filter(({ isLimit }) => !isLimit)
+    .flatMap(({ summary, remedy }) => [
+      `  ${summary}`,
+      ...(remedy === undefined ? [] : [`    fix: ${remedy}`]),
+    ]);
+  const limitLines = reports.filter(({ isLimit }) => isLimit).map(({ summary }) => `  ${summary}`);
+  return [
+    ...(problemLines.length === 0 ? [] : ['problems', ...problemLines]),
+    ...(limitLines.length === 0 ? [] : ['limits', ...limitLines]),
+  ];
+}
+
 /** `include.warnings` adds each unit's warnings, such as ignored settings in its unit file. */
 export function formatUnitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
@@ -20,13 +45,14 @@ export function formatUnitProblems(
   const add = (node: string, text: string): void => {
     nodesByProblem.set(text, [...(nodesByProblem.get(text) ?? []), node]);
   };
-  for (const { name, state, units, removed, warnings = [] } of nodes) {
+  for (const { name, state, units, removed, problems = [], warnings = [] } of nodes) {
     // No unit runs on a node that is down, and its row in the table already says so.
     if (state !== 'running') continue;
     for (const unit of units) {
       // The store of a removed member is expected to exit.
       if (removed === true && unit.name === storeUnit) continue;
-      if (unit.state !== 'active') add(name, `${unit.name}  ${formatUnitState(unit)}`);
+      const isListed = problems.some(({ service, isLimit }) => service === unit.name && !isLimit);
+      if (unit.state !== 'active' && !isListed) add(name, `${unit.name}  ${formatUnitState(unit)}`);
       for (const text of include.warnings ? (unit.warnings ?? []) : []) {
         add(name, `${unit.name}  warning: ${text}`);
       }

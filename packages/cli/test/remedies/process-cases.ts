@@ -100,6 +100,12 @@ export function processCases(dir: string, repository: string) {
       cleanup: ['corral exec n1 -n two -- systemctl stop fleet.service'],
     },
     {
+      remedy: 'corral exec *% -- systemctl restart *',
+      setup: ['corral exec w1 -n one -- systemctl stop etcd2'],
+      trigger: 'corral status -n one',
+      verify: 'corral wait ready -n one',
+    },
+    {
       remedy: 'corral up *',
       printedAs: 'corral up',
       environment: { CORRAL_HOME: `${dir}/none` },

@@ -345,3 +345,29 @@ describe('fleet units', () => {
     ]);
   });
 });
+
+describe('members that Corral cannot reach', () => {
+  const unreachable = 'rejects TLS connections to https://n:2379';
+  const nodes = ['n1', 'n2', 'n3'].map((name): NodeStatus => ({
+    ...node(name, 'running'),
+    units: [],
+    slowToAnswer: true,
+    unreachable,
+  }));
+  const view: StatusView = {
+    status: { ...status, state: 'degraded', leader: null, nodes },
+    faults: [],
+    wallTime: 0,
+  };
+
+  it('are named with the cause and a remedy, and not as slow', () => {
+    const text = renderStatus(view, context);
+
+    expect(text).toMatch(/^UNREACHABLE {2}Corral cannot reach n1 n2 n3 · unknown whether writes/);
+    expect(text).toMatch(/^n2 +- +unreachable /m);
+    expect(text).toContain(
+      `Corral cannot reach n2, which ${unreachable}\n    fix: keep a client URL`,
+    );
+    expect(text).not.toMatch(/slow|wait --for|missing/i);
+  });
+});

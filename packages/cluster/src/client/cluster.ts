@@ -104,6 +104,7 @@ export class Cluster extends FaultShorthands {
     () => this.status({ units: false }),
     () => getStoreAdapter(this.plan).api,
     () => canUseQuickFailover(this.plan),
+    () => this.status(),
   );
   #workloads: readonly Workload[] = [];
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));

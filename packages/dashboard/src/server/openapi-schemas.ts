@@ -104,6 +104,22 @@ export const schemas: Readonly<Record<string, Schema>> = {
       }),
       description: 'Why the member cannot save writes. While it is set, `state` is not `healthy`.',
     },
+    'problems?': {
+      ...list(
+        objectSchema({
+          service: string,
+          cause: string,
+          'remedy?': string,
+          'isLimit?': { const: true },
+        }),
+      ),
+      description:
+        'The stack services that do not work. Unless all are limits of the runtime, `state` is not `healthy`.',
+    },
+    'unreachable?': {
+      ...string,
+      description: 'Why Corral cannot query the running member, whose health is then unknown.',
+    },
     'waitsForQuorum?': {
       const: true,
       description:

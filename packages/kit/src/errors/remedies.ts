@@ -21,6 +21,7 @@ export type CommandTemplate =
   | `corral node ${'add*' | 'inspect *' | 'ls%' | 'restart *' | 'rm *' | 'start *' | 'stop *'}`
   | 'for i in $(seq *); do * || break; done'
   | 'for node in *; do corral exec $node% -- systemctl start fleet.service; done'
+  | 'corral exec *% -- systemctl restart *'
   | `corral exec NODE -- ${'chmod +x FILE' | 'env' | 'ls -l FILE'}`
   | `corral ${'shell *' | 'logs *' | 'logs* --unit *'}`
   | `corral status${'%' | ' --watch%' | ' -o wide%'}`

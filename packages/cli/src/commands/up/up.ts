@@ -18,6 +18,7 @@ import {
   servesV3,
   listSlowNodes,
   describeTolerance,
+  summarizeProblems,
   formatUpCommand,
   urlsForClients,
 } from '@corral/cluster';
@@ -29,7 +30,7 @@ import { diskUsage } from '../../context/disk-usage.js';
 import { printObject } from '../../render/objects.js';
 import { renderStatus } from '../../render/status.js';
 import { pluralize, formatBytes } from '../../render/table.js';
-import { formatUnitProblems } from '../../render/unit-problems.js';
+import { formatServiceProblems, formatUnitProblems } from '../../render/unit-problems.js';
 import { version } from '../../context/version.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
@@ -99,12 +100,8 @@ export async function runUp(
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
   const { cluster, was: previousState } = await boot(spec, keptPlan !== undefined, flags, context);
-  // Nodes report their units as they boot, so right after a boot the unit status costs nothing. In
-  // a cluster that was already running, it requires an exec in each container.
-  const hasCheapUnitStatus = previousState !== 'running' || runtime === 'process';
-  const needsUnits =
-    format !== 'table' || flags.verbose === true || flags.strict === true || hasCheapUnitStatus;
-  const status = await cluster.status({ units: needsUnits, asTold: previousState !== 'running' });
+  // Nodes report their units as they boot, so right after a boot the unit status costs nothing.
+  const status = await cluster.status({ asTold: previousState !== 'running' });
   const reportsLimits =
     runtime === 'process' && previousState !== 'running' && flags.quiet !== true;
   const denial = reportsLimits ? await findNamespaceLimits() : undefined;
@@ -126,7 +123,12 @@ export async function runUp(
         : formatUnitProblems({ nodes: status.nodes }).map((line) =>
             line.replace(`: ${denial.reason}`, ''),
           );
-    printOut(context, [...problems, formatHints(cluster, status, context)].join('\n'));
+    printOut(
+      context,
+      [...formatServiceProblems(status), ...problems, formatHints(cluster, status, context)].join(
+        '\n',
+      ),
+    );
   }
   if (flags.verbose === true) printOut(context, formatDetails(cluster, status, context));
 }
@@ -280,7 +282,10 @@ function attachIfExists(home: string, name: string): Cluster | undefined {
 }
 
 function describeHealth(status: ClusterStatus): string {
-  const problems = describeWriteProblems(status);
+  const unreachable = status.nodes.flatMap(({ name, unreachable: reason }) =>
+    reason === undefined ? [] : `Corral cannot reach ${name}`,
+  );
+  const problems = [...describeWriteProblems(status), ...summarizeProblems(status), ...unreachable];
   if (problems.length > 0) return `State: ${status.state}; ${problems.join('; ')}.`;
   const slow = listSlowNodes(status);
   if (slow.length > 0) return `State: ${status.state}; slow to respond: ${slow.join(' ')}.`;

@@ -15,6 +15,8 @@ import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
 import { requireApi } from '../../model/store-adapters/require-api.js';
 import { describeWriteProblems } from '../../model/status/disks.js';
+import { describeProblems } from '../../model/status/problems.js';
+import { listSlowNodes } from '../../model/status/verdict.js';
 import { votersOf } from '../../model/status/status.js';
 import {
   addNodesCommand,
@@ -73,13 +75,12 @@ async function preflight(
   return { central, faultyNodesMax };
 }
 
-/** On a timeout, returns the current status. */
+/** Returns the full status, also after a timeout. */
 async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus> {
   const statusIfAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
-    status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
-  return cluster.waitFor
-    .until('all members to respond', statusIfAllRespond)
-    .catch(() => cluster.status());
+    listSlowNodes(status).length > 0 ? undefined : status;
+  await cluster.waitFor.until('all members to respond', statusIfAllRespond).catch(() => undefined);
+  return cluster.status();
 }
 
 /** Rejects options that would not work on a new cluster with `central` central nodes. Throws ClusterError. */
@@ -135,9 +136,12 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   }
   const faults = await cluster.faults();
   const missing = explainAbsent({ status, faults, wallTime: systemClock.wallTime() });
+  const problems = [...describeWriteProblems(status), ...describeProblems(status)];
+  const isReachable = (name: string): boolean =>
+    status.nodes.find((node) => node.name === name)?.unreachable === undefined;
   const reasons = [
-    ...describeWriteProblems(status),
-    ...missing.map(({ node, why: reason }) => `${node} ${reason}`),
+    ...problems,
+    ...missing.flatMap(({ node, why: reason }) => (isReachable(node) ? `${node} ${reason}` : [])),
   ];
   throw new ClusterError(
     status.state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED',
@@ -146,11 +150,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
     {
       remedies:
         missing.length === 0
-          ? [
-              describeWriteProblems(status).length === 0
-                ? `corral fault heal --all${flag}`
-                : `corral status${flag}`,
-            ]
+          ? [problems.length === 0 ? `corral fault heal --all${flag}` : `corral status${flag}`]
           : recoveryRemedies(missing, cluster.name),
     },
   );

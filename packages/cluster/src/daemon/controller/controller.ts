@@ -42,7 +42,7 @@ import type {
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
-import { currentRole, isCentral, isElecting } from '../../model/status/status.js';
+import { currentRole, isCentral, isElecting, withoutProblems } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
 import type { NewSystem } from '../upgrade/system-change.js';
@@ -147,6 +147,7 @@ export class Controller {
       bootCluster({ ...this.#bootContext(bootSignal), steps, emit }),
     );
     this.#timings = { total, steps };
+    this.#collector.markDisturbed();
     // Ignore errors here, because the next upgrade also releases the locks.
     const rolloutEnv = this.#rolloutEnvironment({ emit, signal });
     await this.upgrades.releaseLocks(this.#plan, rolloutEnv).catch(() => undefined);
@@ -175,7 +176,7 @@ export class Controller {
       plan: this.#plan,
       store: this.#store,
       getHandle: (name) => this.#getHandle(name),
-      status: () => this.status({ units: false }),
+      status: () => this.status({ units: false }).then(withoutProblems),
       isRemoved: (name) => this.#membership.isRemoved(name),
       detectRemoval: (name) => this.#detectRemoval(name),
       signal,
@@ -310,11 +311,14 @@ export class Controller {
 
   /** Pass `units: false` for a status that is cheap enough to poll. */
   status(options?: InspectOptions): Promise<ClusterStatus> {
-    return this.#collectStatus((handle) => handle.inspect(options));
+    return this.#collectStatus((handle) => handle.inspect(options), options?.units !== false);
   }
 
-  async #collectStatus(inspect: (handle: NodeHandle) => Promise<NodeInfo>): Promise<ClusterStatus> {
-    const status = await this.#collector.collect([...this.#handles.values()], inspect);
+  async #collectStatus(
+    inspect: (handle: NodeHandle) => Promise<NodeInfo>,
+    isThorough = false,
+  ): Promise<ClusterStatus> {
+    const status = await this.#collector.collect([...this.#handles.values()], inspect, isThorough);
     this.#leader = status.leader;
     return status;
   }
@@ -346,6 +350,7 @@ export class Controller {
     if (action !== 'start') await this.#stopNode(handle, warn);
     this.faults.forgetNode(name);
     if (action !== 'stop') await this.#start(name);
+    this.#collector.markDisturbed();
   }
 
   /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
@@ -370,6 +375,7 @@ export class Controller {
 
   /** Healing all faults also cancels pending request faults. */
   async heal(target: HealTarget): Promise<void> {
+    if (this.faults.list().length > 0) this.#collector.markDisturbed();
     if (target.id !== undefined) await this.faults.heal(target.id);
     else if (target.node !== undefined) await this.faults.healNode(target.node);
     else await Promise.all([this.faults.healAll(), this.requestFaults.cancelPending()]);
@@ -485,8 +491,12 @@ export class Controller {
     };
     return {
       getHandle: (name) => this.#getHandle(name),
-      status: () => this.#collectStatus(inspect),
-      quickStatus: () => this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)),
+      // A rollout checks the units that worked before it, and ignores older problems.
+      status: () => this.#collectStatus(inspect).then(withoutProblems),
+      quickStatus: () =>
+        this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)).then(
+          withoutProblems,
+        ),
       isServing: serves,
       actionCount: (name) => this.#actionCounts.get(name) ?? 0,
       emit,
@@ -547,6 +557,7 @@ export class Controller {
   }
 
   #countAction(name: string): void {
+    this.#collector.markDisturbed();
     this.#actionCounts.set(name, (this.#actionCounts.get(name) ?? 0) + 1);
   }
 

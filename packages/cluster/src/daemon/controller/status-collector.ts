@@ -5,7 +5,7 @@ import { listCode } from '../../model/installation/code-files.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeInfo, NodeRuntime } from '../../model/runtime/runtime.js';
 import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
-import type { MemberView, PollResult } from '../../model/status/member-poller.js';
+import type { MemberView } from '../../model/status/member-poller.js';
 import { findMemberOfNode, withMembership } from '../../model/status/membership.js';
 import type { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { isCentral, assessHealth, leaderOf } from '../../model/status/status.js';
@@ -16,6 +16,8 @@ import type { NoResponse } from '../../model/store-adapters/http-probe.js';
 import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { findDiskProblem } from './node-disks.js';
+import { ProblemFinder } from './problem-finder.js';
+import type { Observation } from './problem-finder.js';
 
 export type StatusCollectorOptions = {
   readonly runtime: NodeRuntime;
@@ -32,22 +34,28 @@ export type StatusCollectorOptions = {
 
 type Inspect = (handle: NodeHandle) => Promise<NodeInfo>;
 
-type Observation = {
-  readonly handle: NodeHandle;
-  readonly info: NodeInfo;
-  readonly result: PollResult;
-};
-
 export class StatusCollector {
   readonly #options: StatusCollectorOptions;
   readonly #members: MemberPoller;
+  readonly #problems: ProblemFinder;
 
   constructor(options: StatusCollectorOptions) {
     this.#options = options;
     this.#members = new MemberPoller(options.clock, options.store);
+    this.#problems = new ProblemFinder(options);
   }
 
-  async collect(handles: readonly NodeHandle[], inspect: Inspect): Promise<ClusterStatus> {
+  /** See `ProblemFinder.markDisturbed`. */
+  markDisturbed(): void {
+    this.#problems.markDisturbed();
+  }
+
+  /** With `isThorough`, also probes the workers' proxies, and watches members that are behind. */
+  async collect(
+    handles: readonly NodeHandle[],
+    inspect: Inspect,
+    isThorough = false,
+  ): Promise<ClusterStatus> {
     const { runtime, membership, getPlan } = this.#options;
     const observations = await Promise.all(
       handles.map(async (handle) => this.#observe(handle, await inspect(handle))),
@@ -69,7 +77,12 @@ export class StatusCollector {
           return { clientUrls: [], peerUrls: [], ...emptyView, ...node, plan };
         }),
     );
-    const nodes = queriedNodes.map((node) => withMembership(node, membership.current));
+    const listedNodes = queriedNodes.map((node) => withMembership(node, membership.current));
+    const nodes = await this.#problems.addProblems(
+      { nodes: listedNodes, otherMembers },
+      observations,
+      isThorough,
+    );
     const alarms = collectAlarms(views);
     const { token, size } = getPlan();
     const { kind, discovery } = runtime;

@@ -4,7 +4,16 @@ export { alarmAdvice, alarmNames, clearAlarmCommands, describeAlarms } from './a
 export { reportDisks } from './disks.js';
 export { formatAge, explainAbsent, explainMissing, nameFlag } from './missing-nodes.js';
 export type { MissingNode, QuorumView } from './missing-nodes.js';
-export { commitIndexOf, currentRole, isCentral, leaderOf, membersOf, votersOf } from './status.js';
+export { reportProblems, summarizeProblems } from './problems.js';
+export {
+  commitIndexOf,
+  currentRole,
+  hasProblem,
+  isCentral,
+  leaderOf,
+  membersOf,
+  votersOf,
+} from './status.js';
 export { describeVerdict } from './verdict.js';
 export type { Verdict, VerdictView } from './verdict.js';
 

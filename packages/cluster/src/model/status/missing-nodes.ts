@@ -6,7 +6,8 @@ import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
-import { currentRole, isCentral, hasQuorum, votersOf, withExternalVoters } from './status.js';
+import { unreachableRemedy } from './problems.js';
+import { currentRole, hasQuorum, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 export type MissingNode = {
@@ -30,7 +31,7 @@ const healCommandsMax = 2;
 /**
  * Splits the central nodes into `reachable` and `missing` ones, with an explanation for each
  * missing node. The reachable nodes are the leader's side of any partition, or the largest side if
- * there is no leader. `missing` also lists the unresponsive voters that run on no node. `slow` lists the missing nodes whose only known problem is a slow response.
+ * there is no leader. `missing` also lists the unresponsive voters that run on no node. `slow` lists the missing nodes that may be healthy, because they are only slow or unreachable.
  */
 export function explainMissing(view: QuorumView): {
   readonly reachable: readonly string[];
@@ -45,7 +46,9 @@ export function explainMissing(view: QuorumView): {
     .filter(({ name }) => !reachable.includes(name))
     .map((node) => ({
       node: node.name,
-      ...(slow.includes(node.name) ? explainSlow(view) : explainNode(node, reachable, view)),
+      ...(slow.includes(node.name)
+        ? explainSilence(node, view)
+        : explainNode(node, reachable, view)),
     }));
   return { reachable, missing: [...missing, ...explainExternalVoters(view)], slow };
 }
@@ -84,13 +87,14 @@ export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'
   return { total, noun: areAllCentral ? 'central nodes' : 'voting members' };
 }
 
-/** Like `explainMissing`, but also includes workers that are not running. */
+/** Like `explainMissing`, but also includes workers and learners that are not running. */
 export function explainAbsent(view: QuorumView): readonly MissingNode[] {
   const { reachable, missing } = explainMissing(view);
-  const workers = view.status.nodes
-    .filter((node) => !isCentral(node) && node.state !== 'running')
+  const voters = votersOf(view.status.nodes);
+  const nonVoters = view.status.nodes
+    .filter((node) => !voters.includes(node) && node.removed !== true && node.state !== 'running')
     .map((node) => ({ node: node.name, ...explainNode(node, reachable, view) }));
-  return [...missing, ...workers];
+  return [...missing, ...nonVoters];
 }
 
 /**
@@ -223,7 +227,12 @@ function explainExternalVoters({ status }: QuorumView): readonly MissingNode[] {
     }));
 }
 
-function explainSlow({ status }: Pick<QuorumView, 'status'>): Omit<MissingNode, 'node'> {
+function explainSilence(
+  { unreachable }: NodeStatus,
+  { status }: Pick<QuorumView, 'status'>,
+): Omit<MissingNode, 'node'> {
+  if (unreachable !== undefined)
+    return { why: `cannot be reached by Corral: it ${unreachable}`, remedy: unreachableRemedy };
   return {
     why: 'is running, but is slow to respond',
     remedy: `corral wait --for ready${nameFlag(status.name)}`,
@@ -256,7 +265,7 @@ function explainNode(
   const blockingFaults = findBlockingFaults(faults, node.name, reachable);
   const [first] = blockingFaults;
   if (first === undefined) {
-    if (node.raft === null) return explainSlow({ status });
+    if (node.raft === null) return explainSilence(node, { status });
     return { why: 'is running, but has no leader', remedy: `corral logs ${node.name}${flag}` };
   }
   const ids = blockingFaults.map(({ id }) => `#${id}`).join(' and ');

@@ -1,4 +1,5 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
+import type { Remedy } from '@corral/kit/page';
 import { currentRole, isCentral, membersOf, votersOf } from '@corral/trials/cluster-view';
 import { blockingKinds } from '@corral/trials/faults';
 import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
@@ -14,6 +15,17 @@ export type DiskProblem = {
   readonly path: string;
   /** The mount point of the disk on the host. Omitted for a container node. */
   readonly mount?: string;
+};
+
+/** Why a stack service on a running node does not do its job. */
+export type NodeProblem = {
+  /** The service's unit, such as `fleet.service`. */
+  readonly service: string;
+  /** For example "is stopped". */
+  readonly cause: string;
+  readonly remedy?: Remedy;
+  /** Set for a documented limit of the runtime or of the chosen etcd. It leaves the cluster `healthy`. */
+  readonly isLimit?: true;
 };
 
 export type NodeStatus = {
@@ -71,6 +83,8 @@ export type NodeStatus = {
   readonly learner?: true;
   /** Omitted unless the member's disk is known to have a problem. */
   readonly disk?: DiskProblem;
+  /** Omitted if there are none. With `units: false`, only those that are cheap to find are listed. */
+  readonly problems?: readonly NodeProblem[];
   readonly units: readonly UnitStatus[];
   /** Warnings about the cloud-config from the node's last start. Omitted if there are none. */
   readonly warnings?: readonly string[];
@@ -114,8 +128,8 @@ export type ClusterStatus = {
   readonly name: string;
   readonly runtime: 'process' | 'docker';
   /**
-   * `degraded` also covers an active alarm, a disk problem, and the case where members are too slow to tell whether
-   * there is a quorum. `healthy` and `no-quorum` are only reported when certain.
+   * `degraded` also covers an active alarm, a problem of a disk or a service, and the case where Corral cannot tell
+   * whether there is a quorum. `healthy` and `no-quorum` are only reported when certain.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
   /** How many more central nodes can safely fail without losing quorum. */
@@ -156,7 +170,8 @@ type QuorumFields = Pick<
 > & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
-type HealthFields = QuorumFields & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer' | 'disk'>;
+type HealthFields = QuorumFields &
+  Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer' | 'disk' | 'problems'>;
 
 /** If two nodes claim to be the leader, the one with the lower term is stale. */
 export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
@@ -198,10 +213,13 @@ export function servingMembers<N extends QuorumFields>(nodes: readonly N[]): rea
 
 /**
  * Returns the voters that can save and acknowledge a write: those that are connected to the leader
- * and whose disk works.
+ * and whose disk and etcd work.
  */
 export function writableVoters<N extends HealthFields>(nodes: readonly N[]): readonly N[] {
-  return connectedVoters(nodes).filter(({ disk }) => disk === undefined);
+  return connectedVoters(nodes).filter(
+    ({ disk, problems = [] }) =>
+      disk === undefined && !problems.some(({ service }) => service === 'etcd2.service'),
+  );
 }
 
 /**
@@ -265,11 +283,22 @@ export function assessHealth(
       !slowToAnswer &&
       disk === undefined,
   );
+  const hasProblems = alarms.length > 0 || clusterNodes.some(hasProblem);
   return {
-    state:
-      areAllHealthy && serving === central.length && alarms.length === 0 ? 'healthy' : 'degraded',
+    state: areAllHealthy && serving === central.length && !hasProblems ? 'healthy' : 'degraded',
     tolerates: Math.max(0, writable - majority),
   };
+}
+
+/** Limits do not count. */
+export function hasProblem({ problems = [] }: Pick<NodeStatus, 'problems'>): boolean {
+  return problems.some(({ isLimit }) => isLimit !== true);
+}
+
+/** Returns the status as it would be if all services worked, for operations that cannot repair them. */
+export function withoutProblems(status: ClusterStatus): ClusterStatus {
+  const nodes = status.nodes.map(({ problems: _problems, ...node }) => node);
+  return { ...status, nodes, ...assessHealth(nodes, status.otherMembers, status.alarms) };
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { FaultRecord } from '@corral/trials';
 import { describeWriteProblems } from './disks.js';
 import { countReachable, countVoters } from './missing-nodes.js';
+import { summarizeProblems } from './problems.js';
 import {
   isCentral,
   hasConnectedLeader,
@@ -20,7 +21,13 @@ export type VerdictView = {
 };
 
 export type Verdict = {
-  readonly title: 'HEALTHY' | 'DEGRADED' | 'SLOW TO ANSWER' | 'NO QUORUM' | 'STOPPED';
+  readonly title:
+    | 'HEALTHY'
+    | 'DEGRADED'
+    | 'SLOW TO ANSWER'
+    | 'UNREACHABLE'
+    | 'NO QUORUM'
+    | 'STOPPED';
   /** The explanation that follows the title. */
   readonly words: string;
 };
@@ -28,14 +35,17 @@ export type Verdict = {
 export function describeVerdict(view: VerdictView): Verdict {
   const { title, words: text } = describeMembers(view);
   const problems = describeWriteProblems(view.status);
-  if (problems.length === 0) return { title, words: text };
-  if (title === 'NO QUORUM') return { title, words: [text, ...problems].join(' · ') };
+  const serviceProblems = summarizeProblems(view.status);
+  if (problems.length + serviceProblems.length === 0) return { title, words: text };
+  if (title === 'NO QUORUM')
+    return { title, words: [text, ...problems, ...serviceProblems].join(' · ') };
   // Drop "writes are possible", which would be misleading after such a problem.
-  const membersText = text.replace(/ · writes are possible$/, '');
+  const membersText = problems.length === 0 ? text : text.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
     words: [
       ...problems,
+      ...serviceProblems,
       title === 'SLOW TO ANSWER' ? `slow to respond: ${membersText}` : membersText,
     ].join(' · '),
   };
@@ -86,20 +96,24 @@ export function describeTolerance(status: ClusterStatus): string {
   return `can lose ${tolerates} of ${total} ${noun}${neededText}`;
 }
 
-/** Members that are merely slow to respond are reported as slow, not as missing. */
+/** Members that are merely slow to respond or unreachable are reported as such, not as missing. */
 function describeDegraded({ status, faults }: VerdictView): Verdict {
   const members = withExternalVoters(status);
   const { total, noun } = countVoters(status);
   const writable = writableVoters(members).length;
   const servingText = `${writable} of ${total} ${noun}`;
   const slow = listSlowNodes(status);
-  if (slow.length === 0 && writable <= total / 2) {
+  const unreachable = status.nodes.flatMap((node) =>
+    node.unreachable === undefined ? [] : node.name,
+  );
+  const silent = [...slow, ...unreachable];
+  if (silent.length === 0 && writable <= total / 2) {
     const words = hasConnectedLeader(status)
       ? 'writes fail, or are about to'
       : 'the leader cannot reach a majority · writes are impossible';
     return { title: 'DEGRADED', words };
   }
-  if (slow.length === 0) {
+  if (silent.length === 0) {
     const toleranceText =
       status.tolerates === 0
         ? 'one more failure loses quorum'
@@ -108,18 +122,23 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
   }
   const writesText =
     writable > total / 2 ? 'writes are possible' : 'unknown whether writes are possible';
-  const responsive = members.filter(({ name, removed }) => !slow.includes(name) && !removed);
+  const responsive = members.filter(({ name, removed }) => !silent.includes(name) && !removed);
   const areOthersHealthy =
     faults.length === 0 &&
     responsive.every((node) => node.state === 'running' && (!isCentral(node) || node.raft));
-  return areOthersHealthy
-    ? { title: 'SLOW TO ANSWER', words: `${slow.join(' ')} · ${writesText}` }
-    : {
-        title: 'DEGRADED',
-        words: `${servingText} · slow to respond: ${slow.join(' ')} · ${writesText}`,
-      };
+  if (areOthersHealthy && unreachable.length === 0)
+    return { title: 'SLOW TO ANSWER', words: `${slow.join(' ')} · ${writesText}` };
+  const words = [
+    ...(areOthersHealthy ? [] : [servingText]),
+    ...(unreachable.length === 0 ? [] : [`Corral cannot reach ${unreachable.join(' ')}`]),
+    ...(slow.length === 0 ? [] : [`slow to respond: ${slow.join(' ')}`]),
+    writesText,
+  ].join(' · ');
+  return { title: areOthersHealthy ? 'UNREACHABLE' : 'DEGRADED', words };
 }
 
 export function listSlowNodes({ nodes }: ClusterStatus): readonly string[] {
-  return nodes.filter((node) => node.slowToAnswer === true).map(({ name }) => name);
+  return nodes
+    .filter((node) => node.slowToAnswer === true && node.unreachable === undefined)
+    .map(({ name }) => name);
 }

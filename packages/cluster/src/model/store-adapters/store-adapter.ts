@@ -22,6 +22,8 @@ export type RaftStatus = {
   readonly alarms?: readonly RaisedAlarm[];
   /** Why the member cannot save writes. Only Corral's etcd reports this. */
   readonly disk?: 'full' | 'stalled';
+  /** Set while the member works on a snapshot or a large entry. Only Corral's etcd reports this. */
+  readonly isCatchingUp?: true;
 };
 
 /** `alarm` is etcd's name for the alarm, NOSPACE or CORRUPT. `memberId` is in hex. */

@@ -129,6 +129,7 @@ async function getRaftStatus(
     ...(serves ? {} : { waitsForQuorum: true }),
     ...(alarms.length === 0 ? {} : { alarms }),
     ...(disk === undefined ? {} : { disk }),
+    ...(probe.isCatchingUp === true && { isCatchingUp: true }),
   };
 }
 

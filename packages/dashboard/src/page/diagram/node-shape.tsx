@@ -25,6 +25,8 @@ const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   'slow to respond': 'M0-4V0H3',
   waiting: 'M0-4V0H3',
   unresponsive: warningIcon,
+  unreachable: warningIcon,
+  impaired: warningIcon,
   removed: 'M-4 0H4',
   'disk full': warningIcon,
   'disk read-only': warningIcon,

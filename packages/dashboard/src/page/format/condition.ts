@@ -1,5 +1,11 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
-import { isCentral, alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
+import {
+  isCentral,
+  alarmNames,
+  describeVerdict,
+  explainAbsent,
+  hasProblem,
+} from '@corral/cluster/status';
 import type { ClusterStatus, DiskProblem, NodeStatus } from '@corral/cluster';
 import type { StatusResponse } from '../../server/api-types.js';
 import { formatFaultLabel, formatList } from '@corral/cluster/words';
@@ -14,6 +20,10 @@ export type Condition =
   | `disk ${DiskProblem['problem']}`
   | 'cut off'
   | 'slow to respond'
+  /** The member is running, but Corral cannot query it. */
+  | 'unreachable'
+  /** One of the node's stack services does not work. */
+  | 'impaired'
   /** The member has not had quorum since it started, and does not serve clients. */
   | 'waiting'
   /** The node is running but does not respond. */
@@ -38,19 +48,19 @@ export function findNodeConditions(
   );
 }
 
-function classifyNode(
-  { state, slowToAnswer, waitsForQuorum, faults, removed, disk }: NodeStatus,
-  absenceReason: string | undefined,
-): Condition {
-  if (removed === true) return 'removed';
+function classifyNode(node: NodeStatus, absenceReason: string | undefined): Condition {
+  const { state, slowToAnswer, unreachable, waitsForQuorum, faults, removed, disk } = node;
+  if (removed === true) return hasProblem(node) ? 'impaired' : 'removed';
   if (state !== 'running') return state;
   if (disk !== undefined) return `disk ${disk.problem}`;
   // A `no-leader` fault stops all members from voting, but the node itself is healthy.
   if (faults.includes('no-leader')) return 'well';
   if (absenceReason?.startsWith('cut off') === true) return 'cut off';
+  if (unreachable !== undefined) return 'unreachable';
   if (slowToAnswer === true) return 'slow to respond';
   if (waitsForQuorum === true) return 'waiting';
-  return absenceReason === undefined ? 'well' : 'unresponsive';
+  if (absenceReason !== undefined) return 'unresponsive';
+  return hasProblem(node) ? 'impaired' : 'well';
 }
 
 export type Headline = {
@@ -65,6 +75,7 @@ const titles = {
   HEALTHY: 'Healthy',
   DEGRADED: 'Degraded',
   'SLOW TO ANSWER': 'Slow to respond',
+  UNREACHABLE: 'Unreachable',
   'NO QUORUM': 'No quorum',
   STOPPED: 'Stopped',
 } as const;
@@ -92,7 +103,8 @@ function formatSuffix(
   const conditions = [...findNodeConditions(cluster, wallTime)].filter(
     ([, condition]) => condition !== 'removed',
   );
-  if (title === 'SLOW TO ANSWER') return `: ${formatList(conditions.map(([name]) => name))}`;
+  if (title === 'SLOW TO ANSWER' || title === 'UNREACHABLE')
+    return `: ${formatList(conditions.map(([name]) => name))}`;
   const nodeReasons =
     conditions.length > 0
       ? conditions.map(([name, condition]) => `${name} ${condition}`)

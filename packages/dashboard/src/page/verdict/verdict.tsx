@@ -1,6 +1,11 @@
 // The banner above every view. It shows the cluster's health, its leader, and a button that heals
 // all faults.
-import { alarmAdvice, clearAlarmCommands, reportDisks } from '@corral/cluster/status';
+import {
+  alarmAdvice,
+  clearAlarmCommands,
+  reportDisks,
+  reportProblems,
+} from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { performAction } from '../actions/perform-action.js';
 import { Button, ErrorMessage } from '../common/components.js';
@@ -42,6 +47,15 @@ export function VerdictBanner() {
           <summary>What to do: {summary}</summary>
           <p>{location}</p>
           <pre>{remedy}</pre>
+        </details>
+      ))}
+      {reportProblems(status.nodes).map(({ nodes, service, summary, remedy, isLimit }) => (
+        <details key={summary} class="aside alarm">
+          <summary>
+            {isLimit ? 'Limit' : 'What to do'}: {service} on {nodes.join(' ')}
+          </summary>
+          <p>{summary}</p>
+          {remedy !== undefined && <pre>{remedy}</pre>}
         </details>
       ))}
       {status.alarms !== undefined && (

@@ -1,0 +1,224 @@
+// Finds what does not work on nodes that are running: their stack services, a worker's proxy, and
+// members that are stalled or lead another cluster. It leaves out the consequences of a boot, a
+// fault or a lost quorum, which pass by themselves.
+import type { Clock } from '@corral/kit';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type { NodeHandle, NodeInfo } from '../../model/runtime/runtime.js';
+import type { PollResult } from '../../model/status/member-poller.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import { findServiceProblems, startUnitCommand, unitLogsCommand } from './service-problems.js';
+import type { ProblemCandidate } from './service-problems.js';
+import { StallDetector, explainStall } from '../../model/status/stall-detector.js';
+import { hasQuorum, isCentral, leaderOf, withExternalVoters } from '../../model/status/status.js';
+import type { NodeProblem, NodeStatus, OtherMember } from '../../model/status/status.js';
+import { httpProbeWithReason, parseErrorMessage } from '../../model/store-adapters/http-probe.js';
+import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+
+export type Observation = {
+  readonly handle: NodeHandle;
+  readonly info: NodeInfo;
+  readonly result: PollResult;
+};
+
+export type ProblemFinderOptions = {
+  readonly store: Pick<StoreAdapter, 'getRaftStatus' | 'listMembers'>;
+  readonly clock: Clock;
+  readonly getPlan: () => ClusterPlan;
+};
+
+type Survey = {
+  readonly observations: readonly Observation[];
+  readonly nodes: readonly NodeStatus[];
+  /** Whether checks that take further requests or time are made. */
+  readonly isThorough: boolean;
+  /** Whether the cluster has a quorum, no fault, and no member that is slow to respond. */
+  readonly isUndisturbed: boolean;
+  /** Whether it has also been undisturbed for `recoveryMs`. */
+  readonly hasRecovered: boolean;
+};
+
+/** Covers the five seconds for which a proxy avoids a failed member, and the services' next retry. */
+const recoveryMs = 10_000;
+const probeTimeoutMs = 2_000;
+const resampleIntervalMs = 20;
+
+export class ProblemFinder {
+  readonly #options: ProblemFinderOptions;
+  readonly #stalls: StallDetector;
+  #disturbedAtMs = -Infinity;
+  /** The services that had a problem at the last thorough check, by node name. A disturbance does not excuse them. */
+  readonly #brokenServices = new Map<string, readonly string[]>();
+
+  constructor(options: ProblemFinderOptions) {
+    this.#options = options;
+    this.#stalls = new StallDetector(options.clock);
+  }
+
+  /** Call this after a node has started or a fault has ended, since no status may have shown the outage. */
+  markDisturbed(): void {
+    this.#disturbedAtMs = this.#options.clock.now();
+  }
+
+  /** Returns `nodes` with their problems. */
+  async addProblems(
+    status: {
+      readonly nodes: readonly NodeStatus[];
+      readonly otherMembers: readonly OtherMember[];
+    },
+    observations: readonly Observation[],
+    isThorough: boolean,
+  ): Promise<readonly NodeStatus[]> {
+    const { nodes } = status;
+    const isUndisturbed =
+      hasQuorum(withExternalVoters(status)) &&
+      nodes.every(
+        ({ faults, slowToAnswer, unreachable }) =>
+          faults.length === 0 && (slowToAnswer !== true || unreachable !== undefined),
+      );
+    // Corral cannot tell whether unreachable members have a quorum, but the services can.
+    const isUnknown = nodes.some(({ unreachable }) => unreachable !== undefined);
+    const hasFaults = nodes.some(({ faults }) => faults.length > 0);
+    if (!isUndisturbed && (hasFaults || !isUnknown)) this.markDisturbed();
+    const hasRecovered = this.#options.clock.now() - this.#disturbedAtMs >= recoveryMs;
+    const survey = { observations, nodes, isThorough, isUndisturbed, hasRecovered };
+    return Promise.all(
+      nodes.map(async (node) => {
+        const problems = await this.#findProblems(node, survey);
+        return problems.length === 0 ? node : { ...node, problems };
+      }),
+    );
+  }
+
+  async #findProblems(node: NodeStatus, survey: Survey): Promise<readonly NodeProblem[]> {
+    const observation = survey.observations.find(({ handle }) => handle.plan.name === node.name);
+    if (observation === undefined || node.state !== 'running') {
+      this.#stalls.forget(node.name);
+      this.#brokenServices.delete(node.name);
+      return [];
+    }
+    const { handle, info, result } = observation;
+    // The services of a removed node are expected to have lost their member.
+    const serviceProblems =
+      node.removed === true
+        ? []
+        : findServiceProblems(this.#options.getPlan(), handle.plan, info.units);
+    const storeProblem = isCentral(node)
+      ? await this.#checkMember(node, result, survey)
+      : serviceProblems.some(({ service }) => service === storeUnit)
+        ? undefined
+        : await this.#checkProxy(node, survey);
+    const brokenBefore = this.#brokenServices.get(node.name) ?? [];
+    const problems = [...(storeProblem === undefined ? [] : [storeProblem]), ...serviceProblems]
+      .filter(
+        ({ service, mayBeTransient }) =>
+          mayBeTransient !== true || survey.hasRecovered || brokenBefore.includes(service),
+      )
+      .map(({ mayBeTransient: _mayBeTransient, ...problem }) => problem);
+    if (survey.isThorough)
+      this.#brokenServices.set(
+        node.name,
+        problems.flatMap(({ service, isLimit }) => (isLimit === true ? [] : service)),
+      );
+    return problems;
+  }
+
+  async #checkMember(
+    node: NodeStatus,
+    result: PollResult,
+    survey: Survey,
+  ): Promise<ProblemCandidate | undefined> {
+    const cluster = this.#options.getPlan().name;
+    const remedy = unitLogsCommand(cluster, node.name, storeUnit);
+    if (!isRaftStatus(result)) {
+      this.#stalls.forget(node.name);
+      // A voter that is down is reported as missing from the quorum.
+      return node.learner === true && node.slowToAnswer !== true
+        ? { service: storeUnit, cause: 'is a learner that is not responding', remedy }
+        : undefined;
+    }
+    if (await this.#leadsOtherCluster(node, result, survey)) {
+      return {
+        service: storeUnit,
+        cause: 'leads a separate etcd cluster, whose data diverges (split brain)',
+        remedy: `corral node stop ${node.name}${nameFlag(cluster)}  # unless its data is the one to keep`,
+      };
+    }
+    const stalledMember = await this.#findStall(node, result, survey);
+    return stalledMember && { service: storeUnit, cause: explainStall(stalledMember), remedy };
+  }
+
+  /** `--force-new-cluster` keeps the IDs of the member and its cluster, so only the member lists differ. */
+  async #leadsOtherCluster(
+    node: NodeStatus,
+    member: RaftStatus,
+    { nodes }: Survey,
+  ): Promise<boolean> {
+    if (member.role !== 'leader') return false;
+    const rival = leaderOf(nodes.filter(({ name }) => name !== node.name));
+    if (rival === undefined) return false;
+    const list = await this.#options.store.listMembers(node.clientUrls[0] ?? '', probeTimeoutMs);
+    const ids = list?.kind === 'done' ? list.value.map(({ id }) => id) : undefined;
+    if (ids?.includes(rival.memberId ?? '') === false) return true;
+    // A leader that was cut off has not learned of its removal, and cannot commit anything.
+    return node.removed === true && node.faults.length === 0;
+  }
+
+  /** A thorough check watches a member that is behind until it makes progress, which usually takes a moment. */
+  async #findStall(
+    node: NodeStatus,
+    first: RaftStatus,
+    { nodes, isThorough, isUndisturbed, hasRecovered }: Survey,
+  ): Promise<RaftStatus | undefined> {
+    const { store, clock } = this.#options;
+    const commit = leaderOf(nodes)?.raft?.commit;
+    if (!isUndisturbed || commit === undefined || node.removed === true) {
+      this.#stalls.forget(node.name);
+      return undefined;
+    }
+    // A leader may take a while to reconnect to a member that was down.
+    const isExcused = !hasRecovered && first.applied >= first.commit;
+    if (isExcused && this.#brokenServices.get(node.name)?.includes(storeUnit) !== true)
+      return undefined;
+    for (let member: PollResult = first; isRaftStatus(member);) {
+      const progress = this.#stalls.record(node.name, member, commit);
+      if (progress === 'stalled') return member;
+      if (progress === 'working' || !isThorough || member.applied !== first.applied) break;
+      await clock.sleep(resampleIntervalMs);
+      member = await store.getRaftStatus(node.clientUrls[0] ?? '', clock);
+    }
+    return undefined;
+  }
+
+  async #checkProxy(node: NodeStatus, survey: Survey): Promise<ProblemCandidate | undefined> {
+    const [url] = node.clientUrls;
+    const isActive = node.units.some(({ name, state }) => name === storeUnit && state === 'active');
+    // A request during an outage would also teach the proxy to avoid a member, and spare a client the error.
+    if (url === undefined || !isActive || !survey.isThorough || !survey.isUndisturbed)
+      return undefined;
+    const { clock, getPlan } = this.#options;
+    const { name: cluster, etcd } = getPlan();
+    const get = (path: string) =>
+      httpProbeWithReason(`${url}${path}`, { clock, timeoutMs: probeTimeoutMs });
+    // Corral's proxy serves this path itself. The gateway of a real etcd has no such path.
+    const localResponse = etcd === undefined ? await get('/v2/config/local/proxy') : undefined;
+    if (localResponse === 'late' || localResponse === 'none') {
+      const remedy = startUnitCommand(cluster, node.name, storeUnit);
+      return { service: storeUnit, cause: `is running, but does not respond at ${url}`, remedy };
+    }
+    const response = await get('/version');
+    if (response === 'rejected' || (typeof response !== 'string' && response.status < 500))
+      return undefined;
+    const reason = typeof response === 'string' ? 'no response' : parseErrorMessage(response.body);
+    return {
+      service: storeUnit,
+      cause: `cannot forward requests to a member: ${reason}`,
+      remedy: unitLogsCommand(cluster, node.name, storeUnit),
+      mayBeTransient: true,
+    };
+  }
+}
+
+function isRaftStatus(result: PollResult): result is RaftStatus {
+  return typeof result !== 'string' && !('unreachable' in result);
+}

@@ -1,0 +1,49 @@
+// Detects members that stay behind the committed log without applying anything. A member that makes
+// any progress, or that reports work on a snapshot or a long command, is merely catching up.
+import type { Clock } from '@corral/kit';
+import type { RaftStatus } from '../store-adapters/store-adapter.js';
+
+const stallMs = 3_000;
+
+export class StallDetector {
+  readonly #clock: Clock;
+  /** The members that are behind, by node name, with the time since which `applied` has not changed. */
+  readonly #laggards = new Map<string, { readonly applied: number; readonly sinceMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Records a member's status. `commit` is the leader's commit index. Returns `suspect` for a member
+   * that is behind, until it has either made progress or counts as stalled.
+   */
+  record(node: string, member: RaftStatus, commit: number): 'working' | 'suspect' | 'stalled' {
+    const { applied, isCatchingUp, disk } = member;
+    const previous = this.#laggards.get(node);
+    const now = this.#clock.now();
+    // A disk problem has a report of its own.
+    if (applied >= commit || isCatchingUp === true || disk !== undefined) {
+      this.forget(node);
+      return 'working';
+    }
+    if (previous?.applied === applied)
+      return now - previous.sinceMs >= stallMs ? 'stalled' : 'suspect';
+    this.#laggards.set(node, { applied, sinceMs: now });
+    return 'suspect';
+  }
+
+  /** Call this when the member has a reason to be behind, or its status is unknown. */
+  forget(node: string): void {
+    this.#laggards.delete(node);
+  }
+}
+
+/** The text follows the name of the member's unit. */
+export function explainStall({ role, commit, applied }: RaftStatus): string {
+  if (applied < commit)
+    return `has stopped applying entries at index ${applied}, although later ones are committed`;
+  return role === 'candidate'
+    ? `does not hear from the leader, and stays at index ${applied}`
+    : `follows the leader but receives no entries, and stays at index ${applied}`;
+}
