@@ -1,11 +1,11 @@
 // The settings that a real etcd needs in addition to its cloud-config. Unlike Corral's etcd, it
 // cannot route its peer traffic through the link relays by itself. It is therefore given hostnames
 // such as `n2.corral`, which each node's hosts file resolves to the right relay. Does no I/O.
+import { isCentral } from '@corral/trials/cluster-view';
 import { linkAddress, linkHost, linkHostname } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
-import { isCentral } from '../status/status.js';
 import { currentUrls } from './observed-store.js';
 
 /** The path of the host's etcd binary inside a node. The name does not clash with any of Corral's programs. */

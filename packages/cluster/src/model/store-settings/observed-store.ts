@@ -2,8 +2,8 @@
 // once an operator has reconfigured the node, for example with a drop-in. Does no I/O.
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { currentRole, isCentral } from '@corral/trials/cluster-view';
 import type { NodePlan, NodeUrls, Role } from '../plan/cluster-plan.js';
-import { currentRole, isCentral } from '../status/status.js';
 import { storeVariables } from './store-settings.js';
 import type { Variables } from './store-settings.js';
 import { listenUrls, mapLocalHosts, nodeUrls } from './store-urls.js';

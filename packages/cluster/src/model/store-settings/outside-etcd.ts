@@ -7,6 +7,7 @@ import {
   toLocalEtcdVariables,
 } from '@corral/kit';
 import type { LocalEtcd, Remedy } from '@corral/kit';
+import { isCentral } from '@corral/trials/cluster-view';
 import { clusterNetwork, linkHostname } from '../plan/addresses.js';
 import { publicPortUrl } from '../plan/client-proxy-addresses.js';
 import { locateSetting } from '../plan/cloud-config.js';
@@ -15,7 +16,6 @@ import { findExternalHost, publicHost } from '../plan/discovery-url.js';
 import { findEndpointSettings } from './endpoint-settings.js';
 import { storeVariables } from './store-settings.js';
 import { clientPorts, isProxy, nodeUrls, parseInitialCluster } from './store-urls.js';
-import { isCentral } from '../status/status.js';
 
 /** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
