@@ -37,6 +37,7 @@ import {
   nodeEnvironment,
   controlSocketPath,
 } from './environment/node-environment.js';
+import { ensureNodeDirs } from './sandbox/node-root.js';
 import { isVisibleInSession, createSessionSandbox } from './sandbox/session-sandbox.js';
 import type { UserContext } from './sandbox/session-sandbox.js';
 import { nodeDevDir } from './environment/mapping.js';
@@ -59,7 +60,16 @@ export class ProcessAccess implements NodeAccess {
     this.node = node.name;
     this.#root = node.root ?? state.nodeRoot(node.name);
     this.#logDir = state.nodeLogs(node.name);
-    this.files = createFileAccess(this.#root, `${node.name}:`);
+    const files = createFileAccess(this.#root, `${node.name}:`);
+    this.files = {
+      ...files,
+      kindOf: (path, kindOptions) => {
+        // A node that has only run Corral's own programs has not needed directories such as /tmp yet.
+        if (options.plan.portBlock === undefined && existsSync(this.#root))
+          ensureNodeDirs(this.#root);
+        return files.kindOf(path, kindOptions);
+      },
+    };
     this.logPlace = this.#logFile(storeUnit);
   }
 

@@ -196,6 +196,17 @@ describe('commands, shells and file transfers on a process node', () => {
     expect(stdio.out()).toBe('/bin/sh\n');
   });
 
+  it.each(['/tmp', '/opt/bin', '/etc/ssl'])(
+    'can copy to %s before any command has run',
+    async (path) => {
+      const node = { ...stoppedNode!, root: createTempDir() };
+
+      const { files } = openAccess({ state, plan, node, environment });
+
+      expect(await files.kindOf(path, { follow: true })).toBe('folder');
+    },
+  );
+
   it('does not resolve paths outside the node root', async () => {
     const { files } = openNode();
 

@@ -44,7 +44,8 @@ export type RootMounts = {
   readonly optional: readonly Mount[];
 };
 
-const nodeDirs = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
+const nodeDirs =
+  '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media /etc/ssl/certs'.split(' ');
 /**
  * Files from the host's /etc that programs in the host's /usr need. They are mounted into a node
  * unless it has its own.
@@ -66,8 +67,7 @@ export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
   const root = join(plan.nodeDir, 'root');
   const sandboxDir = join(plan.nodeDir, 'inside');
   const ensureDir = (path: string): string => ensureDirInRoot(root, path);
-  for (const path of nodeDirs) ensureDir(path);
-  chmodSync(ensureDir('/tmp'), 0o1777);
+  ensureNodeDirs(root);
   writeEtcFiles(root, plan);
   const { programPaths, mounts: codeMounts } = prepareCodeMounts(
     plan,
@@ -96,6 +96,12 @@ export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
     ],
     optional: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
   };
+}
+
+/** Creates the directories that every node has. */
+export function ensureNodeDirs(root: string): void {
+  for (const path of nodeDirs) ensureDirInRoot(root, path);
+  chmodSync(ensureDirInRoot(root, '/tmp'), 0o1777);
 }
 
 function writeEtcFiles(root: string, plan: RootPlan): void {
