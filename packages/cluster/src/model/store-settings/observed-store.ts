@@ -2,6 +2,7 @@
 // once an operator has reconfigured the node, for example with a drop-in. Does no I/O.
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { withMarkerVariables } from '@corral/kit';
 import { currentRole, isCentral } from '@corral/trials/cluster-view';
 import type { NodePlan, NodeUrls, Role } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
@@ -92,6 +93,12 @@ export function currentUrls(node: NodePlan): NodeUrls {
       ? nodeUrls(node)
       : listenUrls(new Map(Object.entries(observedSettings)), address);
   return isCentral(node) ? urls : { client: urls.client, peer: [] };
+}
+
+/** Points an operator's etcdctl on the node at the URL that its etcd has now. */
+export function etcdctlVariables(node: NodePlan): Readonly<Record<string, string>> {
+  const [url] = currentUrls(node).client;
+  return url === undefined ? {} : withMarkerVariables({ ETCDCTL_ENDPOINTS: url });
 }
 
 export function currentClientPorts(node: NodePlan): readonly number[] {

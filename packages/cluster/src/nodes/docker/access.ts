@@ -18,6 +18,7 @@ import type {
 } from '../access/access.js';
 import { engineVariables } from '../../model/plan/cluster-plan.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
+import { etcdctlVariables } from '../../model/store-settings/observed-store.js';
 import {
   programMissingError,
   notRunningError,
@@ -155,7 +156,12 @@ export class DockerAccess implements NodeAccess {
     const { node, plan, environment } = this.#options;
     if (node.state !== 'running') throw notRunningError(node, plan.name);
     const tty = isTerminal(stdio);
-    const nodeVariables = { CORRAL_NAME: plan.name, CORRAL_NODE_NAME: node.name };
+    const nodePlan = plan.nodes.find(({ name }) => name === node.name);
+    const nodeVariables = {
+      CORRAL_NAME: plan.name,
+      CORRAL_NODE_NAME: node.name,
+      ...(nodePlan && etcdctlVariables(nodePlan)),
+    };
     const termVariables = tty ? { TERM: environment['TERM'] ?? 'xterm' } : {};
     const command = [leafWrapper, 'sh', '-c', script, 'corral', ...toSpawnableArgs(args)];
     const container = await this.#getContainer();

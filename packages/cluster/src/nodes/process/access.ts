@@ -25,6 +25,7 @@ import {
 import type { ProgramPaths } from '../../model/installation/installation.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
+import { etcdctlVariables } from '../../model/store-settings/observed-store.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { notRunningError, runWithStdio } from '../access/run-on-host.js';
 import { createFileAccess } from '../access/host-files.js';
@@ -214,7 +215,10 @@ export class ProcessAccess implements NodeAccess {
     const unitEnv =
       nodePlan === undefined
         ? {}
-        : nodeEnvironment({ plan, node: nodePlan, clusterDir: state.dir });
+        : {
+            ...nodeEnvironment({ plan, node: nodePlan, clusterDir: state.dir }),
+            ...etcdctlVariables(nodePlan),
+          };
     return {
       ...unitEnv,
       [controlSocketEnvVar]: controlSocketPath(this.#root),

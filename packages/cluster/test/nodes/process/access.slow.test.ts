@@ -207,6 +207,21 @@ describe('commands, shells and file transfers on a process node', () => {
     },
   );
 
+  it('points etcdctl at the URL that the etcd on the node has now', async () => {
+    const url = `https://${stoppedNode!.address}:12379`;
+    const observedSettings = { ETCD_LISTEN_CLIENT_URLS: url };
+    const movedPlan = { ...plan, nodes: plan.nodes.map((node) => ({ ...node, observedSettings })) };
+    const node = { ...stoppedNode!, state: 'running', root } as const;
+    const stdio = captureStdio();
+
+    await openAccess({ state, plan: movedPlan, node, environment }).run(
+      ['sh', '-c', 'echo $ETCDCTL_ENDPOINTS'],
+      stdio,
+    );
+
+    expect(stdio.out()).toBe(`${url}\n`);
+  });
+
   it('does not resolve paths outside the node root', async () => {
     const { files } = openNode();
 

@@ -144,7 +144,11 @@ function systemdManagerConfig(environment: Readonly<Record<string, string>>): st
 }
 
 function shellProfile(environment: Readonly<Record<string, string>>): string {
-  const lines = Object.entries(environment).map(([name, value]) => `export ${name}='${value}'\n`);
+  const lines = Object.entries(environment).map(([name, value]) => {
+    const line = `export ${name}='${value}'\n`;
+    // `corral exec` and `corral shell` pass the current URL, which may differ from the planned one.
+    return name.endsWith('ETCDCTL_ENDPOINTS') ? `[ -n "\${${name}-}" ] || ${line}` : line;
+  });
   return lines.join('');
 }
 
