@@ -127,6 +127,10 @@ describe.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])('with --store %s', (sto
     expect((await corral('wait ready --timeout 1s')).stderr).toContain('has not started');
 
     await cluster.kill('follower');
-    await expect.poll(status).toMatchObject({ state: 'no-quorum' });
+    // Only real etcd lets a member vote that has never connected.
+    await expect.poll(status).toMatchObject({ state: store === 'etcd' ? 'no-quorum' : 'degraded' });
+    if (store === 'etcd') return;
+    expect(await corral('etcdctl put a b')).toMatchObject({ code: 0 });
+    expect((await corral('status')).stdout).toMatch(/^DEGRADED +2 of 4 .* writes work/);
   });
 });

@@ -96,6 +96,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
         "The node's member was removed from the member list. The node counts neither toward the quorum nor as missing.",
     },
     'learner?': { const: true, description: "The node's member does not vote." },
+    'unstarted?': {
+      const: true,
+      description: "The node's member was added, but has never started.",
+    },
     'disk?': {
       ...objectSchema({
         problem: { enum: ['full', 'read-only', 'stalled', 'failed'] },

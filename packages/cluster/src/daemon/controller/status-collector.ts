@@ -12,6 +12,7 @@ import { isCentral, assessHealth, leaderOf } from '../../model/status/status.js'
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { getStoreInfo } from '../../model/status/store-info.js';
 import { toUnitStatus } from '../../model/status/unit-status.js';
+import { withUnstartedMembers } from '../../model/status/unstarted-members.js';
 import type { NoResponse } from '../../model/store-adapters/http-probe.js';
 import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
@@ -87,7 +88,7 @@ export class StatusCollector {
     const { token, size } = getPlan();
     const { kind, discovery } = runtime;
     const notes = runtime.notes?.() ?? [];
-    return {
+    return withUnstartedMembers({
       schema: 1,
       name: getPlan().name,
       runtime: kind,
@@ -100,7 +101,7 @@ export class StatusCollector {
       timings: this.#options.getTimings(),
       ...getStoreInfo(getPlan()),
       ...(notes.length === 0 ? {} : { notes }),
-    };
+    });
   }
 
   /**

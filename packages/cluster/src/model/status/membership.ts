@@ -7,7 +7,7 @@ import type { NodeStatus, OtherMember } from './status.js';
 
 export type ListedMember = Omit<OtherMember, 'raft'>;
 
-type NodeMembership = Pick<NodeStatus, 'learner' | 'removed'> & {
+type NodeMembership = Pick<NodeStatus, 'learner' | 'removed' | 'unstarted'> & {
   readonly id?: string;
   /**
    * Set if the node's data belongs to another etcd cluster than the list, as after another node was restored from a
@@ -59,8 +59,14 @@ export function matchMembers(
       list.find(({ id }) => id === before?.id) ??
       list.find((candidate) => candidate.peerUrls.some((url) => ownUrls.includes(url))) ??
       (before === undefined || isOtherCluster ? findMemberOfNode(plan, list, store) : undefined);
-    if (member !== undefined)
-      return [[plan.name, { id: member.id, ...(member.learner && { learner: true }) }]];
+    if (member !== undefined) {
+      const { id, name, learner } = member;
+      // A founding member has no name either until the cluster first has a quorum, but it responds.
+      const isUnstarted = name === '' && raft === null;
+      return [
+        [plan.name, { id, ...(learner && { learner }), ...(isUnstarted && { unstarted: true }) }],
+      ];
+    }
     if (before === undefined) return [];
     return [
       [plan.name, isOtherCluster || before.isForeign ? { isForeign: true } : { removed: true }],
@@ -97,9 +103,14 @@ export function findMemberOfNode<T extends Pick<Member, 'name' | 'peerUrls'>>(
 /** Drops what a removed member reports, since it may not have learned of its removal yet. */
 export function withMembership(node: NodeStatus, { nodes }: Membership): NodeStatus {
   if (!isCentral(node)) return node;
-  const { id = null, removed, isForeign, learner } = nodes[node.name] ?? {};
+  const { id = null, removed, isForeign, learner, unstarted } = nodes[node.name] ?? {};
   if (removed !== true && isForeign !== true)
-    return { ...node, memberId: node.memberId ?? id, ...(learner && { learner }) };
+    return {
+      ...node,
+      memberId: node.memberId ?? id,
+      ...(learner && { learner }),
+      ...(unstarted && { unstarted }),
+    };
   const {
     slowToAnswer: _slow,
     unreachable: _why,

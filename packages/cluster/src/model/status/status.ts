@@ -81,6 +81,8 @@ export type NodeStatus = {
   readonly removed?: true;
   /** Set if the member list names the node's member as a learner. Unlike `raft.learner`, also while it is down. */
   readonly learner?: true;
+  /** Set if the node's member was added to the member list, but has never started. */
+  readonly unstarted?: true;
   /** Omitted unless the member's disk is known to have a problem. */
   readonly disk?: DiskProblem;
   /** Omitted if there are none. With `units: false`, only those that are cheap to find are listed. */

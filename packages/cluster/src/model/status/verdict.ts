@@ -12,6 +12,7 @@ import {
   writableVoters,
 } from './status.js';
 import type { ClusterStatus } from './status.js';
+import { hasQuorumOnlyWithoutUnstarted } from './unstarted-members.js';
 
 export type VerdictView = {
   readonly status: ClusterStatus;
@@ -102,6 +103,10 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
   const { total, noun } = countVoters(status);
   const writable = writableVoters(members).length;
   const servingText = `${writable} of ${total} ${noun}`;
+  if (hasQuorumOnlyWithoutUnstarted(status)) {
+    const words = `${servingText} · writes work, but real etcd would block them until the new member starts`;
+    return { title: 'DEGRADED', words };
+  }
   const slow = listSlowNodes(status);
   const unreachable = status.nodes.flatMap((node) =>
     node.unreachable === undefined ? [] : node.name,

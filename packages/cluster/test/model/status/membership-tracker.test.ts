@@ -93,9 +93,9 @@ describe("a node's member", () => {
     const members = [...withoutN3, { id: 'd4', name: '', peerURLs: [nodePeerUrl(2)] }];
 
     await report(tracker, members, { learners: ['d4'] });
-    expect(tracker.current.nodes['n3']).toEqual({ id: 'd4', learner: true });
+    expect(tracker.current.nodes['n3']).toEqual({ id: 'd4', learner: true, unstarted: true });
     await report(tracker, members);
-    expect(tracker.current.nodes['n3']).toEqual({ id: 'd4' });
+    expect(tracker.current.nodes['n3']).toEqual({ id: 'd4', unstarted: true });
   });
 });
 
