@@ -39,6 +39,7 @@ export const packagesByTestFile = {
   'e2e/tests/scenarios/production.test.ts': ['flannel', 'fleet', 'images'],
   'e2e/tests/scenarios/reconfigured-nodes.test.ts': ['cluster'],
   'e2e/tests/scenarios/reset.test.ts': ['cluster'],
+  'e2e/tests/scenarios/runbooks.test.ts': ['cluster'],
   'e2e/tests/scenarios/runtimes.test.ts': ['cluster'],
   'e2e/tests/packaging/archive.test.ts': ['images'],
   'e2e/tests/packaging/single-container.test.ts': ['dashboard'],
@@ -59,6 +60,9 @@ export const packagesByTestFile = {
 export function isSelected(test, { affected, changed }) {
   // This test runs the README's commands and all quick tests, so any change can break it.
   if (test === 'e2e/tests/serial/newcomer.test.ts') return true;
+  // This test runs the commands of a page that belongs to no project.
+  if (test === 'e2e/tests/scenarios/runbooks.test.ts' && changed.includes('docs/runbooks.md'))
+    return true;
   if (!affected.some((directory) => test.startsWith(`${directory}/`))) return false;
   const coveredPackages = packagesByTestFile[test];
   if (coveredPackages === undefined) return true;

@@ -32,6 +32,13 @@ it.each([
     false,
   ],
   ['it runs the README', 'e2e/tests/serial/newcomer.test.ts', [], ['README.md'], true],
+  [
+    'the page that it runs has changed',
+    'e2e/tests/scenarios/runbooks.test.ts',
+    [],
+    ['docs/runbooks.md'],
+    true,
+  ],
   ['the file itself has changed', fleetTest, affectedByCli, [fleetTest], true],
   ['its support code has changed', fleetTest, affectedByCli, ['e2e/support/fixtures.ts'], true],
   ['another test has changed', fleetTest, affectedByCli, ['e2e/tests/etcd/quorum.test.ts'], false],

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import type { ClusterStatus } from '@corral/cluster';
+import type { ClusterStatus, RuntimeKind } from '@corral/cluster';
 
 export type RunResult = {
   readonly code: number | null;
@@ -37,9 +37,14 @@ export class DefaultCluster implements AsyncDisposable {
   readonly home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   /** The client URLs that `corral up` printed. */
   urls: readonly string[] = [];
+  readonly #runtime: RuntimeKind;
 
-  static async up(): Promise<DefaultCluster> {
-    const cluster = new DefaultCluster();
+  private constructor(runtime: RuntimeKind) {
+    this.#runtime = runtime;
+  }
+
+  static async up(runtime: RuntimeKind = 'process'): Promise<DefaultCluster> {
+    const cluster = new DefaultCluster(runtime);
     try {
       const endpoints = /^ {2}store +(\S+)$/m.exec(await cluster.corral('up'))?.[1];
       if (endpoints === undefined) throw new Error('corral up printed no addresses');
@@ -73,7 +78,7 @@ export class DefaultCluster implements AsyncDisposable {
     const env = {
       ...Object.fromEntries(inheritedEnv),
       CORRAL_HOME: this.home,
-      CORRAL_RUNTIME: 'process',
+      CORRAL_RUNTIME: this.#runtime,
       CORRAL_NAME: 'default',
       PATH: `${binDir}${delimiter}${process.env['PATH'] ?? ''}`,
       ...options.env,
