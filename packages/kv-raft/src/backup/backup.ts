@@ -95,16 +95,25 @@ type LogPosition = { readonly index: number; readonly term: number };
  */
 export async function backUpNewest({
   from,
+  readableMin = from.length,
   ...options
 }: Omit<BackupOptions, 'from' | 'fs'> & {
+  /** Damaged members are skipped as long as this many are left. */
+  readonly readableMin?: number;
   readonly from: readonly [MemberDirs, ...MemberDirs[]];
 }): Promise<BackupResult> {
   let [newest] = from;
   if (from.length === 1) return backUp({ ...options, from: newest });
   let newestPosition: LogPosition = { index: 0, term: 0 };
+  let remainingCount = from.length;
   for (const dirs of from) {
-    const position = await readLastLogPosition(dirs, options.logger);
+    const position = await readLastLogPosition(dirs, options.logger).catch((error: unknown) => {
+      remainingCount -= 1;
+      if (remainingCount < readableMin) throw error;
+      return undefined;
+    });
     if (
+      position === undefined ||
       position.term < newestPosition.term ||
       (position.term === newestPosition.term && position.index <= newestPosition.index)
     )

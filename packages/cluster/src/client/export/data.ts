@@ -8,7 +8,7 @@ import type { EtcdFiles } from '@corral/kv-raft/data';
 import { bootKeys } from '../../model/store-adapters/contents.js';
 import type { StoreKind } from '../../model/plan/cluster-plan.js';
 import { newToken } from '../../nodes/host/plan-inputs.js';
-import { collectMemberDirs } from './member-dirs.js';
+import { collectMemberDirs, countMajority } from './member-dirs.js';
 import type { DataSource } from './member-dirs.js';
 import { saveRealEtcdData } from './real-etcd-data.js';
 
@@ -88,7 +88,8 @@ async function backUp(
   const { backUpNewest } = await import('@corral/kv-raft/data');
   const copy = async (from: DataSource): Promise<void> => {
     const options = { ...dependencies, prng: randomPrng(), pid: process.pid, to: { dataDir: to } };
-    await backUpNewest({ ...options, from: await collectMemberDirs(from, workDir) });
+    const dirs = await collectMemberDirs(from, workDir);
+    await backUpNewest({ ...options, from: dirs, readableMin: countMajority(from.plan) });
   };
   if (source.plan.etcd !== undefined) return saveRealEtcdData(source, to, copy);
   await copy(source);

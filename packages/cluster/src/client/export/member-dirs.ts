@@ -51,13 +51,17 @@ export async function collectMemberDirs(
     }
   }
   const [first, ...others] = readable;
-  const needed = Math.floor(members.length / 2) + 1;
+  const needed = countMajority(plan);
   if (first !== undefined && readable.length >= needed) return [first, ...others];
   throw new ClusterError(
     'E_FAILED',
     `the export needs the data of ${needed} members, but only ` +
       `${readable.length} can be read (${problems.join('; ')})`,
   );
+}
+
+export function countMajority({ nodes }: ClusterPlan): number {
+  return Math.floor(nodes.filter(isCentral).length / 2) + 1;
 }
 
 function resolveMemberDirs(root: string, { dataDir, walDir }: MemberDirs): MemberDirs {
