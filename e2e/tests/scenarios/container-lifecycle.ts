@@ -53,9 +53,10 @@ export function defineContainerLifecycleTests(): void {
 
     const startError = await cluster.act('n3', 'start').catch((error: unknown) => error);
     // Kill the daemon, so that `start` launches a new one. The new daemon adopts the running
-    // containers, and must fail with the same error.
+    // containers, and must warn about the missing one.
     await killDaemon(cluster.home);
-    const adoptionError = await cluster.start().catch((error: unknown) => error);
+    const progress: unknown[] = [];
+    await cluster.start((event) => progress.push(event));
     const status = await cluster.status();
     await client.keys.set('/kept', 'by two');
     await expectReplicated(cluster, '/kept', 'by two');
@@ -69,7 +70,10 @@ export function defineContainerLifecycleTests(): void {
       ) as unknown,
     };
     expect(startError).toMatchObject(missingContainerError);
-    expect(adoptionError).toMatchObject(missingContainerError);
+    expect(progress).toContainEqual({
+      kind: 'warning',
+      text: expect.stringContaining('n3 is damaged (its container no longer exists)') as unknown,
+    });
     expect(status.nodes.map(({ name, state }) => [name, state])).toEqual([
       ['n1', 'running'],
       ['n2', 'running'],

@@ -135,7 +135,7 @@ export {
 } from './model/store-settings/failover-setting.js';
 export { alarmAdvice, clearAlarmCommands, describeAlarms } from './model/status/alarms.js';
 export { describeWriteProblems, reportDisks } from './model/status/disks.js';
-export type { Alarm, DiskProblem } from './model/status/status.js';
+export type { Alarm, DiskProblem, NodeDamage } from './model/status/status.js';
 export { enableV3Command, isV3Requested, servesV3 } from './model/store-settings/v3-setting.js';
 export { requestedSettings } from './model/store-settings/requested-settings.js';
 export { formatUpCommand } from './model/planner/up-command.js';

@@ -1,10 +1,10 @@
 // Implements `corral reset`, which cleans a cluster for the next test and is faster than booting a
 // new one. Also builds the note that `corral up` prints if an existing cluster is not clean.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
-import { describeData, nameFlag } from '@corral/cluster';
+import { describeData, explainAbsent, nameFlag } from '@corral/cluster';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { printOut } from '../context/context.js';
+import { printErr, printOut } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
@@ -23,9 +23,18 @@ export async function runReset(
   const startedAt = performance.now();
   const progress = createProgress(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));
+  const absent = explainAbsent({ status, faults: [], wallTime: 0 });
+  for (const { name: node, damage, unreachable } of status.nodes) {
+    const { why, remedy } = absent.find((entry) => entry.node === node) ?? {};
+    if (damage !== undefined)
+      printErr(context, `  warning  ${node} ${why}; to fix it: ${remedy}\n`);
+    if (unreachable !== undefined)
+      printErr(context, `  warning  ${node} was not verified: it ${unreachable}\n`);
+  }
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  const nodes = pluralize(status.nodes.length, 'node');
+  const upNodes = status.nodes.filter(({ damage, removed }) => damage === undefined && !removed);
+  const nodes = pluralize(upNodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
   printOut(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
 }

@@ -237,8 +237,9 @@ function nodeCells(node: NodeStatus, highestCommit: number): readonly string[] {
 }
 
 function formatState(node: NodeStatus): string {
-  const { state, slowToAnswer, unreachable, waitsForQuorum, disk, removed } = node;
+  const { state, slowToAnswer, unreachable, waitsForQuorum, disk, removed, damage } = node;
   if (removed === true) return 'removed';
+  if (damage !== undefined) return 'damaged';
   if (disk !== undefined) return `disk-${disk.problem}`;
   if (unreachable !== undefined) return 'unreachable';
   if (slowToAnswer === true) return 'slow';

@@ -306,7 +306,6 @@ export function processCases(dir: string, repository: string) {
       remedy: 'corral logs *',
       setup: [writeConfig(file, missingCerts)],
       trigger: 'corral node restart n1 -n two',
-      otherTriggers: [{ trigger: 'corral status two' }],
       expectedOutput: /no such file/,
       cleanup: [writeConfig(file), 'corral node restart n1 -n two'],
     },

@@ -16,6 +16,7 @@ const testedElsewhere = 'other tests cover them or their parts';
 export const untestedRemedies: Readonly<Record<Exclude<CommandTemplate, Tested>, string>> = {
   'corral run *': testedElsewhere,
   'corral try *': testedElsewhere,
+  'corral exec * -- sh -c *': testedElsewhere,
   'cd * && npm ci*': changesHost,
   'cd * && npm run package': changesHost,
   'npm ci*': changesHost,

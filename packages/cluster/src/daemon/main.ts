@@ -18,6 +18,7 @@ import {
 } from '@corral/kit';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { Controller } from './controller/controller.js';
+import { needsRepair } from './controller/node-damage.js';
 import { findComponent } from './dev/components.js';
 import { ExitLog } from './exit-log.js';
 import type { ExitCause } from './exit-log.js';
@@ -63,6 +64,9 @@ const monitor = new ClusterMonitor({
 const isNew = mode !== 'start';
 /** Whether a failed boot leaves the cluster on disk, stopped, instead of removing it. */
 let keepOnFailure = !isNew;
+const hasBooted = mode !== 'up' && state.isVerified;
+/** The error of a boot that left the nodes up for a repair. Later commands check the cluster again. */
+let repairableError: ClusterError | undefined;
 let shutdownPromise: Promise<void> | undefined;
 /** The abort signal of the command whose boot is in progress. */
 let bootCallerSignal: AbortSignal | undefined;
@@ -79,6 +83,11 @@ const boot = new SharedBoot(async (context) => {
     state.markVerified();
     bootCallerSignal = undefined;
   } catch (error) {
+    if (hasBooted && !context.signal.aborted && needsRepair(error)) {
+      repairableError = error;
+      bootCallerSignal = undefined;
+      return;
+    }
     // Do not shut down adopted nodes, which were running before this daemon started.
     if (mode === 'adopt') throw error;
     if (keepOnFailure && isNew) state.markKept();
@@ -169,6 +178,7 @@ const handlers: CallHandlers = {
     if (!wasRequested) keepOnFailure ||= params.keep;
     await boot.run(context);
     if (wasRequested) await controller.startDownNodes(context.emit, context.signal);
+    else if (repairableError !== undefined) throw repairableError;
     return true;
   },
   status: ({ units = true, asTold = false, fresh = false, caller }) => {
@@ -337,6 +347,7 @@ async function main(): Promise<void> {
     ...dependencies,
     writePlan: (newPlan) => state.writePlan(newPlan),
     membershipFile: state.membershipFile,
+    hasBooted,
     recordEvent: (event, at) => monitor.record(event, at),
     runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),
   });

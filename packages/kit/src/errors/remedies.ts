@@ -23,6 +23,7 @@ export type CommandTemplate =
   | 'for node in *; do corral exec $node% -- systemctl start fleet.service; done'
   | 'corral exec *% -- systemctl restart *'
   | `corral exec NODE -- ${'chmod +x FILE' | 'env' | 'ls -l FILE'}`
+  | 'corral exec * -- sh -c *'
   | `corral ${'shell *' | 'logs *' | 'logs* --unit *'}`
   | `corral status${'%' | ' --watch%' | ' -o wide%'}`
   | `corral wait --for ${'leader%' | 'ready%'}`

@@ -297,6 +297,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
       'No majority of the central nodes can communicate, so writes and membership changes are impossible.',
     causes: [
       'Too many nodes are killed, paused, stopped or partitioned. The message lists each missing node and the reason.',
+      'Too many members are damaged. After corral start, their nodes stay up so that you can repair them.',
     ],
     remedies: [
       'run the command that the message shows for each missing node',

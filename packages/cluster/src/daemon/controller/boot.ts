@@ -1,60 +1,54 @@
 // Boots a cluster in steps: the discovery service, the central nodes, the workers, and a test write
 // that verifies the result.
 import { ClusterError, errorMessage, poll } from '@corral/kit';
-import type { Clock, Prng } from '@corral/kit';
+import type { Prng } from '@corral/kit';
 import { explainTimeout } from '../../model/status/boot-errors.js';
 import { findMemberOfNode } from '../../model/status/membership.js';
 import { isProxy } from '../../model/store-settings/store-urls.js';
-import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import type { TestWriteResult, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { isCentral, leaderOf, withExternalVoters } from '../../model/status/status.js';
-import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
+import type { StepTiming } from '../../model/status/status.js';
 import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
+import { BootRoster, demandsCertificate } from './boot-roster.js';
+import type { RosterContext } from './boot-roster.js';
 
-export type BootContext = {
-  readonly plan: ClusterPlan;
+export type BootContext = RosterContext & {
   readonly runtime: NodeRuntime;
-  readonly store: StoreAdapter;
-  readonly clock: Clock;
   readonly prng: Prng;
-  readonly getHandle: (name: string) => NodeHandle;
-  readonly status: () => Promise<ClusterStatus>;
-  /** Whether the node's member is known to have been removed. The boot leaves such a node out. */
-  readonly isRemoved: (name: string) => boolean;
-  /** Like `isRemoved`, but checks again. For a node that has failed to start, or is holding up the boot. */
-  readonly detectRemoval: (name: string) => Promise<boolean>;
   /** The boot appends each step's duration as the step completes. */
   readonly steps: StepTiming[];
   /** Receives a progress event at the start and the end of each step. */
   readonly emit: (event: unknown) => void;
-  readonly signal: AbortSignal;
 };
 
-/** Longer than a verification usually takes, so that an ordinary boot makes no check. */
-const removalCheckIntervalMs = 2_000;
+/** What a verification needs. Unlike a boot, it starts no node. */
+export type VerifyContext = Pick<BootContext, 'store' | 'clock' | 'prng' | 'hasBooted'>;
 
-/** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
-export async function bootCluster(bootContext: BootContext): Promise<number> {
-  const context = withLastingRemovals(bootContext);
+/** How long a node gets to pass the verification, if the boot can go on without it. */
+const optionalNodeTimeoutMs = 10_000;
+
+/**
+ * Resolves with the boot's duration in milliseconds. A cluster that has booted before only needs a
+ * majority of its members. Rejects with ClusterError.
+ */
+export async function bootCluster(context: BootContext): Promise<number> {
   const { plan, runtime, clock, signal } = context;
   const startedAt = clock.now();
-  const isMember = (node: NodePlan): boolean => isCentral(node) && !context.isRemoved(node.name);
-  const central = plan.nodes.filter(isMember);
+  const roster = new BootRoster(context);
+  const central = plan.nodes.filter(isCentral);
   const workers = plan.nodes.filter((node) => !isCentral(node));
-  const startPromises = new Map<string, Promise<void>>();
-  const start = ({ name }: NodePlan): Promise<void> => {
-    const starting = startPromises.get(name) ?? startUnlessRemoved(context, name);
-    startPromises.set(name, starting);
-    starting.catch(() => undefined);
-    return starting;
-  };
+  const joinRemaining = (nodes: readonly NodePlan[]): string =>
+    joinNames(nodes.filter(({ name }) => roster.includes(name))) || 'none verified';
   // Workers that are configured as proxies can start together with the central nodes. The others
   // must wait: a worker that registers with the discovery service could take a central node's slot,
   // and a real etcd's gateway ignores a member for a minute after failing to reach it.
-  const earlyWorkers = plan.etcd === undefined ? workers.filter(isProxy) : [];
+  // A worker that is being promoted needs the members to be up, too.
+  const canStartEarly = plan.etcd === undefined && context.hasUnstartedMember !== true;
+  const earlyWorkers = canStartEarly ? workers.filter(isProxy) : [];
   const startAll = (): void => {
-    for (const node of [...central, ...earlyWorkers]) void start(node);
+    for (const node of [...central, ...earlyWorkers]) void roster.start(node);
   };
   await runStep(context, 'discovery', async () => {
     const { discovery } = runtime;
@@ -65,73 +59,20 @@ export async function bootCluster(bootContext: BootContext): Promise<number> {
     return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
   });
   startAll();
-  const waitForNodes = async (nodes: readonly NodePlan[], description: string): Promise<void> => {
-    await withBootTimeout(clock, Promise.all(nodes.map(start)), description, signal).catch(
-      (error: unknown) => throwWithDiagnosis(context, error),
-    );
-  };
   await runStep(context, 'central nodes', async () => {
-    await waitForNodes(central, 'the central nodes to start');
-    const leader = await waitForLeader(context);
-    return `${joinNames(central.filter(isMember))} · leader ${leader}`;
+    await roster.waitForStarts(central, 'the central nodes to start');
+    const leader = await waitForLeader(context, roster);
+    return `${joinRemaining(central)} · leader ${leader}`;
   });
   if (workers.length > 0) {
     await runStep(context, 'worker nodes', async () => {
-      await waitForNodes(workers, 'the workers to start');
-      return joinNames(workers);
+      await roster.waitForStarts(workers, 'the workers to start');
+      return joinRemaining(workers);
     });
   }
-  await runStep(context, 'proof', () => verifyRemainingNodes(context));
+  await runStep(context, 'proof', () => verifyCluster(context, roster));
+  for (const text of roster.warnings) context.emit({ kind: 'warning', text });
   return Math.round(clock.now() - startedAt);
-}
-
-/**
- * A node that the boot has skipped stays down, so it must count as removed until the boot ends. The
- * member list may say otherwise once it can be read, if a member was added with the same peer URL.
- */
-function withLastingRemovals(context: BootContext): BootContext {
-  const skipped = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
-  return {
-    ...context,
-    isRemoved: (name) => skipped.has(name) || context.isRemoved(name),
-    detectRemoval: async (name) => {
-      if (await context.detectRemoval(name)) skipped.add(name);
-      return skipped.has(name);
-    },
-  };
-}
-
-/**
- * A real etcd that was removed may start, and only exit once it has heard from its peers. The verification would wait
- * for that node until it times out, so it starts over without the node.
- */
-async function verifyRemainingNodes(context: BootContext): Promise<string> {
-  const { clock } = context;
-  const names = listHandles(context).map(({ plan }) => plan.name);
-  const ended = new AbortController();
-  const signal = AbortSignal.any([context.signal, ended.signal]);
-  const waitForRemoval = async (): Promise<undefined> => {
-    for (;;) {
-      await clock.sleep(removalCheckIntervalMs, { signal });
-      for (const name of names) {
-        if (await context.detectRemoval(name).catch(() => false)) return undefined;
-        signal.throwIfAborted();
-      }
-    }
-  };
-  const summary = await Promise.race([
-    verifyCluster({ ...context, signal }),
-    waitForRemoval(),
-  ]).finally(() => ended.abort());
-  return summary ?? verifyRemainingNodes(context);
-}
-
-async function startUnlessRemoved(context: BootContext, name: string): Promise<void> {
-  try {
-    await context.getHandle(name).start();
-  } catch (error) {
-    if (context.signal.aborted || !(await context.detectRemoval(name))) throw error;
-  }
 }
 
 async function runStep(
@@ -149,28 +90,25 @@ async function runStep(
   emit({ kind: 'step', name, state: 'done', ms, text });
 }
 
-async function throwWithDiagnosis(
-  context: Pick<BootContext, 'plan' | 'getHandle' | 'isRemoved'>,
-  error: unknown,
-): Promise<never> {
-  throw await explainTimeout(error, listHandles(context));
+/** Rethrows a ClusterError. Any other error is the timeout of a poll. */
+async function throwWithDiagnosis(error: unknown, handles: readonly NodeHandle[]): Promise<never> {
+  if (error instanceof ClusterError) throw error;
+  const timeoutError = new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
+  throw await explainTimeout(timeoutError, handles);
 }
 
-async function waitForLeader(context: BootContext): Promise<string> {
-  const { clock, signal } = context;
-  const leader = await poll(async () => leaderOf(withExternalVoters(await context.status())), {
-    clock,
-    what: 'a leader',
-    timeoutMs: bootTimeoutMs,
-    signal,
-  }).catch((error: unknown) => {
-    signal.throwIfAborted();
-    return throwWithDiagnosis(
-      context,
-      new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
-    );
-  });
-  return `${leader.name}, term ${leader.raft?.term ?? 0}`;
+async function waitForLeader({ clock, signal }: BootContext, roster: BootRoster): Promise<string> {
+  const describeLeader = async (): Promise<string | undefined> => {
+    const leader = leaderOf(withExternalVoters(await roster.refresh()));
+    if (leader !== undefined) return `${leader.name}, term ${leader.raft?.term ?? 0}`;
+    return roster.hasUnverifiedMember ? 'unknown' : undefined;
+  };
+  return poll(describeLeader, { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal }).catch(
+    (error: unknown) => {
+      signal.throwIfAborted();
+      return throwWithDiagnosis(error, roster.handles);
+    },
+  );
 }
 
 /**
@@ -178,42 +116,83 @@ async function waitForLeader(context: BootContext): Promise<string> {
  * back from every central node. If authentication or an alarm prevents the write, each central node
  * only has to respond. Returns a summary line for the user.
  */
-export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>): Promise<string> {
-  const { store, clock, prng, signal } = context;
-  const handles = listHandles(context);
-  // Skip workers that do not run etcd, which is a valid configuration.
-  const entryNode = handles.filter(({ clientUrls }) => clientUrls.length > 0).at(-1);
-  if (entryNode === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
-  const central = handles.filter(({ plan }) => isCentral(plan));
+export function verifyCluster(context: VerifyContext, roster: BootRoster): Promise<string> {
+  return roster.runWithRemainingNodes((signal) =>
+    writeAndReadBack(context, roster, signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      return throwWithDiagnosis(error, roster.handles);
+    }),
+  );
+}
+
+async function writeAndReadBack(
+  context: VerifyContext,
+  roster: BootRoster,
+  signal: AbortSignal,
+): Promise<string> {
+  const { store, clock, prng, hasBooted = false } = context;
   const value = String(prng.below(2 ** 31));
   const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
-  let result: TestWriteResult;
-  try {
-    result = await writeTestKeyThrough(store, entryNode, value, pollOptions);
-    for (const { plan, clientUrls } of central) {
-      const [url = ''] = clientUrls;
-      const isReadable = () =>
-        result === 'written' ? store.hasTestKey(url, value) : store.isServing(url);
-      const isReady = async () =>
-        (await isReadable()) && (await hasPublishedName(store, plan, url));
-      await poll(async () => ((await isReady()) ? true : undefined), {
-        ...pollOptions,
-        what: `reading it back on ${plan.name}`,
-      });
-    }
-  } catch (error) {
-    signal.throwIfAborted();
-    return throwWithDiagnosis(
-      context,
-      new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
-    );
+  const write = await writeThroughLastNode(context, roster, value, pollOptions);
+  if (write === undefined) return 'no test key was written, because no member can be queried';
+  const { entryNode, result } = write;
+  const listMembers = (): readonly NodeHandle[] =>
+    roster.handles.filter(({ plan }) => isCentral(plan));
+  for (const { plan, clientUrls } of listMembers()) {
+    const [url = ''] = clientUrls;
+    const isReadable = () =>
+      result === 'written' ? store.hasTestKey(url, value) : store.isServing(url);
+    const isReady = async () => (await isReadable()) && (await hasPublishedName(store, plan, url));
+    // Only a write proves that the other members have a quorum without this one.
+    const isOptional = hasBooted && result === 'written';
+    await poll(async () => ((await isReady()) ? true : undefined), {
+      ...pollOptions,
+      ...(isOptional && { timeoutMs: optionalNodeTimeoutMs }),
+      what: `reading it back on ${plan.name}`,
+    }).catch((error: unknown) => {
+      if (!isOptional || signal.aborted) throw error;
+      roster.skipVerification(plan.name, 'did not return the test key');
+    });
   }
-  const names = joinNames(central.map(({ plan }) => plan));
+  const names = joinNames(listMembers().map(({ plan }) => plan)) || 'no member';
   if (result !== 'written') {
     const reason = result === 'alarm' ? 'an alarm is active' : 'authentication is enabled';
     return `${reason}, so no test key was written; queried ${names}`;
   }
   return `wrote /corral/ready through ${entryNode.plan.name}, read it back on ${names}`;
+}
+
+/**
+ * An operator's changes may have cut a node off from the others, so an existing cluster falls back
+ * to a member. Returns undefined if only members that cannot be queried are left.
+ */
+async function writeThroughLastNode(
+  context: VerifyContext,
+  roster: BootRoster,
+  value: string,
+  pollOptions: PollOptions,
+): Promise<{ readonly entryNode: NodeHandle; readonly result: TestWriteResult } | undefined> {
+  const { store, hasBooted = false } = context;
+  // Skip workers that do not run etcd, which is a valid configuration.
+  let candidates = roster.handles.filter(({ clientUrls }) => clientUrls.length > 0);
+  for (let entryNode = candidates.at(-1); entryNode !== undefined; entryNode = candidates.at(-1)) {
+    const { plan, clientUrls } = entryNode;
+    candidates = candidates.filter((node) => node !== entryNode && isCentral(node.plan));
+    if (await demandsCertificate(context, clientUrls[0])) {
+      roster.skipVerification(plan.name, 'demands a client certificate');
+      continue;
+    }
+    const isOptional = roster.hasUnverifiedMember || (hasBooted && candidates.length > 0);
+    const options = { ...pollOptions, ...(isOptional && { timeoutMs: optionalNodeTimeoutMs }) };
+    try {
+      return { entryNode, result: await writeTestKeyThrough(store, entryNode, value, options) };
+    } catch (error) {
+      if (!isOptional || pollOptions.signal?.aborted === true) throw error;
+      roster.skipVerification(plan.name, 'did not accept a test write');
+    }
+  }
+  if (roster.hasUnverifiedMember) return undefined;
+  throw new ClusterError('E_FAILED', 'the cluster has no store');
 }
 
 /**
@@ -235,22 +214,42 @@ async function hasPublishedName(
   return member?.name !== '';
 }
 
-function listHandles({
-  plan,
-  getHandle,
-  isRemoved,
-}: Pick<BootContext, 'plan' | 'getHandle' | 'isRemoved'>): readonly NodeHandle[] {
-  return plan.nodes.filter(({ name }) => !isRemoved(name)).map(({ name }) => getHandle(name));
-}
-
 export function joinNames(nodes: readonly NodePlan[]): string {
   return nodes.map((node) => node.name).join(' ');
 }
 
 type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;
 
+/**
+ * Waits until a node that was added accepts a write. Returns a warning if that cannot be verified,
+ * because the node or a member cannot be queried. Throws ClusterError E_TIMEOUT.
+ */
+export async function verifyAddedNode(
+  context: Omit<BootContext, 'steps' | 'emit'>,
+  handle: NodeHandle,
+): Promise<string | undefined> {
+  const { store, clock, prng, signal } = context;
+  const [url] = handle.clientUrls;
+  // A worker whose cloud-config runs no etcd has no URL to write through.
+  if (url === undefined) return undefined;
+  if (await demandsCertificate(context, url))
+    return 'no test write was made, because this node demands a client certificate';
+  const { nodes } = await context.status();
+  const isOptional = nodes.some(({ unreachable }) => unreachable !== undefined);
+  const timeoutMs = isOptional ? optionalNodeTimeoutMs : bootTimeoutMs;
+  const value = String(prng.below(2 ** 31));
+  try {
+    await writeTestKeyThrough(store, handle, value, { clock, timeoutMs, intervalMs: 5, signal });
+    return undefined;
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!isOptional) return throwWithDiagnosis(error, [handle]);
+    return 'a test write through this node failed, perhaps because it has no client certificate';
+  }
+}
+
 /** Retries until the write succeeds, or is rejected because of authentication or an alarm. */
-export async function writeTestKeyThrough(
+async function writeTestKeyThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,
   value: string,

@@ -10,8 +10,9 @@ import {
   hasLoggedRemoval,
   removedNodeError,
 } from '../../model/status/boot-errors.js';
-import { bootCluster, joinNames, writeTestKeyThrough } from './boot.js';
+import { bootCluster, joinNames, verifyAddedNode } from './boot.js';
 import type { BootContext } from './boot.js';
+import { BootRoster } from './boot-roster.js';
 import { resetCluster } from './reset.js';
 import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
 import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';
@@ -21,12 +22,19 @@ import type { RecordEvent } from '../../model/events/events.js';
 import { FaultManager } from './faults.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
+import {
+  DamageTracker,
+  isStartFailure,
+  listDamageWarnings,
+  requirePossibleQuorum,
+  withRepairRemedy,
+} from './node-damage.js';
 import { withDiskWatch } from './node-disks.js';
 import { StatusCollector } from './status-collector.js';
 import { RequestFaultTracker } from './request-faults.js';
 import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
-import { registerMember, unregisterMember } from './membership.js';
+import { findUnstartedMember, registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
 import { prepareAddedNode } from '../../model/planner/added-node.js';
 import type { NodeFileRequest } from '../../model/planner/added-node.js';
@@ -42,7 +50,13 @@ import type {
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
-import { currentRole, isCentral, isElecting, withoutProblems } from '../../model/status/status.js';
+import {
+  currentRole,
+  isCentral,
+  isElecting,
+  membersOf,
+  withoutProblems,
+} from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
 import type { NewSystem } from '../upgrade/system-change.js';
@@ -54,7 +68,7 @@ import { rankEndpoints } from './port-routing.js';
 import { stopWithProgress } from '../../model/runtime/stop-node.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
-import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
+import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import { requireRelayedLinks } from '../../model/plan/bare-limits.js';
 
 export type ControllerOptions = {
@@ -63,6 +77,8 @@ export type ControllerOptions = {
   readonly writePlan: (plan: ClusterPlan) => void;
   /** The path at which the last known member list is saved. */
   readonly membershipFile?: string;
+  /** Whether an earlier daemon has booted the cluster successfully. */
+  readonly hasBooted?: boolean;
   /** Records an event when a fault is injected or healed, and when a node is added or removed. */
   readonly recordEvent?: RecordEvent | undefined;
   readonly clock: Clock;
@@ -80,6 +96,7 @@ export class Controller {
   readonly #store: StoreAdapter;
   readonly #collector: StatusCollector;
   readonly #membership: MembershipTracker;
+  readonly #damage: DamageTracker;
   readonly faults: FaultManager;
   readonly requestFaults: RequestFaultTracker;
   readonly upgrades: UpgradeManager;
@@ -101,11 +118,13 @@ export class Controller {
     const { runtime, clock, logger } = options;
     this.upgrades = new UpgradeManager(options.prng);
     this.#membership = new MembershipTracker(clock, this.#store, options.membershipFile);
+    this.#damage = new DamageTracker(clock);
     this.#collector = new StatusCollector({
       runtime,
       clock,
       store: this.#store,
       membership: this.#membership,
+      damage: this.#damage,
       getPlan: () => this.#plan,
       getTimings: () => this.#timings,
       listWarnings: (name) => this.#warnings.get(name) ?? [],
@@ -148,6 +167,7 @@ export class Controller {
     );
     this.#timings = { total, steps };
     this.#collector.markDisturbed();
+    if (this.#options.hasBooted === true) await this.#reportDamage(emit);
     // Ignore errors here, because the next upgrade also releases the locks.
     const rolloutEnv = this.#rolloutEnvironment({ emit, signal });
     await this.upgrades.releaseLocks(this.#plan, rolloutEnv).catch(() => undefined);
@@ -176,11 +196,29 @@ export class Controller {
       plan: this.#plan,
       store: this.#store,
       getHandle: (name) => this.#getHandle(name),
+      start: (name) => this.#recordStart(name, this.#getHandle(name).start()),
       status: () => this.status({ units: false }).then(withoutProblems),
+      hasUnstartedMember: this.#membership.current.others.some(({ name }) => name === ''),
       isRemoved: (name) => this.#membership.isRemoved(name),
       detectRemoval: (name) => this.#detectRemoval(name),
       signal,
     };
+  }
+
+  /** Remembers why `starting` fails, for the status. */
+  async #recordStart(name: string, starting: Promise<void>): Promise<void> {
+    this.#damage.forget(name);
+    await starting.catch(async (error: unknown) => {
+      await this.#damage.recordFailedStart(this.#getHandle(name), error);
+      throw error;
+    });
+  }
+
+  /** Warns about each damaged node. Throws ClusterError E_NO_QUORUM if there are too many. */
+  async #reportDamage(emit: (event: unknown) => void): Promise<void> {
+    const status = await this.status({ units: false });
+    requirePossibleQuorum(status);
+    for (const text of listDamageWarnings(status)) emit({ kind: 'warning', text });
   }
 
   /** Watches the disk of `node`, or of all nodes, while `work` runs. See `withDiskWatch`. */
@@ -222,7 +260,9 @@ export class Controller {
       return false;
     } catch (error) {
       if (await this.#detectRemoval(name).catch(() => false)) return true;
-      throw error;
+      throw isStartFailure(error)
+        ? withRepairRemedy(error, await this.status({ units: false }))
+        : error;
     }
   }
 
@@ -232,7 +272,12 @@ export class Controller {
       this.#watchDisks(signal, (resetSignal) =>
         resetCluster({
           ...this.#bootContext(resetSignal),
-          healAll: () => this.heal({}),
+          hasBooted: true,
+          healAll: () => {
+            // The reset starts the nodes itself, so that it can go on without a damaged one.
+            for (const name of this.#handles.keys()) this.faults.forgetNode(name);
+            return this.heal({});
+          },
           start: async (name) => {
             await this.#startUnlessRemoved(name, () => this.#act(name, 'start'));
           },
@@ -258,14 +303,24 @@ export class Controller {
       downNodes.length === nodes.length
         ? downNodes
         : downNodes.filter((node) => !isDownByFault(node));
-    if (nodesToStart.length === 0) return;
+    if (nodesToStart.length === 0) return this.#reportDamage(emit);
     const startedAt = clock.now();
     const step = { kind: 'step', name: 'nodes that were off' } as const;
     emit({ ...step, state: 'started' });
-    await Promise.all(nodesToStart.map(({ name }) => this.act(name, 'start')));
+    const roster = new BootRoster({
+      ...this.#bootContext(signal),
+      plan: { ...this.#plan, nodes: nodesToStart.map(({ name }) => this.#getHandle(name).plan) },
+      hasBooted: true,
+      start: (name) => this.act(name, 'start'),
+    });
+    await roster.waitForStarts(
+      roster.handles.map(({ plan }) => plan),
+      'the nodes to start',
+    );
     signal.throwIfAborted();
     const ms = Math.round(clock.now() - startedAt);
-    emit({ ...step, state: 'done', ms, text: nodesToStart.map(({ name }) => name).join(' ') });
+    emit({ ...step, state: 'done', ms, text: joinNames(roster.handles.map(({ plan }) => plan)) });
+    await this.#reportDamage(emit);
   }
 
   /** Attaches to nodes that a previous daemon left running. */
@@ -347,7 +402,8 @@ export class Controller {
       this.faults.forgetNode(name);
       return;
     }
-    if (action !== 'start') await this.#stopNode(handle, warn);
+    // A damaged node may be up already, and only a new boot shows whether it has been repaired.
+    if (action !== 'start' || this.#damage.has(name)) await this.#stopNode(handle, warn);
     this.faults.forgetNode(name);
     if (action !== 'stop') await this.#start(name);
     this.#collector.markDisturbed();
@@ -376,6 +432,14 @@ export class Controller {
   /** Healing all faults also cancels pending request faults. */
   async heal(target: HealTarget): Promise<void> {
     if (this.faults.list().length > 0) this.#collector.markDisturbed();
+    await this.#heal(target).catch((error: unknown) => {
+      // The node is now down because it is damaged, which no further healing repairs.
+      if (isStartFailure(error)) this.faults.forgetNode(String(error.details['node']));
+      throw error;
+    });
+  }
+
+  async #heal(target: HealTarget): Promise<void> {
     if (target.id !== undefined) await this.faults.heal(target.id);
     else if (target.node !== undefined) await this.faults.healNode(target.node);
     else await Promise.all([this.faults.healAll(), this.requestFaults.cancelPending()]);
@@ -396,6 +460,7 @@ export class Controller {
       const { runtime, clock } = this.#options;
       const startedAt = clock.wallTime();
       const { node, warnings } = prepareAddedNode(this.#plan, role, ownFile);
+      requirePossibleQuorum(await this.status({ units: false }));
       for (const text of warnings) warn?.(text);
       const placedNode = await runtime.allocate(node);
       const environment =
@@ -408,11 +473,13 @@ export class Controller {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
         await this.#start(plan.name, signal);
         const handle = this.#getHandle(plan.name);
-        await this.#watchDisks(
+        const warning = await this.#watchDisks(
           signal,
-          (writeSignal) => this.#waitForWrite(handle, writeSignal),
+          (writeSignal) => verifyAddedNode(this.#bootContext(writeSignal), handle),
           plan.name,
         );
+        if (warning !== undefined)
+          this.#warnings.set(plan.name, [...(this.#warnings.get(plan.name) ?? []), warning]);
         // Record the new member, so that its removal can be recognized.
         if (role === 'central') await this.status({ units: false });
       } catch (error) {
@@ -510,7 +577,8 @@ export class Controller {
     const { clock } = this.#options;
     const deadline = clock.now() + electionWaitMs;
     let status = await this.status({ units: false });
-    while (isElecting(status) && clock.now() < deadline) {
+    const canSeeAll = status.nodes.every(({ unreachable }) => unreachable === undefined);
+    while (canSeeAll && isElecting(status) && clock.now() < deadline) {
       await clock.sleep(pollIntervalMs);
       status = await this.status({ units: false });
     }
@@ -547,8 +615,9 @@ export class Controller {
     signal: AbortSignal = new AbortController().signal,
   ): Promise<void> {
     const { clock } = this.#options;
+    const recorded = this.#recordStart(name, booted);
     const wait = (bootSignal: AbortSignal): Promise<void> =>
-      withBootTimeout(clock, booted, `${name} to ${verb}`, bootSignal).catch(
+      withBootTimeout(clock, recorded, `${name} to ${verb}`, bootSignal).catch(
         async (error: unknown) => {
           throw await explainTimeout(error, [this.#getHandle(name)]);
         },
@@ -578,33 +647,24 @@ export class Controller {
     await this.#setPlan({ ...this.#plan, nodes });
   }
 
-  async #waitForWrite(handle: NodeHandle, signal: AbortSignal): Promise<void> {
-    // A worker whose cloud-config runs no etcd has no URL to write through.
-    if (handle.clientUrls.length === 0) return;
-    const { clock, prng } = this.#options;
-    const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
-    const write = writeTestKeyThrough(
-      this.#store,
-      handle,
-      String(prng.below(2 ** 31)),
-      pollOptions,
-    );
-    await write.catch(async (cause: unknown) => {
-      signal.throwIfAborted();
-      const timeoutError = new ClusterError('E_TIMEOUT', errorMessage(cause), { cause });
-      throw await explainTimeout(timeoutError, [handle]);
-    });
-  }
-
   async #remove(
     handle: NodeHandle,
     user: string | undefined,
     warn: Warn = () => undefined,
   ): Promise<void> {
     const { name } = handle.plan;
-    if (isCentral(handle.plan)) {
-      const view = await this.#membershipView(user);
-      if (!this.#membership.isRemoved(name)) await unregisterMember(handle.plan, view, this.#store);
+    const status = await this.status({ units: false });
+    const { nodes, otherMembers } = status;
+    // Without access to the member list, only the node's log shows a removal with etcdctl.
+    if (
+      membersOf(nodes).every(({ raft }) => raft === null) &&
+      nodes.some((node) => node.unreachable)
+    )
+      await this.#detectRemoval(name);
+    const isMember = isCentral(handle.plan) && !this.#membership.isRemoved(name);
+    if (isMember || findUnstartedMember(handle.plan, otherMembers) !== undefined) {
+      requirePossibleQuorum(status);
+      await unregisterMember(handle.plan, await this.#membershipView(user), this.#store);
     }
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
@@ -618,6 +678,7 @@ export class Controller {
       nodes: this.#plan.nodes.filter((node) => node.name !== name),
     });
     this.#membership.forget(name);
+    this.#damage.forget(name);
   }
 
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */

@@ -13,7 +13,9 @@ import {
 } from '../../model/status/missing-nodes.js';
 import type { QuorumView } from '../../model/status/missing-nodes.js';
 import { findMemberOfNode } from '../../model/status/membership.js';
-import { readOwnIdentity } from '../../model/planner/added-node.js';
+import { linkHost } from '../../model/plan/addresses.js';
+import { readOwnMemberName } from '../../model/planner/added-node.js';
+import { isCentral, votersOf } from '../../model/status/status.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type {
@@ -21,6 +23,7 @@ import type {
   StoreAdapter,
   MemberResponse,
 } from '../../model/store-adapters/store-adapter.js';
+import { planNewMember } from './new-member.js';
 
 const retryTimeoutMs = 10_000;
 const retryIntervalMs = 200;
@@ -34,18 +37,16 @@ export type MembershipView = QuorumView & {
 
 /**
  * Registers a new member with the cluster, and returns the environment to start it with. If
- * registration fails halfway, tries to remove the member again. Throws ClusterError E_NO_QUORUM or
- * E_FAILED.
+ * registration fails halfway, tries to remove the member again. Throws ClusterError E_NO_QUORUM,
+ * E_CLOUD_CONFIG or E_FAILED.
  */
 export async function registerMember(
   newNode: NodePlan,
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<Record<string, string>> {
-  const identity = readOwnIdentity(newNode);
-  const memberName = identity?.name ?? newNode.name;
-  const peerUrl = identity?.peerUrl ?? store.getPeerUrl(newNode);
-  const clientUrl = `http://${newNode.address}:${newNode.barePorts?.client ?? 2379}`;
+  const memberName = readOwnMemberName(newNode) ?? newNode.name;
+  const { peerUrl, environment } = planNewMember(newNode, view.status, store);
   const urls = listMemberUrls(view, newNode.name);
   const addResponse = await retryWhileUnhealthy(view, undefined, () =>
     store.addMember(urls[0], peerUrl, view.user),
@@ -68,14 +69,8 @@ export async function registerMember(
       ETCD_NAME: memberName,
       ETCD_INITIAL_CLUSTER: [...existingMembers, `${memberName}=${peerUrl}`].join(','),
       ETCD_INITIAL_CLUSTER_STATE: 'existing',
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl,
-      ...(identity === undefined
-        ? {
-            ETCD_LISTEN_PEER_URLS: toListenUrl(newNode, peerUrl),
-            ETCD_LISTEN_CLIENT_URLS: clientUrl,
-          }
-        : { ETCD_DISCOVERY_SRV: '' }),
-      ETCD_ADVERTISE_CLIENT_URLS: identity?.clientUrls ?? clientUrl,
+      ...environment,
+      ETCD_DISCOVERY_SRV: '',
       ETCD_DISCOVERY: '',
     };
   } catch (error) {
@@ -87,22 +82,55 @@ export async function registerMember(
   }
 }
 
-/** The host of `peerUrl` may be a DNS name, but etcd must listen on an IP address. */
-function toListenUrl({ address }: NodePlan, peerUrl: string): string {
-  const { protocol, port } = new URL(peerUrl);
-  return `${protocol}//${address}:${port}`;
-}
-
-/** Does nothing if the node is not a member. */
+/** Does nothing if the node has no member. Throws ClusterError, for example for the last member. */
 export async function unregisterMember(
   node: NodePlan,
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<void> {
+  const { status } = view;
+  const isVoter = votersOf(status.nodes).some(({ name }) => name === node.name);
+  if (isVoter && countVoters(status).total === 1) {
+    throw new ClusterError(
+      'E_FAILED',
+      `${node.name} is the last member, and has the only copy of the data`,
+      {
+        remedies: [
+          `corral node add --role central${nameFlag(status.name)}  # then ${node.name} can be removed`,
+          `corral down ${status.name}  # deletes the cluster with its data`,
+        ],
+      },
+    );
+  }
   await removeMember(node, view, { urls: listMemberUrls(view, node.name), store });
 }
 
-/** Removes the member with the ID `options.id`, or else the one with the node's address. */
+/** Returns the member that was added for `node` with etcdctl, but has never started. */
+export function findUnstartedMember<T extends Pick<Member, 'name' | 'peerUrls'>>(
+  node: NodePlan,
+  members: readonly T[] = [],
+): T | undefined {
+  // Bare nodes share one address.
+  if (node.barePorts !== undefined) return undefined;
+  const hosts = [node.address, node.hostname, linkHost(node)];
+  const isOnNode = (url: string): boolean => hosts.some((host) => url.includes(`//${host}:`));
+  return members.find(({ name, peerUrls }) => name === '' && peerUrls.some(isOnNode));
+}
+
+/** The error for a request that no member accepts from Corral. */
+export function unreachableError(summary: string, { nodes }: ClusterStatus): ClusterError {
+  const reasons = nodes.flatMap(({ name, unreachable }) =>
+    unreachable === undefined ? [] : [`\n  ${name} ${unreachable}`],
+  );
+  return new ClusterError('E_FAILED', `${summary}: no member can be queried${reasons.join('')}`, {
+    remedies: [
+      'run etcdctl on a node instead, with a client certificate',
+      'add a client URL that needs no certificate to a member',
+    ],
+  });
+}
+
+/** Removes the member with the ID `options.id`, or else the node's member. */
 async function removeMember(
   node: NodePlan,
   view: MembershipView,
@@ -140,11 +168,14 @@ async function findMemberId(
   store: StoreAdapter,
 ): Promise<string | undefined> {
   const members = await listMembers(urls, view, store, `${node.name} cannot be removed`);
+  const { memberId } = view.status.nodes.find(({ name }) => name === node.name) ?? {};
+  if (members.some(({ id }) => id === memberId)) return memberId ?? undefined;
   // A member that was added by hand may have the node's address, with another port.
   const isExternal = ({ id }: Member): boolean =>
     view.status.otherMembers?.some((other) => other.id === id) === true;
   const candidates = members.filter((member) => !isExternal(member));
-  return findMemberOfNode(node, candidates, store)?.id;
+  const ownMember = isCentral(node) ? findMemberOfNode(node, candidates, store) : undefined;
+  return (ownMember ?? findUnstartedMember(node, members))?.id;
 }
 
 async function listMembers(
@@ -231,9 +262,11 @@ function listMemberUrls(view: MembershipView, except: string): Urls {
   );
   const [first, ...rest] = [
     ...candidates.filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true),
-    ...candidates.filter(({ slowToAnswer }) => slowToAnswer === true),
+    ...candidates.filter(({ slowToAnswer, unreachable }) => slowToAnswer && !unreachable),
   ].flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   if (status.state !== 'no-quorum' && first !== undefined) return [first, ...rest];
+  if (first === undefined && candidates.some(({ unreachable }) => unreachable !== undefined))
+    throw unreachableError('cannot change the membership', status);
   throw noQuorumError('cannot change the membership', view);
 }
 

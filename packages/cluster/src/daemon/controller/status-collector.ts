@@ -16,6 +16,7 @@ import { withUnstartedMembers } from '../../model/status/unstarted-members.js';
 import type { NoResponse } from '../../model/store-adapters/http-probe.js';
 import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
+import type { DamageTracker } from './node-damage.js';
 import { findDiskProblem } from './node-disks.js';
 import { ProblemFinder } from './problem-finder.js';
 import type { Observation } from './problem-finder.js';
@@ -24,6 +25,7 @@ export type StatusCollectorOptions = {
   readonly runtime: NodeRuntime;
   readonly store: StoreAdapter;
   readonly membership: MembershipTracker;
+  readonly damage: DamageTracker;
   readonly clock: Clock;
   readonly getPlan: () => ClusterPlan;
   readonly getTimings: () => ClusterStatus['timings'];
@@ -153,6 +155,8 @@ export class StatusCollector {
     const warnings = [...this.#options.listWarnings(plan.name), ...(info.warnings ?? [])];
     const isRunningMember = isCentral(plan) && info.state === 'running';
     const disk = isRunningMember ? await findDiskProblem(handle, info.root, view) : undefined;
+    const damage =
+      disk === undefined ? await this.#options.damage.find(handle, info, view) : undefined;
     return {
       name: plan.name,
       role: plan.role,
@@ -173,6 +177,7 @@ export class StatusCollector {
       ...(view.unreachable === undefined ? {} : { unreachable: view.unreachable }),
       ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
       ...(disk === undefined ? {} : { disk }),
+      ...(damage === undefined ? {} : { damage }),
       units: info.units.map(toUnitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
       faults: this.#options.listFaults(plan.name),

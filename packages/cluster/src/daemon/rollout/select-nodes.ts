@@ -1,5 +1,6 @@
 // Selects the nodes for a rollout, and their order. Does no I/O.
 import { ClusterError } from '@corral/kit';
+import { explainDamage } from '../../model/status/damage.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { canCheckHealth } from './health.js';
@@ -36,6 +37,9 @@ export function selectNodes(
   }
   const findSkipReason = (node: NodeStatus): string | undefined => {
     if (node.removed === true) return 'was removed from the member list';
+    // New code may repair a node that earlier development code keeps from starting.
+    const mayBeRepaired = node.damage?.kind === 'start' && Object.keys(node.dev).length > 0;
+    if (node.damage !== undefined && !mayBeRepaired) return `is damaged (${node.damage.cause})`;
     return node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;
   };
   const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
@@ -48,8 +52,12 @@ export function selectNodes(
     const isDown = candidates.some(
       ({ name, state, removed }) => name === first.node && state !== 'running' && !removed,
     );
+    const flag = nameFlag(status.name);
+    const node = candidates.find(({ name }) => name === first.node);
+    const repair = node && explainDamage(node, status, flag)?.remedy;
     throw new ClusterError('E_FAILED', `${first.node} ${first.why}; no node was changed`, {
-      remedies: isDown ? [`corral node start ${first.node}${nameFlag(status.name)}`] : [],
+      remedies:
+        repair !== undefined ? [repair] : isDown ? [`corral node start ${first.node}${flag}`] : [],
     });
   }
   const nodes = candidates.filter((node) => findSkipReason(node) === undefined);

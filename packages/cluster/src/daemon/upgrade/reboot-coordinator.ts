@@ -136,10 +136,10 @@ function describeMissingMembers({ nodes }: ClusterStatus, name: string): string 
   const missing = votersOf(nodes).filter((node) => node.name !== name && !node.raft);
   if (missing.length === 0) return 'there is no leader';
   return missing
-    .map(
-      (node) =>
-        `${node.name} ${node.state === 'running' ? 'is not responding' : `is ${node.state}`}`,
-    )
+    .map(({ name: member, state, damage }) => {
+      if (damage !== undefined) return `${member} is damaged`;
+      return `${member} ${state === 'running' ? 'is not responding' : `is ${state}`}`;
+    })
     .join(', ');
 }
 

@@ -7,7 +7,7 @@ import { nodesSharingFile } from '../plan/node-slots.js';
 import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
 import { validateSettings } from '../store-settings/requested-settings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
-import { findForeignHosts, mapLocalHosts, nodeUrls } from '../store-settings/store-urls.js';
+import { findForeignHosts, nodeUrls } from '../store-settings/store-urls.js';
 import { checkCentralNodes } from './check-central-nodes.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { centralNodes, getBootstrap, planAddedNode, withStoreOverrides } from './plan.js';
@@ -45,26 +45,10 @@ export function prepareAddedNode(
   return { node, warnings };
 }
 
-type MemberIdentity = {
-  readonly name: string;
-  readonly peerUrl: string;
-  readonly clientUrls: string;
-};
-
-/** Returns what a new member advertises according to its own cloud-config, or undefined if it has none. */
-export function readOwnIdentity(node: NodePlan): MemberIdentity | undefined {
+/** Returns the name of a new member according to its own cloud-config, or undefined if it has no such file. */
+export function readOwnMemberName(node: NodePlan): string | undefined {
   const variables = node.ownCloudConfig && storeVariables(node);
-  if (variables === undefined) return undefined;
-  const { client, peer } = nodeUrls(node);
-  const readUrls = (name: string, fallback: readonly string[]): string =>
-    mapLocalHosts(variables.get(name) ?? fallback.join(), node.address);
-  // A member is registered with one peer URL, and must advertise exactly that one.
-  const [peerUrl = ''] = readUrls('ETCD_INITIAL_ADVERTISE_PEER_URLS', peer).split(',');
-  return {
-    name: variables.get('ETCD_NAME') ?? node.name,
-    peerUrl: peerUrl.trim(),
-    clientUrls: readUrls('ETCD_ADVERTISE_CLIENT_URLS', client),
-  };
+  return variables && (variables.get('ETCD_NAME') ?? node.name);
 }
 
 /** A node rereads its file at each start, but nothing keeps the file of a role without nodes current. */
@@ -81,7 +65,7 @@ function withCurrentRoleFile(plan: ClusterPlan, role: Role): ClusterPlan {
 
 /** A member that is registered but cannot start may cost the cluster its quorum. */
 function checkOwnIdentity(node: NodePlan, plan: ClusterPlan): void {
-  const name = readOwnIdentity(node)?.name;
+  const name = readOwnMemberName(node);
   if (name === undefined) return;
   const [foreignHost] = findForeignHosts(nodeUrls(node).peer, [node], node);
   if (foreignHost !== undefined) {

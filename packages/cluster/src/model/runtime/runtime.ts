@@ -32,6 +32,8 @@ export type NodeInfo = {
    */
   readonly pid: number | null;
   readonly container: string | null;
+  /** Set if the node had a container, which no longer exists. */
+  readonly isGone?: true;
   /** The image that the node's container was created from. */
   readonly image?: string | undefined;
   readonly root: string | null;

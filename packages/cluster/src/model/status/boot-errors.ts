@@ -1,6 +1,6 @@
 // Builds the errors for a node that fails to come up. They name the node and the reason, and
 // include the end of its log.
-import { ClusterError, joinRemedies } from '@corral/kit';
+import { ClusterError, joinRemedies, uncheckedRemedy } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { nameFlag, replaceNodeCommand } from './missing-nodes.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
@@ -20,15 +20,18 @@ export async function startFailedError(node: NodeHandle, reason: string): Promis
 }
 
 export function removedNodeError({ cluster, plan }: NodeHandle): ClusterError {
-  const message = `${plan.name} was removed from the member list, so its store can never start again`;
-  return new ClusterError('E_FAILED', message, { remedies: [replaceNodeCommand(plan, cluster)] });
+  const message = `${plan.name} was removed from the member list, so it can only rejoin without its data`;
+  const remedy = uncheckedRemedy(
+    `${replaceNodeCommand(plan, cluster)}  # wipes it and adds it again`,
+  );
+  return new ClusterError('E_FAILED', message, { remedies: [remedy] });
 }
 
 /** Whether the node's member has logged that it was removed, which it does before it exits. */
 export async function hasLoggedRemoval(node: NodeHandle): Promise<boolean> {
   // A real etcd logs about 50 more lines while it shuts down.
   const lines = await node.lastLogLines(100).catch(() => []);
-  const isStart = (line: string): boolean => /restarting (local )?member/.test(line);
+  const isStart = (line: string): boolean => /starting (local )?member/.test(line);
   return lines
     .slice(lines.findLastIndex(isStart) + 1)
     .some((line) => line.includes('permanently removed from the cluster'));

@@ -116,6 +116,7 @@ export function withMembership(node: NodeStatus, { nodes }: Membership): NodeSta
     unreachable: _why,
     waitsForQuorum: _waits,
     disk: _disk,
+    damage: _damage,
     ...rest
   } = node;
   return { ...rest, raft: null, removed: true };

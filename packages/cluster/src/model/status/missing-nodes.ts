@@ -6,6 +6,7 @@ import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
+import { explainDamage } from './damage.js';
 import { unreachableRemedy } from './problems.js';
 import { currentRole, hasQuorum, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
@@ -92,7 +93,8 @@ export function explainAbsent(view: QuorumView): readonly MissingNode[] {
   const { reachable, missing } = explainMissing(view);
   const voters = votersOf(view.status.nodes);
   const nonVoters = view.status.nodes
-    .filter((node) => !voters.includes(node) && node.removed !== true && node.state !== 'running')
+    .filter((node) => !voters.includes(node) && node.removed !== true)
+    .filter(({ state, damage }) => state !== 'running' || damage !== undefined)
     .map((node) => ({ node: node.name, ...explainNode(node, reachable, view) }));
   return [...missing, ...nonVoters];
 }
@@ -245,6 +247,8 @@ function explainNode(
   { status, faults, wallTime }: QuorumView,
 ): Omit<MissingNode, 'node'> {
   const flag = nameFlag(status.name);
+  const damage = explainDamage(node, status, flag);
+  if (damage !== undefined) return damage;
   const nodeFault = faults.find(({ spec }) => 'node' in spec && spec.node === node.name);
   if (node.state !== 'running') {
     if (nodeFault === undefined) {

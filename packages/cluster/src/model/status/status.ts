@@ -28,6 +28,14 @@ export type NodeProblem = {
   readonly isLimit?: true;
 };
 
+/** Why a node's etcd cannot start. */
+export type NodeDamage = {
+  /** `data`: its files are corrupt or gone. `start`: another cause, such as a wrong drop-in. */
+  readonly kind: 'data' | 'start';
+  /** From the log or the unit of the node's etcd. */
+  readonly cause: string;
+};
+
 export type NodeStatus = {
   readonly name: string;
   /** What the node was created as. */
@@ -87,6 +95,8 @@ export type NodeStatus = {
   readonly disk?: DiskProblem;
   /** Omitted if there are none. With `units: false`, only those that are cheap to find are listed. */
   readonly problems?: readonly NodeProblem[];
+  /** Set if the node's etcd cannot start. The node itself stays up if it can, so that it can be repaired. */
+  readonly damage?: NodeDamage;
   readonly units: readonly UnitStatus[];
   /** Warnings about the cloud-config from the node's last start. Omitted if there are none. */
   readonly warnings?: readonly string[];
@@ -173,7 +183,7 @@ type QuorumFields = Pick<
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
 type HealthFields = QuorumFields &
-  Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer' | 'disk' | 'problems'>;
+  Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer' | 'disk' | 'problems' | 'damage'>;
 
 /** If two nodes claim to be the leader, the one with the lower term is stale. */
 export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
@@ -285,7 +295,8 @@ export function assessHealth(
       !slowToAnswer &&
       disk === undefined,
   );
-  const hasProblems = alarms.length > 0 || clusterNodes.some(hasProblem);
+  const hasProblems =
+    alarms.length > 0 || clusterNodes.some((node) => hasProblem(node) || node.damage !== undefined);
   return {
     state: areAllHealthy && serving === central.length && !hasProblems ? 'healthy' : 'degraded',
     tolerates: Math.max(0, writable - majority),

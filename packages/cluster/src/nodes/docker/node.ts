@@ -410,9 +410,10 @@ export class DockerNode implements NodeHandle {
     }
   }
 
-  async #readState(): Promise<Pick<NodeInfo, 'state' | 'container' | 'image' | 'code'>> {
+  async #readState(): Promise<Pick<NodeInfo, 'state' | 'container' | 'isGone' | 'image' | 'code'>> {
     const info = await this.#inspectContainer();
-    if (info === undefined) return { state: 'stopped', container: null };
+    if (info === undefined)
+      return { state: 'stopped', container: null, ...(!this.#options.isNew() && { isGone: true }) };
     // Prefer the label, because an upgrade compares this name with the one that it was given, and
     // Podman adds a registry to `Image`.
     const image = info.Config.Labels[pinnedImageLabel] ?? shortenImageReference(info.Config.Image);

@@ -2,6 +2,9 @@
 import { seededPrng, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { bootCluster, verifyCluster } from '../../../src/daemon/controller/boot.js';
+import type { VerifyContext } from '../../../src/daemon/controller/boot.js';
+import { BootRoster } from '../../../src/daemon/controller/boot-roster.js';
+import type { RosterContext } from '../../../src/daemon/controller/boot-roster.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
@@ -35,6 +38,7 @@ it.each([
       clock: systemClock,
       prng: seededPrng(1),
       getHandle: (name) => runtime.nodes.get(name)!,
+      start: (name) => runtime.nodes.get(name)!.start(),
       status: () => {
         // The member list has a new member with the peer URL of n3.
         removedNodes.clear();
@@ -68,9 +72,9 @@ it.each([
     { id: 'b', name: 'n1', peerUrls: [`http://${address}:${port}`], clientUrls: [] },
   ];
 
-  const summary = await verifyCluster({
+  const context: RosterContext & VerifyContext = {
     plan,
-    runtime,
+    start: () => Promise.resolve(),
     store: {
       ...v2Adapter,
       writeTestKey: () => Promise.resolve('written'),
@@ -84,7 +88,9 @@ it.each([
     isRemoved: () => false,
     detectRemoval: () => Promise.resolve(false),
     signal: new AbortController().signal,
-  });
+  };
+
+  const summary = await verifyCluster(context, new BootRoster(context));
 
   expect(summary).toBe('wrote /corral/ready through n1, read it back on n1');
 });

@@ -1,12 +1,15 @@
 // Tests adding and removing members when the members API fails or rejects requests.
 import type { RequestListener } from 'node:http';
+import { issueCertificates } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { registerMember, unregisterMember } from '../../../src/daemon/controller/membership.js';
+import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
 import { planAddedNode } from '../../../src/model/planner/plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import type { ClusterStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { v3Adapter } from '../../../src/model/store-adapters/v3-adapter.js';
+import { storeVariables } from '../../../src/model/store-settings/store-settings.js';
 import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
@@ -70,12 +73,64 @@ describe('adding a member', () => {
     });
     const view = { status: healthyStatusAt(url), faults: [], wallTime: 0 };
 
-    expect(await registerMember(planAddedNode(etcdPlan, 'central'), view, v3Adapter)).toMatchObject(
-      {
-        ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://n4.corral:12380',
-        ETCD_LISTEN_PEER_URLS: `http://${newNode.address}:12380`,
-      },
-    );
+    const node = planAddedNode(etcdPlan, 'central');
+
+    expect({ ...node.store, ...(await registerMember(node, view, v3Adapter)) }).toMatchObject({
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://n4.corral:12380',
+      ETCD_LISTEN_PEER_URLS: `http://${newNode.address}:12380`,
+    });
+  });
+
+  /** Plans a node whose cloud-config uses TLS on custom ports, with a certificate for `host`. */
+  function planTlsNode(host: string): NodePlan {
+    const { cert } = issueCertificates({ authorityName: 'ca', hosts: [host], now: 0 }).server;
+    const text = `#cloud-config
+write_files:
+  - path: /etc/peer.pem
+    content: ${JSON.stringify(cert)}
+coreos:
+  etcd2:
+    peer-cert-file: /etc/peer.pem
+    listen-client-urls: https://$private_ipv4:12379
+    listen-peer-urls: https://$private_ipv4:12380
+`;
+    const cloudConfigs = { central: { file: 'tls.yaml', text } };
+    return planAddedNode(testPlan({ name: 'm', central: 3, cloudConfigs }), 'central');
+  }
+
+  it("registers the URLs of the node's cloud-config", async () => {
+    const { address } = newNode;
+    const node = planTlsNode(address);
+    const { url } = await serve(({ method }, response) => {
+      response.writeHead(method === 'GET' ? 200 : 201).end('{"members":[]}');
+    });
+    const view = { status: healthyStatusAt(url), faults: [], wallTime: 0 };
+
+    const environment = await registerMember(node, view, v2Adapter);
+
+    expect(Object.fromEntries(storeVariables({ ...node, environment }) ?? [])).toMatchObject({
+      ETCD_INITIAL_CLUSTER: `n4=https://${address}:12380`,
+      ETCD_LISTEN_PEER_URLS: `https://${address}:12380`,
+      ETCD_LISTEN_CLIENT_URLS: `https://${address}:12379`,
+      ETCD_ADVERTISE_CLIENT_URLS: `https://${address}:12379`,
+    });
+  });
+
+  it.each([
+    ['has no peer certificates', () => newNode],
+    [`is not for ${newNode.address}`, () => planTlsNode('10.0.0.1')],
+  ])('sends no request to members with peer TLS if the node %s', async (reason, planNode) => {
+    const requests: unknown[] = [];
+    const { url } = await serve(({ method }, response) => {
+      requests.push(method);
+      response.writeHead(400).end();
+    });
+    const status = healthyStatusAt(url);
+    const nodes = status.nodes.map((node) => ({ ...node, peerUrls: ['https://10.0.0.1:2380'] }));
+    const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
+
+    await expect(registerMember(planNode(), view, v2Adapter)).rejects.toThrow(reason);
+    expect(requests).toEqual([]);
   });
 
   it('suggests starting the stopped member when the cluster rejects the request', async () => {
@@ -199,6 +254,32 @@ describe('removing a member', () => {
     expect(await removeWithMemberDown(3)).toBe(
       'the cluster refused to remove n3: unhealthy cluster',
     );
+  });
+
+  it('prefers the member ID in the status to a match by address', async () => {
+    const node = plan.nodes[2]!;
+    const members = [
+      { id: 'a', name: 'other', peerURLs: [v2Adapter.getPeerUrl(node)] },
+      { id: 'c', name: 'n3', peerURLs: ['https://renamed.example:2380'] },
+    ];
+    const removedPaths: unknown[] = [];
+    const { url } = await serve((request, response) => {
+      if (request.method === 'GET') return void response.end(JSON.stringify({ members }));
+      removedPaths.push(request.url);
+      response.writeHead(204).end();
+    });
+    const status = healthyStatusAt(url);
+    const nodes = status.nodes.map((other) =>
+      other.name === node.name ? { ...other, memberId: 'c' } : other,
+    );
+
+    await unregisterMember(
+      node,
+      { status: { ...status, nodes }, faults: [], wallTime: 0 },
+      v2Adapter,
+    );
+
+    expect(removedPaths).toEqual(['/v2/members/c']);
   });
 
   it('fails the removal if the member list cannot be read', async () => {

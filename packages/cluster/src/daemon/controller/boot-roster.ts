@@ -1,0 +1,210 @@
+// Starts the nodes for a boot or a reset, and tracks those that it must not wait for: nodes that were
+// removed from the member list, are damaged, or cannot be queried.
+import { hasErrorCode } from '@corral/kit';
+import type { Clock, ClusterError } from '@corral/kit';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { explainTimeout } from '../../model/status/boot-errors.js';
+import { canFormQuorum } from '../../model/status/damage.js';
+import { isCentral } from '../../model/status/status.js';
+import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import { isStartFailure, requirePossibleQuorum } from './node-damage.js';
+
+export type RosterContext = {
+  readonly plan: ClusterPlan;
+  readonly store: StoreAdapter;
+  readonly clock: Clock;
+  /** False until the cluster has booted successfully. Until then, a node that cannot start fails the boot. */
+  readonly hasBooted?: boolean | undefined;
+  readonly getHandle: (name: string) => NodeHandle;
+  readonly start: (name: string) => Promise<void>;
+  readonly status: () => Promise<ClusterStatus>;
+  /** Whether the node's member is known to have been removed. */
+  readonly isRemoved: (name: string) => boolean;
+  /** Like `isRemoved`, but checks again. For a node that has failed to start, or is holding up the boot. */
+  readonly detectRemoval: (name: string) => Promise<boolean>;
+  /** Whether the member list is known to have a member that was added, but has never started. */
+  readonly hasUnstartedMember?: boolean;
+  readonly signal: AbortSignal;
+};
+
+/** Longer than a verification usually takes, so that an ordinary boot makes no check. */
+const checkIntervalMs = 2_000;
+/** How long the remaining nodes get to come up once it is clear that they will have no quorum. */
+const noQuorumGraceMs = 5_000;
+
+export async function demandsCertificate(
+  { store, clock }: Pick<RosterContext, 'store' | 'clock'>,
+  url = '',
+): Promise<boolean> {
+  return url.startsWith('https:') && (await store.getRaftStatus(url, clock)) === 'rejected';
+}
+
+export class BootRoster {
+  readonly #context: RosterContext;
+  readonly #starts = new Map<string, Promise<void>>();
+  readonly #started = new Set<string>();
+  /**
+   * A node stays left out until the boot ends. The member list may name a removed node again, if a
+   * member was added with the same peer URL, but that node is still down.
+   */
+  readonly #leftOut: Set<string>;
+  /** Why each left-out node that may well be sound could not be verified, by node name. */
+  readonly #unverified = new Map<string, string>();
+  readonly #startErrors = new Map<string, ClusterError>();
+
+  constructor(context: RosterContext) {
+    this.#context = context;
+    this.#leftOut = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
+  }
+
+  /** The nodes that the boot still waits for. */
+  get handles(): readonly NodeHandle[] {
+    const { plan, getHandle } = this.#context;
+    return plan.nodes.filter(({ name }) => this.includes(name)).map(({ name }) => getHandle(name));
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.#unverified].map(([name, reason]) => `${name} was not verified: it ${reason}`);
+  }
+
+  get hasUnverifiedMember(): boolean {
+    return [...this.#unverified.keys()].some((name) =>
+      isCentral(this.#context.getHandle(name).plan),
+    );
+  }
+
+  includes(name: string): boolean {
+    return !this.#leftOut.has(name) && !this.#context.isRemoved(name);
+  }
+
+  /** `reason` follows the word "it". */
+  skipVerification(name: string, reason: string): void {
+    this.#leftOut.add(name);
+    this.#unverified.set(name, reason);
+  }
+
+  /** Starts each node at most once. Rejects if the boot cannot go on without the node. */
+  start({ name }: NodePlan): Promise<void> {
+    const starting = this.#starts.get(name) ?? this.#startOrLeaveOut(name);
+    this.#starts.set(name, starting);
+    starting.catch(() => undefined);
+    return starting;
+  }
+
+  /**
+   * Does not wait for a start that can never finish: a real etcd only reports that it is ready once
+   * it has a quorum. Throws ClusterError.
+   */
+  async waitForStarts(nodes: readonly NodePlan[], description: string): Promise<void> {
+    const { clock, signal, hasBooted, hasUnstartedMember } = this.#context;
+    const starts = nodes.map(async (node) => {
+      await this.start(node);
+      if (this.#startErrors.has(node.name) && isCentral(node)) await this.#checkQuorum();
+    });
+    if (hasUnstartedMember === true) starts.push(this.#checkQuorum());
+    try {
+      await withBootTimeout(clock, Promise.all(starts), description, signal);
+    } catch (error) {
+      const isPending = ({ name }: Pick<NodePlan, 'name'>): boolean =>
+        this.includes(name) && !this.#started.has(name);
+      const canGoOn =
+        hasBooted === true &&
+        hasErrorCode(error, 'E_TIMEOUT') &&
+        (await this.#context.status()).leader !== null;
+      if (!canGoOn) throw await explainTimeout(error, this.handles);
+      for (const { name } of nodes.filter(isPending))
+        this.skipVerification(name, 'is still starting');
+    }
+  }
+
+  /**
+   * Returns the current status, and leaves out the nodes that it shows to be damaged or unreachable.
+   * Throws ClusterError E_NO_QUORUM if too few members are left.
+   */
+  async refresh(): Promise<ClusterStatus> {
+    const { status: getStatus, hasBooted = false } = this.#context;
+    const status = await getStatus();
+    for (const { name, damage, unreachable, clientUrls } of status.nodes) {
+      if (!this.includes(name)) continue;
+      if (damage !== undefined && hasBooted) this.#leftOut.add(name);
+      // In a new cluster, any other cause is a mistake in the cloud-config.
+      else if (
+        unreachable !== undefined &&
+        (hasBooted || (await demandsCertificate(this.#context, clientUrls[0])))
+      )
+        this.skipVerification(name, unreachable);
+    }
+    if (hasBooted) await this.#checkQuorum(status);
+    return status;
+  }
+
+  /**
+   * Runs `work`, and starts it over whenever another node is left out. A member that was removed or
+   * has lost its log may start, and only exit once it has heard from its peers.
+   */
+  async runWithRemainingNodes<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { clock, detectRemoval } = this.#context;
+    const ended = new AbortController();
+    const signal = AbortSignal.any([this.#context.signal, ended.signal]);
+    const waitForChange = async (): Promise<undefined> => {
+      for (;;) {
+        await clock.sleep(checkIntervalMs, { signal });
+        const names = this.handles.map(({ plan }) => plan.name);
+        for (const name of names) {
+          if (await detectRemoval(name).catch(() => false)) this.#leftOut.add(name);
+          signal.throwIfAborted();
+        }
+        await this.refresh();
+        if (!names.every((name) => this.includes(name))) return undefined;
+      }
+    };
+    const result = await Promise.race([
+      work(signal).then((value) => ({ value })),
+      waitForChange(),
+    ]).finally(() => ended.abort());
+    return result === undefined ? this.runWithRemainingNodes(work) : result.value;
+  }
+
+  async #startOrLeaveOut(name: string): Promise<void> {
+    const { start, detectRemoval, signal, hasBooted } = this.#context;
+    try {
+      if (!this.includes(name)) return;
+      await start(name);
+      this.#started.add(name);
+    } catch (error) {
+      if (signal.aborted) throw error;
+      if (!(await detectRemoval(name))) {
+        if (hasBooted !== true || !isStartFailure(error)) throw error;
+        this.#startErrors.set(name, error);
+      }
+      this.#leftOut.add(name);
+    }
+  }
+
+  /** If no quorum is possible, starts all other nodes for the repair, and throws ClusterError. */
+  async #checkQuorum(knownStatus?: ClusterStatus): Promise<void> {
+    const { plan, clock, signal, status: getStatus } = this.#context;
+    const isLost = ({ name, damage, disk }: NodeStatus): boolean =>
+      damage !== undefined || (disk !== undefined && this.#startErrors.has(name));
+    if (canFormQuorum(knownStatus ?? (await getStatus()), isLost)) return;
+    const workers = plan.nodes.filter((node) => !isCentral(node));
+    for (const nodes of [plan.nodes.filter(isCentral), workers]) {
+      const graceEnded = new AbortController();
+      await Promise.race([
+        Promise.allSettled(nodes.map((node) => this.start(node))),
+        clock.sleep(noQuorumGraceMs, { signal: AbortSignal.any([signal, graceEnded.signal]) }),
+      ]).finally(() => graceEnded.abort());
+    }
+    const status = await getStatus();
+    const [startError] = this.#startErrors.values();
+    const isDown = ({ state }: NodeStatus): boolean => state !== 'running';
+    // There is nothing to repair from the inside.
+    if (startError !== undefined && status.nodes.every(isDown)) throw startError;
+    // A worker may have become the member that was missing.
+    requirePossibleQuorum(status);
+    if (startError !== undefined && !canFormQuorum(status, isLost)) throw startError;
+  }
+}

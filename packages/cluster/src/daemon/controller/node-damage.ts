@@ -1,0 +1,144 @@
+// Finds the nodes whose etcd cannot start, and builds the warnings and errors that name them.
+import { ClusterError } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import type { NodeHandle, NodeInfo } from '../../model/runtime/runtime.js';
+import { canFormQuorum, explainDamage, restoreQuorumRemedy } from '../../model/status/damage.js';
+import { findExitCause } from '../../model/status/exit-cause.js';
+import type { MemberView } from '../../model/status/member-poller.js';
+import { explainMissing, nameFlag, recoveryRemedies } from '../../model/status/missing-nodes.js';
+import { isCentral, votersOf } from '../../model/status/status.js';
+import type { ClusterStatus, NodeDamage } from '../../model/status/status.js';
+import { toUnitStatus } from '../../model/status/unit-status.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+
+/** A real etcd may print a long stack trace after its error. */
+const logLineCount = 200;
+/** Reading the log of a container takes an exec, and the status is polled often. */
+const logCacheMs = 2_000;
+/** A damaged etcd is restarted every 10 s. It still counts as damaged during such an attempt. */
+const restartCycleMs = 15_000;
+
+export class DamageTracker {
+  readonly #clock: Clock;
+  /** By node name. `at` is when the damage was last confirmed. */
+  readonly #records = new Map<string, { readonly damage: NodeDamage; readonly at: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  has(node: string): boolean {
+    return this.#records.has(node);
+  }
+
+  /** Call this when a node is started again, or deleted. */
+  forget(node: string): void {
+    this.#records.delete(node);
+  }
+
+  async recordFailedStart(handle: NodeHandle, error: unknown): Promise<void> {
+    // Other errors are about the host, or about a start that was canceled.
+    if (!isStartFailure(error)) return;
+    const { state, units } = await handle.inspect({ units: true });
+    const logged = state === 'running' ? await readExitCause(handle) : undefined;
+    const unit = units.map(toUnitStatus).find(({ name }) => name === storeUnit);
+    const unitProblem = unit?.state === 'failed' ? unit.reason : undefined;
+    this.#record(handle, logged ?? { kind: 'start', cause: unitProblem ?? error.message });
+  }
+
+  /** A node that is down keeps the damage that was last found. */
+  async find(
+    handle: NodeHandle,
+    info: NodeInfo,
+    view: MemberView,
+  ): Promise<NodeDamage | undefined> {
+    const { name } = handle.plan;
+    if (info.isGone === true) return { kind: 'data', cause: 'its container no longer exists' };
+    const known = this.#records.get(name);
+    if (info.state !== 'running') return known?.damage;
+    if (view.raft !== null || view.slowToAnswer === true) {
+      this.forget(name);
+      return undefined;
+    }
+    const needsUnits = info.units.length === 0 && (known !== undefined || isCentral(handle.plan));
+    const { units } = needsUnits ? await handle.inspect({ units: true }) : info;
+    const unit = units.find((candidate) => candidate.name === storeUnit);
+    if (unit === undefined) return known?.damage;
+    const ageMs = this.#clock.now() - (known?.at ?? -Infinity);
+    const { state, reason = '' } = toUnitStatus(unit);
+    if (state !== 'failed') {
+      const hasRecovered =
+        state === 'active' || (unit.state === 'activating' && ageMs > restartCycleMs);
+      if (hasRecovered) this.forget(name);
+      return this.#records.get(name)?.damage;
+    }
+    if (ageMs < logCacheMs) return known?.damage;
+    const logged = await readExitCause(handle);
+    // An etcd that was merely killed comes back by itself.
+    if (logged === undefined && /SIG[A-Z]|signal/.test(reason)) return known?.damage;
+    // The log has no cause while the next attempt is under way.
+    return this.#record(handle, logged ?? known?.damage ?? { kind: 'start', cause: reason });
+  }
+
+  #record({ plan }: NodeHandle, damage: NodeDamage): NodeDamage {
+    this.#records.set(plan.name, { damage, at: this.#clock.now() });
+    return damage;
+  }
+}
+
+/** Whether the node itself is at fault, so that the other nodes can go on without it. */
+export function isStartFailure(error: unknown): error is ClusterError {
+  return error instanceof ClusterError && error.code === 'E_FAILED' && 'node' in error.details;
+}
+
+/** Whether the nodes of an existing cluster stay up after a boot has failed with `error`, so that they can be repaired. */
+export function needsRepair(error: unknown): error is ClusterError {
+  return error instanceof ClusterError && ['E_NO_QUORUM', 'E_TIMEOUT'].includes(error.code);
+}
+
+/** Returns one warning for each damaged node, with its remedy. */
+export function listDamageWarnings(status: ClusterStatus): readonly string[] {
+  return status.nodes.flatMap((node) => {
+    const damage = explainDamage(node, status, nameFlag(status.name));
+    return damage === undefined ? [] : [`${node.name} ${damage.why}; to fix it: ${damage.remedy}`];
+  });
+}
+
+/** Throws ClusterError E_NO_QUORUM if no leader can be elected before a member has been repaired. */
+export function requirePossibleQuorum(status: ClusterStatus): void {
+  if (canFormQuorum(status)) return;
+  const isSound = (name: string): boolean =>
+    status.nodes.some((node) => node.name === name && node.damage === undefined);
+  const { missing } = explainMissing({ status, faults: [], wallTime: 0 });
+  const lost = missing.filter(({ node }) => !isSound(node));
+  const lines = lost.map(({ node, why }) => `\n  ${node} ${why}`).join('');
+  const message = `"${status.name}" cannot reach a quorum. Its nodes stay up, so that you can repair them:${lines}`;
+  // A member can only be replaced once the others have been repaired.
+  const isReplacement = (remedy: string): number => Number(remedy.startsWith('corral node rm'));
+  const remedies = recoveryRemedies(lost, status.name).toSorted(
+    (a, b) => isReplacement(a) - isReplacement(b),
+  );
+  // Removing a member that never started takes the quorum that it prevents.
+  const hasDamagedVoter = votersOf(status.nodes).some(({ damage }) => damage !== undefined);
+  throw new ClusterError('E_NO_QUORUM', message, {
+    details: { missing: lost },
+    remedies: hasDamagedVoter
+      ? remedies
+      : [...remedies, restoreQuorumRemedy(status, nameFlag(status.name))],
+  });
+}
+
+/** Puts the repair that suits the whole cluster first among the remedies for a node that failed to start. */
+export function withRepairRemedy(error: ClusterError, status: ClusterStatus): ClusterError {
+  const node = status.nodes.find(({ name }) => name === error.details['node']);
+  const damage = node && explainDamage(node, status, nameFlag(status.name));
+  if (damage === undefined) return error;
+  const others = error.remedies.filter((remedy) => !remedy.startsWith('corral node '));
+  return error.withRemedies([damage.remedy, ...others]);
+}
+
+async function readExitCause(handle: NodeHandle): Promise<NodeDamage | undefined> {
+  const damage = findExitCause(await handle.lastLogLines(logLineCount).catch(() => []));
+  // A worker has no data to lose, even if it is failing to join as a member.
+  return damage === undefined || isCentral(handle.plan) ? damage : { ...damage, kind: 'start' };
+}

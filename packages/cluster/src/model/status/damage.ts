@@ -1,0 +1,81 @@
+// Describes nodes whose etcd cannot start, and chooses the command that repairs each one. Pure, so it
+// also runs in a browser.
+import { joinRemedies } from '@corral/kit/page';
+import type { NameFlag, Remedy } from '@corral/kit/page';
+import { isCentral, votersOf } from './status.js';
+import type { ClusterStatus, NodeStatus } from './status.js';
+
+type Members = Pick<ClusterStatus, 'nodes' | 'otherMembers'>;
+
+/** Returns undefined if the node is not damaged. `why` follows the node's name. */
+export function explainDamage(
+  node: NodeStatus,
+  status: Members,
+  flag: NameFlag,
+): { readonly why: string; readonly remedy: Remedy } | undefined {
+  const { name, damage } = node;
+  if (damage === undefined) return undefined;
+  if (damage.kind === 'data')
+    return { why: `is damaged (${damage.cause})`, remedy: chooseDataRemedy(node, status, flag) };
+  return {
+    why: `cannot start its store (${damage.cause})`,
+    remedy: `corral node restart ${name}${flag}  # after you have fixed the cause, for example in corral shell ${name}${flag}`,
+  };
+}
+
+/**
+ * Whether the voters form a majority without the nodes that are `isLost`, and without the members
+ * that were added but have never started.
+ */
+export function canFormQuorum(
+  { nodes, otherMembers = [] }: Members,
+  isLost = (node: NodeStatus): boolean => node.damage !== undefined,
+): boolean {
+  const voters = votersOf(nodes);
+  // The member list still shows a member as unstarted for a moment after its node has started it.
+  const nodeUrls = voters.flatMap(({ peerUrls }) => peerUrls);
+  const externalVoters = otherMembers.filter(
+    ({ learner, peerUrls }) => learner !== true && !peerUrls.some((url) => nodeUrls.includes(url)),
+  );
+  const lostCount =
+    voters.filter(isLost).length + externalVoters.filter(({ name }) => name === '').length;
+  return lostCount === 0 || lostCount < (voters.length + externalVoters.length) / 2;
+}
+
+/** A member's files are only deleted if a majority has sound data, and therefore every acknowledged write. */
+function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Remedy {
+  const remove = ({ name }: NodeStatus): Remedy => `corral node rm ${name}${flag}`;
+  // The new worker copies its cloud-config from an existing one, so it is added first.
+  if (!isCentral(node)) return joinRemedies([`corral node add --role worker${flag}`, remove(node)]);
+  if (!canFormQuorum(status, hasLostData)) return restoreQuorumRemedy(status, flag);
+  // etcd rejects a new member while another one is down, so all removals come first.
+  const members = status.nodes.filter(isCentral).filter(hasLostData);
+  const add: Remedy = `corral node add --role central${flag}`;
+  return joinRemedies([...members.map(remove), ...members.map(() => add)]);
+}
+
+function hasLostData({ damage }: NodeStatus): boolean {
+  return damage?.kind === 'data';
+}
+
+/** Continues with the sound member that is furthest ahead, or else with a backup. Deletes nothing. */
+export function restoreQuorumRemedy(status: Members, flag: NameFlag): Remedy {
+  const [survivor] = votersOf(status.nodes)
+    .filter((voter) => !hasLostData(voter))
+    .sort((a, b) => (b.raft?.commit ?? 0) - (a.raft?.commit ?? 0));
+  if (survivor === undefined)
+    return 'corral up OTHER-NAME --from BACKUP  # no member has sound data; this cluster keeps its files';
+  const { name, state } = survivor;
+  if (state !== 'running') return `corral node start ${name}${flag}`;
+  return `corral exec ${name}${flag} -- sh -c '${forceNewClusterScript}'  # makes ${name} the only member, without any writes that it has missed`;
+}
+
+/** The drop-in is removed at once, because each further start with it would remove the other members again. */
+const forceNewClusterScript = [
+  'f=/etc/systemd/system/etcd2.service.d/zz-force.conf',
+  'printf "[Service]\\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\\n" >$f && systemctl daemon-reload && systemctl restart etcd2',
+  's=$?',
+  'rm $f',
+  'systemctl daemon-reload',
+  'exit $s',
+].join('; ');

@@ -1,0 +1,42 @@
+// Finds out from its log why an etcd has exited. Understands Corral's etcd and a real one. Does no I/O.
+import { tryOrUndefined } from '@corral/kit';
+import type { NodeDamage } from './status.js';
+
+/** Both implementations log their environment first. */
+const startPattern = /recognized and used environment variable/;
+const fatalTextPattern = /^(?:\S+ \S+ C \| |\S+ \S+ E \| etcdmain: |panic: |(?=flag provided))(.*)/;
+const lostDataPattern = /previously registered|already been bootstrapped|tocommit\(\d+\) is out/;
+/** Only a member without a log asks the others to let it join. */
+const failedJoinPattern = /error validating peerURLs|cannot fetch cluster info/;
+const corruptDataPattern =
+  /is damaged|may be lost|crc mismatch|\bwal(pb)?: |\bsnap: |(read|open) WAL|from snapshot|database snapshot|invalid database|open (backend|database)|checksum error/i;
+const accessPattern = /permission denied|already locked|no space left|read-only file system/i;
+
+/** Returns undefined if the last run in `lines` did not end with an error. */
+export function findExitCause(lines: readonly string[]): NodeDamage | undefined {
+  const lastRun = lines.slice(lines.findLastIndex((line) => startPattern.test(line)) + 1);
+  const message = lastRun
+    .map((line, index) => parseFatalMessage(line, index === lastRun.length - 1))
+    .find((text) => text !== undefined);
+  if (message === undefined) return undefined;
+  if (lostDataPattern.test(message))
+    return { kind: 'data', cause: 'its data directory has lost the log of its member' };
+  // A real etcd includes a dump of the member list.
+  const joinProblem = failedJoinPattern.test(message) && message.replace(/ \{.*\}/, '');
+  if (joinProblem) return { kind: 'data', cause: `it has no log, and cannot join: ${joinProblem}` };
+  const isCorrupt = corruptDataPattern.test(message) && !accessPattern.test(message);
+  // Further sentences give advice for a real machine.
+  const [cause = message] = message.split(/\. (?=[A-Z])/);
+  return { kind: isCorrupt ? 'data' : 'start', cause };
+}
+
+/** Corral's etcd has no level `fatal`. It logs an error as its last line. */
+function parseFatalMessage(line: string, isLast: boolean): string | undefined {
+  if (!line.startsWith('{')) return fatalTextPattern.exec(line)?.[1];
+  const entry = tryOrUndefined(() => JSON.parse(line) as Readonly<Record<string, unknown>>);
+  const { level, msg, error } = entry ?? {};
+  if (level !== 'fatal' && level !== 'panic' && !(isLast && level === 'error')) return undefined;
+  // A real etcd reports any failed start as "discovery failed".
+  const parts = [msg === 'discovery failed' ? undefined : msg, error];
+  return parts.filter((part) => typeof part === 'string').join(': ');
+}

@@ -1,0 +1,50 @@
+// Tests which log lines count as the cause of an exit, and which causes mean that the data is lost.
+import { expect, it } from 'vitest';
+import { findExitCause } from '../../../src/model/status/exit-cause.js';
+
+const start = 'recognized and used environment variable ETCD_NAME=n1';
+const entry = (level: string, msg: string, error?: string): string =>
+  JSON.stringify({ level, msg, error });
+
+it.each([
+  [
+    [entry('error', '1.snap is damaged: too short. Remove it')],
+    'data',
+    '1.snap is damaged: too short',
+  ],
+  [[entry('fatal', 'discovery failed', 'walpb: crc mismatch')], 'data', 'walpb: crc mismatch'],
+  [
+    [entry('panic', 'tocommit(9) is out of range'), 'goroutine 1 [running]:'],
+    'data',
+    'its data directory has lost the log of its member',
+  ],
+  [
+    [
+      entry(
+        'fatal',
+        'discovery failed',
+        'error validating peerURLs {ID:1}: member count is unequal',
+      ),
+    ],
+    'data',
+    'it has no log, and cannot join: error validating peerURLs: member count is unequal',
+  ],
+  [
+    [entry('fatal', 'failed to open WAL', 'permission denied')],
+    'start',
+    'failed to open WAL: permission denied',
+  ],
+  [['flag provided but not defined: -x', 'Usage:'], 'start', 'flag provided but not defined: -x'],
+])('finds the cause in %j', (lines, kind, cause) => {
+  expect(findExitCause([start, ...lines])).toEqual({ kind, cause });
+});
+
+it.each([
+  ['an earlier run', [entry('fatal', 'walpb: crc mismatch'), start]],
+  [
+    'an error that etcd survived',
+    [entry('error', 'a snapshot is damaged'), entry('info', 'ready')],
+  ],
+])('ignores %s', (_, lines) => {
+  expect(findExitCause(lines)).toBeUndefined();
+});
