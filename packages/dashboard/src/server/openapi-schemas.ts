@@ -100,6 +100,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
       const: true,
       description: "The node's member was added, but has never started.",
     },
+    'damage?': {
+      ...objectSchema({ kind: { enum: ['data', 'start'] }, cause: string, 'cloudConfig?': string }),
+      description: "Why the node's etcd cannot start.",
+    },
     'disk?': {
       ...objectSchema({
         problem: { enum: ['full', 'read-only', 'stalled', 'failed'] },

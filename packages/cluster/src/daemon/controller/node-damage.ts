@@ -53,7 +53,8 @@ export class DamageTracker {
     view: MemberView,
   ): Promise<NodeDamage | undefined> {
     const { name } = handle.plan;
-    if (info.isGone === true) return { kind: 'data', cause: 'its container no longer exists' };
+    if (info.isGone === true)
+      return withOwnFile({ kind: 'data', cause: 'its container no longer exists' }, handle);
     const known = this.#records.get(name);
     if (info.state !== 'running') return known?.damage;
     if (view.raft !== null || view.slowToAnswer === true) {
@@ -80,8 +81,9 @@ export class DamageTracker {
     return this.#record(handle, logged ?? known?.damage ?? { kind: 'start', cause: reason });
   }
 
-  #record({ plan }: NodeHandle, damage: NodeDamage): NodeDamage {
-    this.#records.set(plan.name, { damage, at: this.#clock.now() });
+  #record(handle: NodeHandle, cause: NodeDamage): NodeDamage {
+    const damage = withOwnFile(cause, handle);
+    this.#records.set(handle.plan.name, { damage, at: this.#clock.now() });
     return damage;
   }
 }
@@ -135,6 +137,13 @@ export function withRepairRemedy(error: ClusterError, status: ClusterStatus): Cl
   if (damage === undefined) return error;
   const others = error.remedies.filter((remedy) => !remedy.startsWith('corral node '));
   return error.withRemedies([damage.remedy, ...others]);
+}
+
+function withOwnFile(damage: NodeDamage, { plan }: NodeHandle): NodeDamage {
+  const { ownCloudConfig, cloudConfig, observedRole } = plan;
+  // The file of a promoted worker describes a proxy.
+  const path = ownCloudConfig && observedRole === undefined ? cloudConfig.path : undefined;
+  return path === undefined ? damage : { ...damage, cloudConfig: path };
 }
 
 async function readExitCause(handle: NodeHandle): Promise<NodeDamage | undefined> {

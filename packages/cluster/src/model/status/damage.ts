@@ -1,8 +1,8 @@
 // Describes nodes whose etcd cannot start, and chooses the command that repairs each one. Pure, so it
 // also runs in a browser.
-import { joinRemedies } from '@corral/kit/page';
+import { joinRemedies, shellQuote } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
-import { isCentral, votersOf } from './status.js';
+import { currentRole, isCentral, votersOf } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 type Members = Pick<ClusterStatus, 'nodes' | 'otherMembers'>;
@@ -45,13 +45,21 @@ export function canFormQuorum(
 /** A member's files are only deleted if a majority has sound data, and therefore every acknowledged write. */
 function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Remedy {
   const remove = ({ name }: NodeStatus): Remedy => `corral node rm ${name}${flag}`;
-  // The new worker copies its cloud-config from an existing one, so it is added first.
-  if (!isCentral(node)) return joinRemedies([`corral node add --role worker${flag}`, remove(node)]);
+  const add = (replaced: NodeStatus): Remedy => {
+    const [role, file] = [currentRole(replaced), replaced.damage?.cloudConfig];
+    return file === undefined
+      ? `corral node add --role ${role}${flag}`
+      : `corral node add --role ${role} --cloud-config ${shellQuote(file)}${flag}`;
+  };
+  if (!isCentral(node)) {
+    // A new worker copies its cloud-config from an existing one, but its own file may need the old hostname.
+    const steps = [add(node), remove(node)];
+    return joinRemedies(node.damage?.cloudConfig === undefined ? steps : steps.reverse());
+  }
   if (!canFormQuorum(status, hasLostData)) return restoreQuorumRemedy(status, flag);
   // etcd rejects a new member while another one is down, so all removals come first.
   const members = status.nodes.filter(isCentral).filter(hasLostData);
-  const add: Remedy = `corral node add --role central${flag}`;
-  return joinRemedies([...members.map(remove), ...members.map(() => add)]);
+  return joinRemedies([...members.map(remove), ...members.map(add)]);
 }
 
 function hasLostData({ damage }: NodeStatus): boolean {

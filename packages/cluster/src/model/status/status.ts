@@ -34,6 +34,8 @@ export type NodeDamage = {
   readonly kind: 'data' | 'start';
   /** From the log or the unit of the node's etcd. */
   readonly cause: string;
+  /** The path of the node's own cloud-config, which its replacement needs too. */
+  readonly cloudConfig?: string;
 };
 
 export type NodeStatus = {
