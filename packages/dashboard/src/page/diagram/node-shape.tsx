@@ -27,6 +27,7 @@ const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   unresponsive: warningIcon,
   unreachable: warningIcon,
   impaired: warningIcon,
+  damaged: warningIcon,
   removed: 'M-4 0H4',
   'disk full': warningIcon,
   'disk read-only': warningIcon,

@@ -24,6 +24,8 @@ export type Condition =
   | 'unreachable'
   /** One of the node's stack services does not work. */
   | 'impaired'
+  /** The node's etcd cannot start. */
+  | 'damaged'
   /** The member has not had quorum since it started, and does not serve clients. */
   | 'waiting'
   /** The node is running but does not respond. */
@@ -52,6 +54,7 @@ function classifyNode(node: NodeStatus, absenceReason: string | undefined): Cond
   const { state, slowToAnswer, unreachable, waitsForQuorum, faults, removed, disk } = node;
   if (removed === true) return hasProblem(node) ? 'impaired' : 'removed';
   if (state !== 'running') return state;
+  if (node.damage !== undefined) return 'damaged';
   if (disk !== undefined) return `disk ${disk.problem}`;
   // A `no-leader` fault stops all members from voting, but the node itself is healthy.
   if (faults.includes('no-leader')) return 'well';
