@@ -89,7 +89,7 @@ async function backUp(
   const copy = async (from: DataSource): Promise<void> => {
     const options = { ...dependencies, prng: randomPrng(), pid: process.pid, to: { dataDir: to } };
     const dirs = await collectMemberDirs(from, workDir);
-    await backUpNewest({ ...options, from: dirs, readableMin: countMajority(from.plan) });
+    await backUpNewest({ ...options, from: dirs, readableMin: countMajority(from) });
   };
   if (source.plan.etcd !== undefined) return saveRealEtcdData(source, to, copy);
   await copy(source);

@@ -10,11 +10,13 @@ import { openAccess } from '../../nodes/choose-runtime.js';
 import { captureOutput } from '../../nodes/access/run-on-host.js';
 import { createFileAccess } from '../../nodes/access/host-files.js';
 import type { ClusterState } from '../../model/state/cluster-state.js';
-import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
 import { isCentral } from '../../model/status/status.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
+import { withoutRemovedNodes } from '../../model/status/membership.js';
+import { readMembership } from '../../model/status/membership-file.js';
 
 export type DataSource = {
   readonly state: ClusterState;
@@ -29,10 +31,11 @@ export type MemberDirs = { readonly dataDir: string; readonly walDir: string | u
 
 /** Throws unless the directories of a majority can be read, because a minority might lack an acknowledged write. */
 export async function collectMemberDirs(
-  { state, plan, nodes, environment, signal }: DataSource,
+  source: DataSource,
   workDir: string,
 ): Promise<readonly [MemberDirs, ...MemberDirs[]]> {
-  const members = plan.nodes.filter(isCentral);
+  const { state, plan, nodes, environment, signal } = source;
+  const members = listMembers(source);
   const readable: MemberDirs[] = [];
   const problems: string[] = [];
   for (const member of members) {
@@ -51,7 +54,7 @@ export async function collectMemberDirs(
     }
   }
   const [first, ...others] = readable;
-  const needed = countMajority(plan);
+  const needed = countMajority(source);
   if (first !== undefined && readable.length >= needed) return [first, ...others];
   throw new ClusterError(
     'E_FAILED',
@@ -60,8 +63,13 @@ export async function collectMemberDirs(
   );
 }
 
-export function countMajority({ nodes }: ClusterPlan): number {
-  return Math.floor(nodes.filter(isCentral).length / 2) + 1;
+export function countMajority(source: DataSource): number {
+  return Math.floor(listMembers(source).length / 2) + 1;
+}
+
+/** The data of a removed node is stale, or belongs to another cluster. */
+function listMembers({ plan, state }: DataSource): readonly NodePlan[] {
+  return withoutRemovedNodes(plan, readMembership(state.membershipFile)).nodes.filter(isCentral);
 }
 
 function resolveMemberDirs(root: string, { dataDir, walDir }: MemberDirs): MemberDirs {
