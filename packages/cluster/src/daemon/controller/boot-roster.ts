@@ -21,7 +21,7 @@ export type RosterContext = {
   readonly getHandle: (name: string) => NodeHandle;
   readonly start: (name: string) => Promise<void>;
   readonly status: () => Promise<ClusterStatus>;
-  /** Whether the node's member is known to have been removed. */
+  /** Whether the node's member is known to have been removed, or to belong to another cluster. */
   readonly isRemoved: (name: string) => boolean;
   /** Like `isRemoved`, but checks again. For a node that has failed to start, or is holding up the boot. */
   readonly detectRemoval: (name: string) => Promise<boolean>;
@@ -53,6 +53,7 @@ export class BootRoster {
   readonly #leftOut: Set<string>;
   /** Why each left-out node that may well be sound could not be verified, by node name. */
   readonly #unverified = new Map<string, string>();
+  readonly #unreachable = new Set<string>();
   readonly #startErrors = new Map<string, ClusterError>();
 
   constructor(context: RosterContext) {
@@ -70,10 +71,9 @@ export class BootRoster {
     return [...this.#unverified].map(([name, reason]) => `${name} was not verified: it ${reason}`);
   }
 
-  get hasUnverifiedMember(): boolean {
-    return [...this.#unverified.keys()].some((name) =>
-      isCentral(this.#context.getHandle(name).plan),
-    );
+  /** Whether a member was left out because Corral cannot query it, as opposed to one that failed a check. */
+  get hasUnreachableMember(): boolean {
+    return [...this.#unreachable].some((name) => isCentral(this.#context.getHandle(name).plan));
   }
 
   includes(name: string): boolean {
@@ -84,6 +84,11 @@ export class BootRoster {
   skipVerification(name: string, reason: string): void {
     this.#leftOut.add(name);
     this.#unverified.set(name, reason);
+  }
+
+  skipUnreachable(name: string, reason: string): void {
+    this.skipVerification(name, reason);
+    this.#unreachable.add(name);
   }
 
   /** Starts each node at most once. Rejects if the boot cannot go on without the node. */
@@ -135,7 +140,7 @@ export class BootRoster {
         unreachable !== undefined &&
         (hasBooted || (await demandsCertificate(this.#context, clientUrls[0])))
       )
-        this.skipVerification(name, unreachable);
+        this.skipUnreachable(name, unreachable);
     }
     if (hasBooted) await this.#checkQuorum(status);
     return status;

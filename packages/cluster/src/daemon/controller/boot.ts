@@ -101,7 +101,7 @@ async function waitForLeader({ clock, signal }: BootContext, roster: BootRoster)
   const describeLeader = async (): Promise<string | undefined> => {
     const leader = leaderOf(withExternalVoters(await roster.refresh()));
     if (leader !== undefined) return `${leader.name}, term ${leader.raft?.term ?? 0}`;
-    return roster.hasUnverifiedMember ? 'unknown' : undefined;
+    return roster.hasUnreachableMember ? 'unknown' : undefined;
   };
   return poll(describeLeader, { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal }).catch(
     (error: unknown) => {
@@ -179,10 +179,10 @@ async function writeThroughLastNode(
     const { plan, clientUrls } = entryNode;
     candidates = candidates.filter((node) => node !== entryNode && isCentral(node.plan));
     if (await demandsCertificate(context, clientUrls[0])) {
-      roster.skipVerification(plan.name, 'demands a client certificate');
+      roster.skipUnreachable(plan.name, 'demands a client certificate');
       continue;
     }
-    const isOptional = roster.hasUnverifiedMember || (hasBooted && candidates.length > 0);
+    const isOptional = roster.hasUnreachableMember || (hasBooted && candidates.length > 0);
     const options = { ...pollOptions, ...(isOptional && { timeoutMs: optionalNodeTimeoutMs }) };
     try {
       return { entryNode, result: await writeTestKeyThrough(store, entryNode, value, options) };
@@ -191,7 +191,7 @@ async function writeThroughLastNode(
       roster.skipVerification(plan.name, 'did not accept a test write');
     }
   }
-  if (roster.hasUnverifiedMember) return undefined;
+  if (roster.hasUnreachableMember) return undefined;
   throw new ClusterError('E_FAILED', 'the cluster has no store');
 }
 

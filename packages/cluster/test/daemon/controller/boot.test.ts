@@ -1,5 +1,6 @@
 // Tests which nodes a boot verifies when members have been added or removed.
 import { seededPrng, systemClock } from '@corral/kit';
+import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { bootCluster, verifyCluster } from '../../../src/daemon/controller/boot.js';
 import type { VerifyContext } from '../../../src/daemon/controller/boot.js';
@@ -93,4 +94,26 @@ it.each([
   const summary = await verifyCluster(context, new BootRoster(context));
 
   expect(summary).toBe('wrote /corral/ready through n1, read it back on n1');
+});
+
+it('fails the verification of an existing cluster if no member accepts a write', async () => {
+  const plan = testPlan({ central: 2 });
+  const runtime = new MemoryRuntime();
+  for (const node of plan.nodes) runtime.create(node).clientUrls.push(`http://${node.address}:1`);
+  const clock = new ManualClock();
+  const context: RosterContext & VerifyContext = {
+    plan,
+    clock,
+    hasBooted: true,
+    store: { ...v2Adapter, writeTestKey: () => Promise.reject(new Error('not a file')) },
+    prng: seededPrng(1),
+    getHandle: (name) => runtime.nodes.get(name)!,
+    start: () => Promise.resolve(),
+    status: () => Promise.resolve(stoppedStatus(plan)),
+    isRemoved: () => false,
+    detectRemoval: () => Promise.resolve(false),
+    signal: new AbortController().signal,
+  };
+
+  await expect(verifyCluster(context, new BootRoster(context))).rejects.toThrow('not a file');
 });
