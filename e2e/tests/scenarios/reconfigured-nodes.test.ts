@@ -41,6 +41,11 @@ describe.each(runtimes)('reconfigured nodes on the %s runtime', (runtime) => {
     await cluster.start();
     expect(await describeMember(cluster)).toBe('flagged 2579');
 
+    const https = 'ETCD_AUTO_TLS=true ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:2379';
+    await reconfigure(cluster, 'n1', `Environment=${https}`);
+    const { nodes } = await cluster.waitFor.healthy();
+    expect(nodes[0]?.clientUrls).toEqual([expect.stringMatching(/^https:/)]);
+
     await reconfigure(cluster, 'n1', '');
     expect(await describeMember(cluster)).toBe('n1 2379');
     expect(cluster.plan.nodes[0]).not.toHaveProperty('observedSettings');

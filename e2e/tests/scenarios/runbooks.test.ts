@@ -1,5 +1,6 @@
-// Runs the commands of docs/runbooks.md word for word, each runbook on a default cluster of its own. After
-// every step, `corral status` must show the state that the page names, and agree with etcd itself.
+// Runs the commands of docs/runbooks.md, each runbook on a default cluster of its own. Only the certificate is
+// created differently. After every step, `corral status` must reach the state that the page names, and agree
+// with etcd itself.
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterStatus, RuntimeKind } from '@corral/cluster';

@@ -94,6 +94,7 @@ export {
   formatAge,
   countReachable,
   countVoters,
+  addNodesCommand,
   explainAbsent,
   explainMissing,
   nameFlag,

@@ -4,6 +4,7 @@ import type { Hint, Remedy } from '@corral/kit';
 import {
   hasProblem,
   isCentral,
+  addNodesCommand,
   formatAge,
   alarmAdvice,
   clearAlarmCommands,
@@ -128,7 +129,9 @@ function removedLines(status: ClusterStatus): readonly string[] {
       const remedy: Remedy = `corral node rm ${name}${nameFlag(status.name)}`;
       return `  ${name}  is no longer in the member list  fix: ${remedy}`;
     });
-  return lines.length === 0 ? [] : ['removed', ...lines];
+  if (lines.length === 0) return [];
+  const add = addNodesCommand('central', lines.length, status.name);
+  return ['removed', ...lines, `  then, to replace ${lines.length === 1 ? 'it' : 'them'}: ${add}`];
 }
 
 function diskLines({ nodes }: ClusterStatus): readonly string[] {

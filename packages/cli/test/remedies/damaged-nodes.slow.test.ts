@@ -143,6 +143,19 @@ describe.runIf(canExec)('a cluster of process nodes', () => {
     expect(await run('corral etcdctl get key')).toContain('last-value');
   });
 
+  it('rolls back a member that cannot start, and reports why', async () => {
+    const { home, cluster, run } = await boot('--runtime process --central 1 --workers 0');
+    const file = join(home, 'broken.yaml');
+    const unit =
+      '{name: etcd2.service, drop-ins: [{name: 50-fail.conf, content: "[Service]\\nExecStartPre=/bin/false"}]}';
+    writeFileSync(file, `${cluster.plan.nodes[0]?.cloudConfig.text}  units: [${unit}]\n`);
+
+    const output = await run(`corral node add --role central --cloud-config ${file}`, 1);
+
+    expect(output).toContain('etcd2 on n2 failed to start');
+    expect(await cluster.status()).toMatchObject({ state: 'healthy', nodes: [{ name: 'n1' }] });
+  });
+
   it('keeps the files of its only member, and can be restored from a backup', async () => {
     const { home, run, exec } = await boot('--runtime process --central 1 --workers 0');
     const backup = join(home, 'backup');

@@ -101,7 +101,13 @@ export const schemas: Readonly<Record<string, Schema>> = {
       description: "The node's member was added, but has never started.",
     },
     'damage?': {
-      ...objectSchema({ kind: { enum: ['data', 'start'] }, cause: string, 'cloudConfig?': string }),
+      ...objectSchema({
+        kind: { enum: ['data', 'start'] },
+        cause: string,
+        'cloudConfig?': string,
+        'hasUnknownKeys?': { const: true },
+        'hasManualTls?': { const: true },
+      }),
       description: "Why the node's etcd cannot start.",
     },
     'disk?': {

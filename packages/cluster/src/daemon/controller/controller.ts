@@ -31,6 +31,7 @@ import {
 } from './node-damage.js';
 import { withDiskWatch } from './node-disks.js';
 import { StatusCollector } from './status-collector.js';
+import { checkNewWorker } from './new-member.js';
 import { RequestFaultTracker } from './request-faults.js';
 import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
@@ -183,7 +184,7 @@ export class Controller {
     if (ports.length === 0) return;
     await this.#options.runtime.clients?.servePorts(ports, () =>
       rankEndpoints(
-        [...this.#handles.values()].filter(({ plan }) => !this.#membership.isRemoved(plan.name)),
+        [...this.#handles.values()].filter(({ plan }) => !this.#membership.isUnlisted(plan.name)),
         this.faults.list(),
         this.#leader,
       ),
@@ -199,7 +200,7 @@ export class Controller {
       start: (name) => this.#recordStart(name, this.#getHandle(name).start()),
       status: () => this.status({ units: false }).then(withoutProblems),
       hasUnstartedMember: this.#membership.current.others.some(({ name }) => name === ''),
-      isRemoved: (name) => this.#membership.isRemoved(name),
+      isRemoved: (name) => this.#membership.isUnlisted(name),
       detectRemoval: (name) => this.#detectRemoval(name),
       signal,
     };
@@ -460,7 +461,9 @@ export class Controller {
       const { runtime, clock } = this.#options;
       const startedAt = clock.wallTime();
       const { node, warnings } = prepareAddedNode(this.#plan, role, ownFile);
-      requirePossibleQuorum(await this.status({ units: false }));
+      const status = await this.status({ units: false });
+      requirePossibleQuorum(status);
+      if (role === 'worker') checkNewWorker(node, this.#plan, status);
       for (const text of warnings) warn?.(text);
       const placedNode = await runtime.allocate(node);
       const environment =
@@ -483,7 +486,10 @@ export class Controller {
         // Record the new member, so that its removal can be recognized.
         if (role === 'central') await this.status({ units: false });
       } catch (error) {
-        await this.#remove(this.#getHandle(plan.name), user);
+        await this.#remove(this.#getHandle(plan.name), user).catch((cause: unknown) => {
+          warn?.(`${plan.name} could not be removed again: ${errorMessage(cause)}`);
+          throw error;
+        });
         throw adjustRemediesAfterRollback(error);
       }
       this.#options.recordEvent?.(

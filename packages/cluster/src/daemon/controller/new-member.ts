@@ -1,14 +1,13 @@
-// Derives the URLs of a new central node from its cloud-config, and checks that the members could
-// talk to it. Does no I/O.
+// Derives the URLs of a new central node from its cloud-config, and checks that a new node
+// could talk to the members. Does no I/O.
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { ClusterError, tryOrUndefined } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { getUserData } from '../../model/plan/cloud-config.js';
-import type { NodePlan } from '../../model/plan/cluster-plan.js';
-import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { membersOf } from '../../model/status/status.js';
-import type { ClusterStatus } from '../../model/status/status.js';
+import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { storeFileVariables, storeVariables } from '../../model/store-settings/store-settings.js';
 import { mapLocalHosts, nodeUrls } from '../../model/store-settings/store-urls.js';
@@ -31,16 +30,8 @@ export function planNewMember(
   const [advertised = store.getPeerUrl(node)] =
     settings.get('ETCD_INITIAL_ADVERTISE_PEER_URLS')?.split(',') ?? [];
   const peerUrl = mapLocalHosts(advertised.trim(), node.address);
-  const tlsMembers = membersOf(status.nodes).filter(
-    ({ peerUrls }) => peerUrls.length > 0 && peerUrls.every((url) => url.startsWith('https:')),
-  );
-  if (tlsMembers.length > 0 && !peerTlsVariables.some((name) => settings.has(name))) {
-    const names = tlsMembers.map(({ name }) => name).join(' ');
-    throw cannotJoinError(node, `has no peer certificates, but the peers of ${names} need TLS`, [
-      'add the certificates and the peer TLS settings to the cloud-config of the new node',
-      `add a worker, and promote it with etcdctl member add: corral node add${nameFlag(status.name)}`,
-    ]);
-  }
+  const tlsMembers = membersOf(status.nodes).filter(requiresPeerTls);
+  if (tlsMembers.length > 0) requirePeerTlsSettings(node, tlsMembers);
   const { protocol, hostname } = new URL(peerUrl);
   const certFile = settings.get('ETCD_PEER_CERT_FILE');
   if (protocol === 'https:' && certFile !== undefined && !mayCoverHost(node, certFile, hostname)) {
@@ -55,6 +46,28 @@ export function planNewMember(
     }),
   };
   return { peerUrl, environment };
+}
+
+/** Throws ClusterError E_CLOUD_CONFIG if the members were moved to TLS by hand, and the worker's proxy cannot follow. */
+export function checkNewWorker(node: NodePlan, plan: ClusterPlan, status: ClusterStatus): void {
+  const members = membersOf(status.nodes);
+  const runsProxy = plan.etcd === undefined && storeVariables(node) !== undefined;
+  const isReconfigured = plan.nodes.some(({ observedSettings }) => observedSettings !== undefined);
+  if (runsProxy && isReconfigured && members.length > 0 && members.every(requiresPeerTls))
+    requirePeerTlsSettings(node, members);
+}
+
+function requiresPeerTls({ peerUrls }: NodeStatus): boolean {
+  return peerUrls.length > 0 && peerUrls.every((url) => url.startsWith('https:'));
+}
+
+function requirePeerTlsSettings(node: NodePlan, tlsMembers: readonly NodeStatus[]): void {
+  const settings = new Map([...(storeVariables(node) ?? []), ...storeFileVariables(node)]);
+  if (peerTlsVariables.some((name) => settings.has(name))) return;
+  const names = tlsMembers.map(({ name }) => name).join(' ');
+  throw cannotJoinError(node, `has no peer certificates, but the peers of ${names} need TLS`, [
+    'add the certificates and the peer TLS settings to a cloud-config, and pass it with --cloud-config FILE',
+  ]);
 }
 
 /** True unless the cloud-config contains the certificate. A unit may create it during the boot. */

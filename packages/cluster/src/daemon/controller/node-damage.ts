@@ -10,6 +10,9 @@ import { isCentral, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeDamage } from '../../model/status/status.js';
 import { toUnitStatus } from '../../model/status/unit-status.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
+import { storeVariables } from '../../model/store-settings/store-settings.js';
+import { nodeUrls } from '../../model/store-settings/store-urls.js';
+import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 
 /** A real etcd may print a long stack trace after its error. */
 const logLineCount = 200;
@@ -22,6 +25,8 @@ export class DamageTracker {
   readonly #clock: Clock;
   /** By node name. `at` is when the damage was last confirmed. */
   readonly #records = new Map<string, { readonly damage: NodeDamage; readonly at: number }>();
+  /** The data directory with which each reconfigured member last responded, by node name. */
+  readonly #servedDirs = new Map<string, string>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -40,7 +45,7 @@ export class DamageTracker {
     // Other errors are about the host, or about a start that was canceled.
     if (!isStartFailure(error)) return;
     const { state, units } = await handle.inspect({ units: true });
-    const logged = state === 'running' ? await readExitCause(handle) : undefined;
+    const logged = state === 'running' ? await this.#readExitCause(handle) : undefined;
     const unit = units.map(toUnitStatus).find(({ name }) => name === storeUnit);
     const unitProblem = unit?.state === 'failed' ? unit.reason : undefined;
     this.#record(handle, logged ?? { kind: 'start', cause: unitProblem ?? error.message });
@@ -54,10 +59,13 @@ export class DamageTracker {
   ): Promise<NodeDamage | undefined> {
     const { name } = handle.plan;
     if (info.isGone === true)
-      return withOwnFile({ kind: 'data', cause: 'its container no longer exists' }, handle);
+      return withReplacement({ kind: 'data', cause: 'its container no longer exists' }, handle);
     const known = this.#records.get(name);
     if (info.state !== 'running') return known?.damage;
     if (view.raft !== null || view.slowToAnswer === true) {
+      // Scanning the cloud-config for the planned directory would be too slow for each poll.
+      if (handle.plan.observedSettings === undefined) this.#servedDirs.delete(name);
+      else this.#servedDirs.set(name, currentDataDirs(handle.plan).dataDir);
       this.forget(name);
       return undefined;
     }
@@ -74,15 +82,23 @@ export class DamageTracker {
       return this.#records.get(name)?.damage;
     }
     if (ageMs < logCacheMs) return known?.damage;
-    const logged = await readExitCause(handle);
+    const logged = await this.#readExitCause(handle);
     // An etcd that was merely killed comes back by itself.
     if (logged === undefined && /SIG[A-Z]|signal/.test(reason)) return known?.damage;
     // The log has no cause while the next attempt is under way.
     return this.#record(handle, logged ?? known?.damage ?? { kind: 'start', cause: reason });
   }
 
+  async #readExitCause(handle: NodeHandle): Promise<NodeDamage | undefined> {
+    const { plan } = handle;
+    const dataDir = this.#servedDirs.get(plan.name) ?? storeVariables(plan)?.get('ETCD_DATA_DIR');
+    const damage = findExitCause(await handle.lastLogLines(logLineCount).catch(() => []), dataDir);
+    // A worker has no data to lose, even if it is failing to join as a member.
+    return damage === undefined || isCentral(plan) ? damage : { ...damage, kind: 'start' };
+  }
+
   #record(handle: NodeHandle, cause: NodeDamage): NodeDamage {
-    const damage = withOwnFile(cause, handle);
+    const damage = withReplacement(cause, handle);
     this.#records.set(handle.plan.name, { damage, at: this.#clock.now() });
     return damage;
   }
@@ -139,15 +155,17 @@ export function withRepairRemedy(error: ClusterError, status: ClusterStatus): Cl
   return error.withRemedies([damage.remedy, ...others]);
 }
 
-function withOwnFile(damage: NodeDamage, { plan }: NodeHandle): NodeDamage {
+/** Adds what the remedy needs to know about replacing the node. */
+function withReplacement(damage: NodeDamage, { plan, peerUrls }: NodeHandle): NodeDamage {
   const { ownCloudConfig, cloudConfig, observedRole } = plan;
   // The file of a promoted worker describes a proxy.
   const path = ownCloudConfig && observedRole === undefined ? cloudConfig.path : undefined;
-  return path === undefined ? damage : { ...damage, cloudConfig: path };
-}
-
-async function readExitCause(handle: NodeHandle): Promise<NodeDamage | undefined> {
-  const damage = findExitCause(await handle.lastLogLines(logLineCount).catch(() => []));
-  // A worker has no data to lose, even if it is failing to join as a member.
-  return damage === undefined || isCentral(handle.plan) ? damage : { ...damage, kind: 'start' };
+  const usesTls = (urls: readonly string[]): boolean =>
+    urls.some((url) => url.startsWith('https:'));
+  return {
+    ...damage,
+    ...(path !== undefined && { cloudConfig: path }),
+    ...(path !== undefined && ownCloudConfig?.hasUnknownKeys === true && { hasUnknownKeys: true }),
+    ...(usesTls(peerUrls) && !usesTls(nodeUrls(plan).peer) && { hasManualTls: true }),
+  };
 }

@@ -5,7 +5,7 @@ import type { NameFlag, Remedy } from '@corral/kit/page';
 import { currentRole, isCentral, votersOf } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
-type Members = Pick<ClusterStatus, 'nodes' | 'otherMembers'>;
+type Members = Pick<ClusterStatus, 'nodes' | 'otherMembers' | 'etcd'>;
 
 /** Returns undefined if the node is not damaged. `why` follows the node's name. */
 export function explainDamage(
@@ -24,19 +24,23 @@ export function explainDamage(
 }
 
 /**
- * Whether the voters form a majority without the nodes that are `isLost`, and without the members
- * that were added but have never started.
+ * Whether the voters form a majority without the nodes that are `isLost`. A member that was added
+ * but has never started is a lost voter for a real etcd, and no voter for Corral's.
  */
 export function canFormQuorum(
-  { nodes, otherMembers = [] }: Members,
+  { nodes, otherMembers = [], etcd }: Members,
   isLost = (node: NodeStatus): boolean => node.damage !== undefined,
 ): boolean {
-  const voters = votersOf(nodes);
+  const countsUnstarted = etcd !== undefined;
+  const voters = votersOf(nodes).filter(({ unstarted }) => countsUnstarted || unstarted !== true);
   // The member list still shows a member as unstarted for a moment after its node has started it.
   const nodeUrls = voters.flatMap(({ peerUrls }) => peerUrls);
-  const externalVoters = otherMembers.filter(
-    ({ learner, peerUrls }) => learner !== true && !peerUrls.some((url) => nodeUrls.includes(url)),
-  );
+  const externalVoters = otherMembers
+    .filter(({ name }) => countsUnstarted || name !== '')
+    .filter(
+      ({ learner, peerUrls }) =>
+        learner !== true && !peerUrls.some((url) => nodeUrls.includes(url)),
+    );
   const lostCount =
     voters.filter(isLost).length + externalVoters.filter(({ name }) => name === '').length;
   return lostCount === 0 || lostCount < (voters.length + externalVoters.length) / 2;
@@ -46,10 +50,11 @@ export function canFormQuorum(
 function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Remedy {
   const remove = ({ name }: NodeStatus): Remedy => `corral node rm ${name}${flag}`;
   const add = (replaced: NodeStatus): Remedy => {
-    const [role, file] = [currentRole(replaced), replaced.damage?.cloudConfig];
-    return file === undefined
-      ? `corral node add --role ${role}${flag}`
-      : `corral node add --role ${role} --cloud-config ${shellQuote(file)}${flag}`;
+    const role = currentRole(replaced);
+    const { cloudConfig: file, hasUnknownKeys } = replaced.damage ?? {};
+    if (file === undefined) return `corral node add --role ${role}${flag}`;
+    const options = `--cloud-config ${shellQuote(file)}${hasUnknownKeys ? ' --ignore-unknown' : ''}`;
+    return `corral node add --role ${role} ${options}${flag}`;
   };
   if (!isCentral(node)) {
     // A new worker copies its cloud-config from an existing one, but its own file may need the old hostname.
@@ -57,6 +62,8 @@ function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Re
     return joinRemedies(node.damage?.cloudConfig === undefined ? steps : steps.reverse());
   }
   if (!canFormQuorum(status, hasLostData)) return restoreQuorumRemedy(status, flag);
+  if (node.damage?.hasManualTls === true)
+    return `replace the member on ${node.name} as in docs/runbooks.md, because a new node would lack its TLS settings`;
   // etcd rejects a new member while another one is down, so all removals come first.
   const members = status.nodes.filter(isCentral).filter(hasLostData);
   return joinRemedies([...members.map(remove), ...members.map(add)]);

@@ -5,20 +5,30 @@ import type { NodeDamage } from './status.js';
 /** Both implementations log their environment first. */
 const startPattern = /recognized and used environment variable/;
 const fatalTextPattern = /^(?:\S+ \S+ C \| |\S+ \S+ E \| etcdmain: |panic: |(?=flag provided))(.*)/;
-const lostDataPattern = /previously registered|already been bootstrapped|tocommit\(\d+\) is out/;
+const dataDirPattern = /ETCD_DATA_DIR(?:=|","variable-value":")([^"\s]+)/;
+const lostDataPattern =
+  /ENOENT.*member\/wal'|previously registered|already been bootstrapped|tocommit\(\d+\) is out/;
 /** Only a member without a log asks the others to let it join. */
 const failedJoinPattern = /error validating peerURLs|cannot fetch cluster info/;
 const corruptDataPattern =
   /is damaged|may be lost|crc mismatch|\bwal(pb)?: |\bsnap: |(read|open) WAL|from snapshot|database snapshot|invalid database|open (backend|database)|checksum error/i;
 const accessPattern = /permission denied|already locked|no space left|read-only file system/i;
 
-/** Returns undefined if the last run in `lines` did not end with an error. */
-export function findExitCause(lines: readonly string[]): NodeDamage | undefined {
+/**
+ * Returns undefined if the last run in `lines` did not end with an error. `dataDir` is where the member is known to
+ * have had its data.
+ */
+export function findExitCause(lines: readonly string[], dataDir?: string): NodeDamage | undefined {
   const lastRun = lines.slice(lines.findLastIndex((line) => startPattern.test(line)) + 1);
   const message = lastRun
     .map((line, index) => parseFatalMessage(line, index === lastRun.length - 1))
     .find((text) => text !== undefined);
   if (message === undefined) return undefined;
+  const usedDir = lines.map((line) => dataDirPattern.exec(line)?.[1]).findLast(Boolean);
+  // A process node logs the path on the host.
+  const hasMoved = dataDir !== undefined && usedDir?.endsWith(dataDir) === false;
+  if (hasMoved && (lostDataPattern.test(message) || failedJoinPattern.test(message)))
+    return { kind: 'start', cause: `it has no log, because ETCD_DATA_DIR is no longer ${dataDir}` };
   if (lostDataPattern.test(message))
     return { kind: 'data', cause: 'its data directory has lost the log of its member' };
   // A real etcd includes a dump of the member list.

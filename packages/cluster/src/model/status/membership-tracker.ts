@@ -52,6 +52,11 @@ export class MembershipTracker {
     return this.#current.nodes[node]?.removed === true;
   }
 
+  /** Whether the node's member was removed, or belongs to another cluster. */
+  isUnlisted(node: string): boolean {
+    return this.isRemoved(node) || this.#current.nodes[node]?.isForeign === true;
+  }
+
   /** Records a removal that the node's member has reported itself. */
   markRemoved(node: string): void {
     this.#set({ ...this.#current, nodes: { ...this.#current.nodes, [node]: { removed: true } } });

@@ -20,12 +20,14 @@ export type MissingNode = {
 };
 
 export type QuorumView = {
-  readonly status: Pick<ClusterStatus, 'name' | 'nodes' | 'leader' | 'otherMembers'>;
+  readonly status: Pick<ClusterStatus, 'name' | 'nodes' | 'leader' | 'otherMembers' | 'etcd'>;
   readonly faults: readonly FaultRecord[];
   /** Milliseconds since the epoch. */
   readonly wallTime: number;
 };
 
+/** The module that exports this name needs Node. */
+const storeUnit: string = 'etcd2.service';
 /** If more heal commands than this are needed, `heal --all` is suggested instead. */
 const healCommandsMax = 2;
 
@@ -261,6 +263,15 @@ function explainNode(
     };
   }
   if (node.raft === null && node.slowToAnswer !== true) {
+    // systemd may forget a unit that has stopped.
+    const store = node.units.find(({ name }) => name === storeUnit);
+    const isForgotten = store === undefined && node.container !== null && node.units.length > 0;
+    if (isForgotten || store?.reason === 'stopped') {
+      return {
+        why: 'is running, but its store is stopped',
+        remedy: `corral exec ${node.name}${flag} -- systemctl restart ${storeUnit}`,
+      };
+    }
     return {
       why: 'is running, but its store is not responding',
       remedy: `corral logs ${node.name}${flag}`,

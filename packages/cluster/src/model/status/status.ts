@@ -36,6 +36,9 @@ export type NodeDamage = {
   readonly cause: string;
   /** The path of the node's own cloud-config, which its replacement needs too. */
   readonly cloudConfig?: string;
+  readonly hasUnknownKeys?: true;
+  /** Set if the node was moved to peer TLS by hand, so that its cloud-config cannot create a replacement. */
+  readonly hasManualTls?: true;
 };
 
 export type NodeStatus = {

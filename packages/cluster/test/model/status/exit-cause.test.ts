@@ -48,3 +48,21 @@ it.each([
 ])('ignores %s', (_, lines) => {
   expect(findExitCause(lines)).toBeUndefined();
 });
+
+it('takes a missing log directory for lost data', () => {
+  const error = "ENOENT: no such file or directory, scandir '/var/lib/etcd2/member/wal'";
+
+  expect(findExitCause([start, entry('error', error)])?.kind).toBe('data');
+});
+
+it.each([
+  ['/host/root/var/lib/etcd2', 'data'],
+  ['/host/root/var/lib/etcd2/new', 'start'],
+])('blames a missing log in %s on the %s', (dir, kind) => {
+  const lines = [
+    entry('info', `recognized and used environment variable ETCD_DATA_DIR=${dir}`),
+    entry('error', 'member 1 has already been bootstrapped'),
+  ];
+
+  expect(findExitCause(lines, '/var/lib/etcd2')?.kind).toBe(kind);
+});
