@@ -24,8 +24,8 @@ export interface ProbeClient {
   close(): void;
 }
 
-/** Longer than any server-side timeout, even one that starts after a ten-second outage has ended. */
-const requestTimeoutMs = 20_000;
+/** Longer than any server-side timeout, even one that starts after the longest outage has ended. */
+const requestTimeoutMs = 25_000;
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
 export function createV3Client(url: string, operation: Operation, defaultKey: string): ProbeClient {

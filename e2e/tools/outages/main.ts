@@ -6,8 +6,9 @@ import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
 import { parseChoice, parsePositive } from '../../support/parse-options.js';
 import { bootTestCluster } from '../../support/test-cluster.js';
+import { straceSkipReason } from '../matrix/faults/strace.js';
 import { compareObservations, formatTable } from './compare.js';
-import { outageKinds, runOutage } from './outage.js';
+import { isSlowDisk, outageKinds, runOutage } from './outage.js';
 import type { Outcome, OutageKind, Observations } from './outage.js';
 
 const storeKinds = ['etcd', 'corral'] as const;
@@ -17,17 +18,19 @@ type Options = {
   readonly stores: readonly [StoreKind, StoreKind];
   readonly outages: readonly OutageKind[];
   readonly rounds: number;
+  readonly syncDelayMs: number;
   readonly outputFile: string | undefined;
 };
 
 const usage = `npm run outages -- [options]
 
-Injects each kind of fault into the leader of three members, or leaves them without a leader for 5 s, and compares what
-the clients of two stores observed.
+Injects each kind of fault into the leader of three members, leaves them without a leader for 5 s, or slows down their
+disks with strace, and compares what the clients of two stores observed.
 
   --stores ONE,OTHER   etcd (the newest one on PATH) or corral; default etcd,corral
   --only KIND,...      ${outageKinds.join(', ')}
   --rounds N           run each outage N times (3)
+  --sync-delay MS      how long a slow disk delays each sync (3000)
   --write FILE         write the table there, as Markdown
 
 "--stores etcd,etcd" shows how much a store's results vary between runs.
@@ -39,6 +42,7 @@ function parseOptions(): Options | 'help' {
       stores: { type: 'string', default: 'etcd,corral' },
       only: { type: 'string', default: outageKinds.join() },
       rounds: { type: 'string', default: '3' },
+      'sync-delay': { type: 'string', default: '3000' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
     },
@@ -52,13 +56,14 @@ function parseOptions(): Options | 'help' {
     ],
     outages: values.only.split(',').map((kind) => parseChoice('--only', kind, outageKinds)),
     rounds: parsePositive('--rounds', values.rounds),
+    syncDelayMs: parsePositive('--sync-delay', values['sync-delay']),
     outputFile: values.write,
   };
 }
 
 async function collectObservations(
   store: StoreKind,
-  { outages, rounds }: Options,
+  { outages, rounds, syncDelayMs }: Options,
   hasV2: boolean,
 ): Promise<Observations> {
   await using cluster = await bootTestCluster({
@@ -71,13 +76,20 @@ async function collectObservations(
   for (const kind of outages) {
     for (let round = 1; round <= rounds; round += 1) {
       process.stderr.write(`${store}: ${kind} ${round}\n`);
-      for (const [clientKind, outcomes] of await runOutage(cluster, kind, { hasV2 })) {
+      for (const [clientKind, outcomes] of await runOutage(cluster, kind, { hasV2, syncDelayMs })) {
         const label = `${kind}: ${clientKind}`;
         observations.set(label, [...(observations.get(label) ?? []), ...outcomes]);
       }
     }
   }
   return observations;
+}
+
+function selectRunnableOutages(outages: readonly OutageKind[]): readonly OutageKind[] {
+  const skipReason = outages.some(isSlowDisk) ? straceSkipReason() : undefined;
+  if (skipReason === undefined) return outages;
+  process.stderr.write(`skipped ${outages.filter(isSlowDisk).join(', ')}: ${skipReason}\n`);
+  return outages.filter((kind) => !isSlowDisk(kind));
 }
 
 async function main(options: Options): Promise<void> {
@@ -100,7 +112,7 @@ async function main(options: Options): Promise<void> {
 try {
   const options = parseOptions();
   if (options === 'help') process.stdout.write(usage);
-  else await main(options);
+  else await main({ ...options, outages: selectRunnableOutages(options.outages) });
 } catch (error) {
   process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run outages -- --help\n`);
   process.exitCode = 2;

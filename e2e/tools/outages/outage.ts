@@ -1,8 +1,9 @@
-// Injects one fault into the leader while clients send requests to every member, and records what
-// each kind of client observes.
+// Injects one fault while clients send requests to every member, and records what each kind of
+// client observes.
 import { randomUUID } from 'node:crypto';
-import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
+import type { TestCluster } from '../../support/test-cluster.js';
+import { injectSyscallFault } from '../matrix/faults/strace.js';
 import {
   grantLease,
   hasKey,
@@ -13,8 +14,15 @@ import {
 } from './client.js';
 import type { RequestResult, ProbeClient } from './client.js';
 
-export type OutageKind = 'pause' | 'kill' | 'cut' | 'stop' | 'no-leader';
-export const outageKinds: readonly OutageKind[] = ['pause', 'kill', 'cut', 'stop', 'no-leader'];
+const slowDiskKinds = ['slow-leader', 'slow-follower', 'slow-all'] as const;
+export const outageKinds = ['pause', 'kill', 'cut', 'stop', 'no-leader', ...slowDiskKinds] as const;
+export type OutageKind = (typeof outageKinds)[number];
+
+export type OutageOptions = {
+  readonly hasV2: boolean;
+  /** How long a slow disk delays each sync. */
+  readonly syncDelayMs: number;
+};
 
 /** How a request ended, and how long its client waited. */
 export type Outcome = { readonly result: string; readonly ms: number };
@@ -33,6 +41,8 @@ const warmUpMs = 4_000;
 const leaseSeconds = 5;
 /** Long enough for all of etcd's timeouts to expire. */
 const outageMs = 10_000;
+/** Leaves time for a request to time out even if it starts after two slow syncs. */
+const slowDiskMs = 15_000;
 /** The `no-leader` outage is short enough for pending writes to reach the new leader before they time out. */
 const leaderlessMs = 5_000;
 
@@ -44,17 +54,20 @@ type RunningClient = {
   readonly results: Promise<readonly RequestResult[]>;
 };
 
+export function isSlowDisk(kind: OutageKind): kind is (typeof slowDiskKinds)[number] {
+  return slowDiskKinds.some((slowKind) => slowKind === kind);
+}
+
 export async function runOutage(
-  cluster: Cluster,
+  cluster: TestCluster,
   kind: OutageKind,
-  { hasV2 }: { readonly hasV2: boolean },
+  { hasV2, syncDelayMs }: OutageOptions,
 ): Promise<Observations> {
   const leader = await cluster.waitFor.leader();
   const { nodes } = await cluster.status({ units: false });
-  const followerUrls = nodes
-    .filter(({ role, name }) => role === 'central' && name !== leader.name)
-    .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
-  const [followerUrl = ''] = followerUrls;
+  const followers = nodes.filter(({ role, name }) => role === 'central' && name !== leader.name);
+  const [followerUrl = '', otherUrl = ''] = followers.map(({ clientUrls }) => clientUrls[0]);
+  const otherLocation = kind === 'slow-follower' ? 'at the slow follower' : 'at a follower';
   const [leaderUrl = ''] = leader.clientUrls;
   const stopController = new AbortController();
   const { signal } = stopController;
@@ -62,7 +75,8 @@ export async function runOutage(
   const renewedLease = await grantLease(followerUrl, 60, 'renewed');
   await grantLease(followerUrl, leaseSeconds, 'expiring');
   const clients = [
-    ...followerUrls.flatMap((url) => startClients(url, 'at a follower', { hasV2, signal })),
+    ...startClients(followerUrl, 'at a follower', { hasV2, signal }),
+    ...startClients(otherUrl, otherLocation, { hasV2, signal }),
     ...startClients(leaderUrl, 'at the leader', { hasV2, signal }),
   ];
   const successTimes = writeAtFixedRate(followerUrl, signal);
@@ -72,16 +86,29 @@ export async function runOutage(
   await systemClock.sleep(warmUpMs);
 
   const outageStartMs = systemClock.now();
-  const faultInjected = injectOutage(cluster, leader.name, kind);
+  const cleanups: (() => Promise<unknown>)[] = [];
+  const followerNames = followers.map(({ name }) => name);
+  const slowNodes = {
+    'slow-leader': [leader.name],
+    'slow-follower': followerNames.slice(1),
+    'slow-all': [leader.name, ...followerNames],
+  };
+  const faultInjected: Promise<unknown> = isSlowDisk(kind)
+    ? Promise.all(slowNodes[kind].map((node) => delaySyncs(cluster, node, syncDelayMs, cleanups)))
+    : injectOutage(cluster, leader.name, kind);
   // Renew only after the fault is in effect. An earlier renewal would still reach the leader.
   const renewal = faultInjected.then(() => renewLease(followerUrl, renewedLease, signal));
   const expiry = waitForExpiry(followerUrl, 'expiring');
-  await systemClock.sleep(outageMs);
+  const durationMs = isSlowDisk(kind) ? slowDiskMs : outageMs;
+  await systemClock.sleep(durationMs);
   stopController.abort();
   await faultInjected;
+  await Promise.all(cleanups.map((cleanup) => cleanup()));
   await cluster.heal();
   await cluster.act(leader.name, 'start');
   await cluster.waitFor.healthy({ within: '60s' });
+
+  const hasSameTerm = (await cluster.waitFor.leader()).raft?.term === leader.raft?.term;
 
   const sinceOutageStart = ({ result, endedAt }: RequestResult): Outcome => ({
     result,
@@ -104,6 +131,9 @@ export async function runOutage(
   }
   return new Map<string, readonly Outcome[]>([
     ...observations,
+    ...(isSlowDisk(kind)
+      ? [['election', [{ result: hasSameTerm ? 'no' : 'yes', ms: 0 }]] as const]
+      : []),
     ['next write at a follower', [findLongestGap(await successTimes, outageStartMs)]],
     ['watch at the leader', defaultWatch === undefined ? [] : [sinceOutageStart(defaultWatch)]],
     [
@@ -200,7 +230,27 @@ async function waitForExpiry(url: string, key: string): Promise<RequestResult> {
   return { result, startedAt, endedAt: systemClock.now() };
 }
 
-async function injectOutage(cluster: Cluster, node: string, kind: OutageKind): Promise<void> {
+/** Delays the system call that makes a member's log durable, until `cleanups` are run. */
+async function delaySyncs(
+  cluster: TestCluster,
+  node: string,
+  delayMs: number,
+  cleanups: (() => Promise<unknown>)[],
+): Promise<void> {
+  // Corral opens its log with O_DSYNC, so each write is also the sync.
+  const syscall = cluster.spec.store === 'etcd' ? 'fdatasync' : 'pwrite64';
+  await injectSyscallFault(
+    { cluster, defer: (cleanup) => cleanups.push(cleanup), recordFault: () => undefined },
+    node,
+    `${syscall}:delay_enter=${delayMs * 1000}`,
+  );
+}
+
+async function injectOutage(
+  cluster: TestCluster,
+  node: string,
+  kind: Exclude<OutageKind, `slow-${string}`>,
+): Promise<void> {
   if (kind === 'stop') await cluster.act(node, 'stop');
   else if (kind === 'cut') await cluster.isolate(node);
   else if (kind === 'no-leader') await cluster.loseLeader({ forMs: leaderlessMs });

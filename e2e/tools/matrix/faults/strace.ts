@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { TestCluster } from '../../../support/test-cluster.js';
 import { findMemberPid } from '../harness/process-info.js';
 import type { ScenarioContext } from '../harness/context.js';
 import { waitUntil } from '../harness/polling.js';
@@ -16,13 +17,17 @@ export function straceSkipReason(): string | undefined {
   return `this kernel lets only root attach to a running process (${ptraceScopePath})`;
 }
 
+type FaultContext = Pick<ScenarioContext, 'defer' | 'recordFault'> & {
+  readonly cluster: TestCluster;
+};
+
 /**
  * Makes one system call fail or slow down in a member's process, until `release` is called.
  * `injection` is an strace expression such as `pwrite64:error=EIO` or `pwrite64:delay_enter=100000`
  * (in microseconds). See strace(1), "Tampering".
  */
 export async function injectSyscallFault(
-  context: ScenarioContext,
+  context: FaultContext,
   node: string,
   injection: string,
 ): Promise<{ release(): Promise<void> }> {
