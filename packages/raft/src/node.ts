@@ -56,6 +56,10 @@ export class RaftNode {
     return this.#core.term;
   }
 
+  get lastIndex(): Index {
+    return this.#core.log.lastIndex;
+  }
+
   /** The term of the last log entry, or 0 if the log is empty. */
   get lastTerm(): Term {
     return this.#core.log.lastTerm;

@@ -87,9 +87,10 @@ export const diskScenarios: readonly Scenario[] = [
   {
     id: 'E17b',
     needsCorral: true,
-    fault: "the leader's log writes take 100 ms or 2 s",
+    fault: "the leader's log writes take 100 ms or 2 s, with quick failover",
     guarantee: 'writes continue, because the followers form a majority without that disk',
     skipReason: straceSkipReason,
+    cluster: { failover: 'quick' },
     async run(context) {
       const [leader = ''] = await context.memberNames();
       const workload = await context.startWorkload({ clients: 6 });

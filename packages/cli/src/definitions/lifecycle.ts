@@ -128,7 +128,8 @@ function addUpCommand(program: Command, context: Context): void {
     .option(
       '--failover <mode>',
       'behavior when the leader is lost. etcd: as in etcd, requests in flight fail and the election waits ' +
-        'for its timeout; quick: requests are retried and a killed leader is replaced immediately (default: etcd)',
+        'for its timeout; quick: requests are retried, a killed leader is replaced immediately, and ' +
+        'a leader with a slow disk keeps leading (default: etcd)',
     )
     .option(
       '--outside-etcd <mode>',

@@ -559,7 +559,7 @@ const corralFlags = [
       'choice',
       'etcd',
       'behavior when the leader fails: etcd (requests in flight time out, as in real ' +
-        'etcd), or quick (they are retried on the new leader)',
+        'etcd), or quick (they are retried on the new leader, and a slow disk causes no election)',
       {
         choices: failoverModes,
       },

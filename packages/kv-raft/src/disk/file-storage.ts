@@ -71,6 +71,10 @@ export class FileStorage implements Storage {
     return this.#options.wal.stats;
   }
 
+  isSyncing(): boolean {
+    return this.#options.wal.isSyncing;
+  }
+
   async save(batch: SaveBatch): Promise<void> {
     const { installed } = batch;
     if (installed === undefined) return this.#options.wal.save(batch);

@@ -66,6 +66,11 @@ export interface Storage {
    * happen with no save in progress, for example while preparing the next segment.
    */
   onFailure(listener: (error: unknown) => void): void;
+  /**
+   * Whether a durable write to the log is in progress. False while a save only waits for disk space
+   * or for the next segment.
+   */
+  isSyncing?(): boolean;
   readonly stats: StorageStats;
   close(): Promise<void>;
 }

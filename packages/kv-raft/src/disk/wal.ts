@@ -71,6 +71,7 @@ export class Wal {
   /** The most recently enqueued write. Never rejects. */
   #lastWrite: Promise<unknown> = Promise.resolve();
   #failure: StorageFailure | undefined;
+  #isSyncing = false;
   #fsyncs = 0;
   #lastFsyncMs = 0;
 
@@ -93,6 +94,11 @@ export class Wal {
       this.#fail(error);
     };
     this.#preallocator = new SegmentPreallocator({ fs, dir, segmentBytes, onSpace, onFailure });
+  }
+
+  /** Whether a record is being written. Each write is also a sync. */
+  get isSyncing(): boolean {
+    return this.#isSyncing;
   }
 
   get stats(): StorageStats {
@@ -214,7 +220,7 @@ export class Wal {
     const { clock, metrics } = this.#options;
     this.#hasWritten = true;
     const startedAt = clock.now();
-    await this.#spaceManager.run(policy, () => this.#file.writeAt(bytes, this.#offset));
+    await this.#spaceManager.run(policy, () => this.#writeAtTail(bytes));
     this.#lastFsyncMs = clock.now() - startedAt;
     this.#fsyncs += 1;
     metrics?.walFsyncs.add(this.#lastFsyncMs);
@@ -225,6 +231,15 @@ export class Wal {
     // Start preparing the next segment now, because this one may fill up before the next periodic
     // space check.
     if (this.#offset > this.#capacity * (3 / 4)) this.#preallocator.prepareFirst();
+  }
+
+  async #writeAtTail(bytes: Uint8Array): Promise<void> {
+    this.#isSyncing = true;
+    try {
+      await this.#file.writeAt(bytes, this.#offset);
+    } finally {
+      this.#isSyncing = false;
+    }
   }
 
   /**

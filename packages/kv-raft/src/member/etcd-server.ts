@@ -226,6 +226,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       stats: this.stats,
       applier,
       snapshotter: this.#snapshotter,
+      saveOverdueMs: timing.saveOverdueMs,
       listener: this,
     });
     this.#diskFullHandler = new DiskFullHandler({
@@ -340,7 +341,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     // In the `quick` failover mode, `onSoftState` is about to resend all pending requests to the
     // new leader. Do not flush now, or they would be sent twice.
     if (hasNewLeader && this.#options.failover === 'quick') return;
-    this.#proposer.flush();
+    // As in etcd, a blocked leader still appends proposals to its log, where they are lost if it is
+    // replaced. A follower with a slow disk forwards them only between saves.
+    if (this.#core.role === 'leader') this.#proposer.flush(!this.#host.isBlocked);
+    else if (!this.#host.isSavingSlowly) this.#proposer.flush();
     for (const reads of this.#readQueues) reads.flush();
     // Hold back membership changes until the committed ones are applied. Otherwise a leader would
     // validate them against an outdated member list, and could add a removed member back as a

@@ -247,6 +247,33 @@ describe('WAL on a failing or full disk', () => {
     expect(storage.stats.lastSavedIndex).toBe(2);
   });
 
+  it('reports a sync only while it writes a record, not while it waits for a segment or for space', async () => {
+    const disk = new MemoryDisk();
+    await createStorage(disk, {}, { segmentBytes: 4096 });
+    const clock = new ManualClock();
+    const { storage } = await openStorage(disk, { clock, segmentBytes: 4096 });
+    const recordWrites = new Set<boolean>();
+    const preallocations: boolean[] = [];
+    disk.intercept = ({ kind, path }) => {
+      if (kind === 'write' && path.endsWith('.wal')) recordWrites.add(storage.isSyncing());
+      if (kind === 'sync' && path.endsWith('next.tmp')) preallocations.push(storage.isSyncing());
+    };
+
+    // The second entry does not fit, so its save has to wait for a new segment.
+    await save(storage, [[entry(1, 1)]], makeHardState(1));
+    await save(storage, [[entry(2, 1, 'x'.repeat(8192))]], makeHardState(1));
+    expect([...recordWrites]).toEqual([true]);
+    expect(preallocations[0]).toBe(false);
+
+    disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
+    const pendingSave = save(storage, [[entry(3, 1)]], makeHardState(1));
+    await clock.advance(1_100);
+    expect(storage.isSyncing()).toBe(false);
+    disk.intercept = () => undefined;
+    await clock.advance(1_000);
+    await pendingSave;
+  });
+
   it('rejects a pending save if the disk is still full at shutdown', async () => {
     const { disk, storage } = await openNewStorage();
     disk.failWith('EDQUOT', ({ kind }) => kind === 'write');

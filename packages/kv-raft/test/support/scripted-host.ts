@@ -72,6 +72,8 @@ export class ScriptedHost {
       leader: undefined,
       role: 'follower',
       term: 3,
+      commit: 0,
+      lastIndex: 0,
       hasReady: () => this.#readys.length > 0,
       ready: () => this.#readys.shift() ?? makeReady(0),
       saved: (number) => record(`saved ${number}`),

@@ -64,7 +64,7 @@ export const walMutants: readonly Mutant[] = [
     rule: 'S5',
     does: 'zeroes a sector that contains persisted records before appending to it',
     file: 'kv-raft/src/disk/wal.ts',
-    from: 'await this.#spaceManager.run(policy, () => this.#file.writeAt(bytes, this.#offset));',
+    from: 'await this.#spaceManager.run(policy, () => this.#writeAtTail(bytes));',
     to:
       'const begin = this.#offset - (this.#offset % 512);\n' +
       '    const saved = await this.#file.readAt(this.#offset - begin, begin);\n' +
@@ -158,7 +158,7 @@ export const walMutants: readonly Mutant[] = [
     does: 'retries a failed sync and trusts the result',
     seenIn: 'PostgreSQL (fsyncgate)',
     file: 'kv-raft/src/disk/wal.ts',
-    from: 'await this.#spaceManager.run(policy, () => this.#file.writeAt(bytes, this.#offset));',
+    from: 'await this.#spaceManager.run(policy, () => this.#writeAtTail(bytes));',
     to: 'await this.#file.writeAt(bytes, this.#offset).catch(() => this.#file.sync());',
     judge: 'tests',
     tests: 'kv-raft/test/disk/wal.test.ts',

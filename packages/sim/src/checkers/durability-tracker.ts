@@ -29,6 +29,10 @@ export class DurabilityTracker implements DurableLog {
   #snapshotIndex = 0;
   #inFlight: SaveBatch[] = [];
 
+  get isSaving(): boolean {
+    return this.#inFlight.length > 0;
+  }
+
   reset({ hardState, entries, snapshot }: RecoveredState): void {
     this.hardState = hardState;
     this.#terms = [];
@@ -79,6 +83,7 @@ export class DurabilityTracker implements DurableLog {
       readSnapshot: (meta) => storage.readSnapshot(meta),
       onSpace: (listener) => storage.onSpace(listener),
       onFailure: (listener) => storage.onFailure(listener),
+      isSyncing: () => storage.isSyncing?.() === true,
       get stats() {
         return storage.stats;
       },

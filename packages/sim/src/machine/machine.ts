@@ -182,6 +182,10 @@ export class Machine {
     return this.serving ? this.server?.backend : undefined;
   }
 
+  get isSaving(): boolean {
+    return this.#durability.isSaving;
+  }
+
   get isLeader(): boolean {
     return this.core?.role === 'leader' && this.process?.paused === false;
   }

@@ -22,10 +22,13 @@ export class LeaderQuorumChecker {
     const windowStart = Math.min(loop.now - timeoutMs, this.#lastCheckAt);
     this.#lastCheckAt = loop.now;
     for (const machine of machines) {
+      // In the `etcd` failover mode, a leader's timers stop while a save is overdue.
+      const mayBeBlocked = options.failover === 'etcd' && machine.isSaving;
       // Skip a stopping leader, which transfers leadership and no longer receives messages.
       if (
         !machine.isLeader ||
         machine.stopping ||
+        mayBeBlocked ||
         this.#hasHeardFromMajority(machine, windowStart)
       ) {
         this.#isolatedSince.delete(machine);

@@ -4,6 +4,10 @@
 // Inputs are not handled immediately. They schedule one run of the loop at the end of the
 // event-loop iteration, so proposals that arrive together share one append message and one disk
 // sync.
+//
+// The loop keeps running during a save, unless the save becomes overdue. Then the loop is blocked
+// until the save completes: it neither ticks nor handles a `Ready`, so the member sends no Raft
+// messages and a leader is replaced. etcd blocks like this during every save (etcdserver/raft.go).
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type {
@@ -26,7 +30,7 @@ import type { Transport } from '../../peer/transport.js';
 
 /** Callbacks from the Raft loop to the rest of the server. They must not throw. */
 export interface HostListener {
-  /** Called after each Raft tick. The loop runs right afterward. */
+  /** Called on each tick, even while the loop is blocked. The loop runs right afterward. */
   onTick(): void;
   /** Called before each iteration of the loop, so that the listener can submit its batched proposals and reads. */
   beforeTurn(): void;
@@ -44,7 +48,17 @@ export interface HostListener {
 
 export type HostRaftNode = Pick<
   RaftNode,
-  'leader' | 'term' | 'role' | 'hasReady' | 'ready' | 'saved' | 'step' | 'tick' | 'wake'
+  | 'leader'
+  | 'term'
+  | 'role'
+  | 'commit'
+  | 'lastIndex'
+  | 'hasReady'
+  | 'ready'
+  | 'saved'
+  | 'step'
+  | 'tick'
+  | 'wake'
 >;
 
 export type HostApplier = Pick<
@@ -55,7 +69,7 @@ export type HostApplier = Pick<
 export type RaftHostOptions = {
   readonly self: NodeId;
   readonly core: HostRaftNode;
-  readonly storage: Pick<Storage, 'save' | 'readSnapshot'>;
+  readonly storage: Pick<Storage, 'save' | 'isSyncing' | 'readSnapshot'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly stats: Pick<RaftStats, 'onSend'>;
   readonly applier: HostApplier;
@@ -63,6 +77,8 @@ export type RaftHostOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tickMs: number;
+  /** How long a sync may take before it blocks the loop. By default, it never does. */
+  readonly saveOverdueMs?: number | undefined;
   /** Runs a function after pending I/O has been handled (`setImmediate`, or the simulator's equivalent). */
   readonly defer: (run: () => void) => void;
   readonly listener: HostListener;
@@ -74,6 +90,10 @@ const readysPerIterationMax = 32;
 const applyBudgetBytes = 256 * 1024;
 /** A transfer counts as ongoing for this long after its last chunk. */
 const chunkGapMaxMs = 2_000;
+/** How often to save a commit index that no batch has saved. */
+const idleFlushTicks = 10;
+/** How long to postpone that after an overdue save, because the next write would have to wait for it. */
+const slowDiskIdleFlushTicks = 100;
 
 export class RaftHost {
   readonly #options: RaftHostOptions;
@@ -93,14 +113,17 @@ export class RaftHost {
   #applyBudget = Infinity;
   #tickTimer: Timer | undefined;
   #wakeTimer: Timer | undefined;
-  #ticks = 0;
+  #ticksUntilIdleFlush = idleFlushTicks;
+  #isBlocked = false;
+  /** Whether the loop became blocked with no entries in flight, and has sent none since. */
+  #isLastAppendDue = false;
   /** Peers that have sent a chunk of a large message since the last tick. */
   readonly #chunkSenders = new Set<NodeId>();
   #leaderChunkAtMs = -Infinity;
 
   constructor(options: RaftHostOptions) {
     this.#options = options;
-    this.#watchdog = new SaveWatchdog(options.storage, options.tickMs);
+    this.#watchdog = new SaveWatchdog(options.storage, options.tickMs, options.saveOverdueMs);
     this.#saveQueue = new SaveQueue({
       storage: this.#watchdog,
       onSaved: (readyNumber, messages) => this.#onSaved(readyNumber, messages),
@@ -134,6 +157,16 @@ export class RaftHost {
   /** Whether a disk write is in flight. The loop runs again when it completes. */
   get isSaving(): boolean {
     return this.#saveQueue.isBusy;
+  }
+
+  /** Whether an overdue save blocks the loop. */
+  get isBlocked(): boolean {
+    return this.#isBlocked;
+  }
+
+  /** Whether the save in flight is overdue, or follows one that was. */
+  get isSavingSlowly(): boolean {
+    return this.#isBlocked || (this.isSaving && this.#watchdog.wasOverdue);
   }
 
   get isDiskStalled(): boolean {
@@ -194,12 +227,20 @@ export class RaftHost {
 
   #onTick(): void {
     this.#guard(() => {
-      this.#options.core.tick();
-      this.#chunkSenders.clear();
-      this.#options.listener.onTick();
+      const { core, listener } = this.#options;
       this.#watchdog.tick();
-      this.#ticks += 1;
-      if (this.#ticks % 10 === 0) this.#saveQueue.flushIdle();
+      // Saving only the commit index never blocks, because etcd does not sync it.
+      const isOverdue = this.isSaving && this.#watchdog.isOverdue;
+      if (isOverdue && !this.#isBlocked) this.#isLastAppendDue = core.commit === core.lastIndex;
+      this.#isBlocked = isOverdue;
+      if (isOverdue) this.#ticksUntilIdleFlush = slowDiskIdleFlushTicks;
+      else core.tick();
+      this.#chunkSenders.clear();
+      listener.onTick();
+      this.#ticksUntilIdleFlush -= 1;
+      if (this.#ticksUntilIdleFlush > 0) return;
+      this.#ticksUntilIdleFlush = idleFlushTicks;
+      this.#saveQueue.flushIdle();
     });
     this.#runIteration();
   }
@@ -207,6 +248,7 @@ export class RaftHost {
   #runIteration(): void {
     this.#guard(() => {
       this.#options.listener.beforeTurn();
+      if (this.#isBlocked && !this.#takeLastAppend()) return;
       const { core } = this.#options;
       let handled = 0;
       while (core.hasReady()) {
@@ -220,6 +262,18 @@ export class RaftHost {
       this.#saveQueue.flush();
       this.#options.snapshotter.maybeStart();
     });
+  }
+
+  /**
+   * Whether a blocked leader may send its new entries. etcd always blocks with one batch in flight,
+   * which the next leader commits. Without such a batch, a client that sends one write at a time
+   * would get a timeout where etcd only responds late.
+   */
+  #takeLastAppend(): boolean {
+    const { role, commit, lastIndex } = this.#options.core;
+    if (!this.#isLastAppendDue || role !== 'leader' || lastIndex === commit) return false;
+    this.#isLastAppendDue = false;
+    return true;
   }
 
   /**
@@ -296,8 +350,10 @@ export class RaftHost {
 
   #onSaved(readyNumber: number, messages: readonly Message[]): void {
     this.#guard(() => {
-      // Start writing the batch that accumulated during this save.
-      this.#saveQueue.flush();
+      // Start writing the batch that accumulated during this save. If the loop was blocked, leave
+      // that to its next run, which adds the entries that have waited in the core.
+      if (!this.#isBlocked) this.#saveQueue.flush();
+      this.#isBlocked = false;
       this.#options.core.saved(readyNumber);
       this.#send(messages);
     });

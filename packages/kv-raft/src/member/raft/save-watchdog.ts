@@ -1,24 +1,40 @@
-// Detects a stalled disk, on which a write to the Raft log neither completes nor fails. It counts
-// ticks instead of reading the clock, so that a pause of the process does not look like a stall.
+// Measures how long a write to the Raft log has neither completed nor failed. It counts ticks
+// instead of reading the clock, so that a paused or CPU-starved process does not blame its disk.
 import type { SaveBatch, Storage } from '../../disk/storage.js';
 
 /** Far longer than a sync on a busy disk, but shorter than etcdctl's request timeout of 5 s. */
 export const stallTimeoutMs = 3_000;
 
 export class SaveWatchdog implements Pick<Storage, 'save'> {
-  readonly #storage: Pick<Storage, 'save'>;
+  readonly #storage: Pick<Storage, 'save' | 'isSyncing'>;
   readonly #tickMs: number;
+  readonly #overdueMs: number;
   #pendingSaves = 0;
   /** How long saves have been pending without any of them completing. */
   #waitedMs = 0;
+  /** How many consecutive ticks have found the current sync in progress. */
+  #syncTicks = 0;
+  #wasOverdue = false;
 
-  constructor(storage: Pick<Storage, 'save'>, tickMs: number) {
+  constructor(storage: Pick<Storage, 'save' | 'isSyncing'>, tickMs: number, overdueMs = Infinity) {
     this.#storage = storage;
     this.#tickMs = tickMs;
+    this.#overdueMs = overdueMs;
   }
 
   get isStalled(): boolean {
     return this.#waitedMs >= stallTimeoutMs;
+  }
+
+  /** Whether the current sync has taken `overdueMs`. Waiting for disk space or a new segment does not count. */
+  get isOverdue(): boolean {
+    // The sync may have started just before the first tick.
+    return (this.#syncTicks - 1) * this.#tickMs >= this.#overdueMs;
+  }
+
+  /** Whether the previous save was overdue when it completed. */
+  get wasOverdue(): boolean {
+    return this.#wasOverdue;
   }
 
   save(batch: SaveBatch): Promise<void> {
@@ -30,10 +46,13 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
 
   tick(): void {
     if (this.#pendingSaves > 0) this.#waitedMs += this.#tickMs;
+    this.#syncTicks = this.#storage.isSyncing?.() === true ? this.#syncTicks + 1 : 0;
   }
 
   readonly #onSettled = (): void => {
     this.#pendingSaves -= 1;
     this.#waitedMs = 0;
+    this.#wasOverdue = this.isOverdue;
+    this.#syncTicks = 0;
   };
 }

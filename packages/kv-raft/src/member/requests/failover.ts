@@ -45,12 +45,25 @@ export type FailoverTiming = {
   readonly resendMs: number;
   /** How long a ReadIndex request of the v2 API waits for a response before it is resent. */
   readonly readRetryMs: number | undefined;
+  /** How long a sync may take before the member falls silent. */
+  readonly saveOverdueMs?: number;
 };
+
+/**
+ * Far longer than an ordinary sync. It does not shrink with the election timeout, or a busy disk
+ * would cause elections in clusters with short timeouts.
+ */
+const saveOverdueMs = 500;
 
 export function failoverTiming(failover: FailoverMode, electionTimeoutMs: number): FailoverTiming {
   return failover === 'quick'
     ? { elections: {}, resendMs: 2 * electionTimeoutMs, readRetryMs: electionTimeoutMs }
-    : { elections: { quickAttempts: 0 }, resendMs: Infinity, readRetryMs: undefined };
+    : {
+        elections: { quickAttempts: 0 },
+        resendMs: Infinity,
+        readRetryMs: undefined,
+        saveOverdueMs,
+      };
 }
 
 /**
@@ -159,8 +172,9 @@ export class EtcdFailover implements FailoverPolicy {
   }
 
   classifyProposalTimeout({ startedAt, sentAt, data }: PendingProposal): RequestFailure {
-    // The proposal timed out before it could be sent to a leader.
-    if (sentAt === undefined && isV3Command(data)) return 'E_RAFT_NEVER_SENT';
+    // The proposal timed out while it waited for a leader, rather than for this member's disk.
+    const awaitsLeader = sentAt === undefined && this.#dependencies.core.leader === undefined;
+    if (awaitsLeader && isV3Command(data)) return 'E_RAFT_NEVER_SENT';
     return this.classifyReadTimeout(startedAt);
   }
 

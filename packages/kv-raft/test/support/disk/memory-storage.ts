@@ -33,6 +33,7 @@ export class MemoryStorage implements Storage {
   readonly #failureListeners: ((error: unknown) => void)[] = [];
   #held: HeldSave[] = [];
   #isHolding = false;
+  #isFull = false;
   #failure: StorageFailure | undefined;
 
   constructor(identity: Identity, entries: readonly Entry[], hardState: HardState) {
@@ -44,6 +45,10 @@ export class MemoryStorage implements Storage {
   get stats(): StorageStats {
     const lastSavedIndex = this.#entries.at(-1)?.index ?? this.#snapshot?.index ?? 0;
     return { fsyncs: this.savedBatches.length, lastFsyncMs: 0, lastSavedIndex };
+  }
+
+  isSyncing(): boolean {
+    return this.#held.length > 0 && !this.#isFull;
   }
 
   /** Blocks all saves until `release` is called. */
@@ -66,6 +71,7 @@ export class MemoryStorage implements Storage {
   }
 
   reportSpace(state: 'full' | 'ok'): void {
+    this.#isFull = state === 'full';
     for (const listener of this.#spaceListeners) listener(state);
   }
 
