@@ -2,6 +2,7 @@
 // daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
 import type { DirectedLink } from '@corral/trials';
+import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
 import type { ClusterPlan, NodePlan, RuntimeKind } from '../plan/cluster-plan.js';
 
@@ -96,6 +97,8 @@ export interface NodeHandle {
    * writes to it.
    */
   readonly devDir: string;
+  /** Absent if the runtime cannot inject disk, power and clock faults. */
+  readonly machine?: MachineFaultControl;
   /** Makes a change in `devDir` visible to the node. Absent if the node always reads that directory itself. */
   syncDevDir?(): Promise<void>;
   /**

@@ -1,0 +1,40 @@
+// The interface through which the daemon breaks a node's disk, power and wall clock. These faults
+// apply to Corral's own programs on the node.
+
+/** The combined effect of a node's active disk and clock faults. */
+export type MachineRule = {
+  /** How long each sync takes, including each write to a file that was opened with O_DSYNC. */
+  readonly syncDelayMs: number;
+  /** The error with which the disk fails. */
+  readonly diskError: 'ENOSPC' | 'EIO' | undefined;
+  /** Added to the wall clock. The monotonic clock is not affected. */
+  readonly clockOffsetMs: number;
+};
+
+export const healthyMachineRule: MachineRule = {
+  syncDelayMs: 0,
+  diskError: undefined,
+  clockOffsetMs: 0,
+};
+
+/** What a power loss did to the writes that had not been synced. */
+export type PowerLossResult = {
+  readonly keptWrites: number;
+  readonly tornWrites: number;
+  readonly lostWrites: number;
+};
+
+export interface MachineFaultControl {
+  /** Returns why these faults cannot be injected, for example on a node that an older release started. */
+  findUnsupportedReason(): Promise<string | undefined>;
+  /**
+   * Resolves when the running programs have confirmed the rule. A node that is down or paused applies it before its
+   * programs continue. The rule lasts across restarts of the programs and of the node. Throws ClusterError E_FAILED.
+   */
+  setRule(rule: MachineRule): Promise<void>;
+  /**
+   * Drops or tears what the node's programs had not synced, as chosen by `seed`. Call it after `NodeHandle.kill`, and
+   * before the node starts again.
+   */
+  loseUnsyncedData(seed: number): Promise<PowerLossResult>;
+}
