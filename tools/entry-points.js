@@ -22,6 +22,16 @@ export async function writeEntryPoints() {
   const workerDir = join(packagesDir, 'cluster/dist/nodes/doors');
   await writeClientProxyWorker(join(workerDir, 'doors.worker.js'));
   await writeFaultProxyForOldWorkers(workerDir);
+  await writeMachineFaults(join(packagesDir, 'cluster/dist/nodes/machine/machine-faults.cjs'));
+}
+
+/**
+ * Bundles the module that a node's programs preload. The daemon copies it to each node.
+ *
+ * @param {string} file
+ */
+export async function writeMachineFaults(file) {
+  await bundleModule(join(packagesDir, 'cluster/dist/nodes/machine/preload/main.js'), file);
 }
 
 /**

@@ -245,6 +245,7 @@ describe('the source code', () => {
       // These also work without /proc.
       'cli/src/commands/try/default-jobs.ts',
       'cli/src/protocols/etcd/shim/server-process.ts',
+      'cluster/src/nodes/machine/preload/node-disk.ts',
       'kit/src/files/mount-table.ts',
       'kit/src/machine/identity.ts',
       'kit/src/machine/metrics.ts',
@@ -292,6 +293,7 @@ describe('the source code', () => {
       'cluster/src/client/export/member-dirs.ts': 2,
       'cluster/src/nodes/docker/container/change-image.ts': 1,
       'cluster/src/nodes/docker/runtime.ts': 1,
+      'cluster/src/nodes/machine/preload/undo-log.ts': 1,
       'cluster/src/nodes/process/configure.ts': 1,
       'cluster/src/nodes/process/runtime.ts': 1,
       'cluster/src/nodes/process/sandbox/shim-rejections.ts': 2,

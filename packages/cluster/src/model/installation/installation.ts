@@ -35,6 +35,8 @@ export type Installation = {
   readonly doors: string;
   /** The entry point of the shim that envtest starts in place of its own binaries. */
   readonly standIn: string;
+  /** The bundle that a node's programs preload for disk, power and clock faults. */
+  readonly machineFaults: string;
   /** Corral's standalone `etcd` command, which is not installed on nodes. */
   readonly etcd: string;
   /** Lists marker files. At least one of them is rewritten whenever Corral's programs change. */
@@ -102,6 +104,7 @@ function findPackage(from: string): Installation | undefined {
     page: join(from, 'page.js'),
     doors: join(from, 'doors.js'),
     standIn: join(from, 'stand-in.js'),
+    machineFaults: join(from, 'machine-faults.cjs'),
     etcd: join(from, 'programs', 'etcd.mjs'),
   };
 }
@@ -128,6 +131,7 @@ function findClone(from: string): Installation {
     page: join(packages, 'dashboard', 'dist', 'main.js'),
     doors: join(packages, 'cluster', 'dist', 'nodes', 'doors', 'doors.worker.js'),
     standIn: join(packages, 'kubernetes', 'dist', 'envtest', 'stand-in-main.js'),
+    machineFaults: join(packages, 'cluster', 'dist', 'nodes', 'machine', 'machine-faults.cjs'),
     etcd: join(packages, 'kv-raft', 'bin', 'etcd.js'),
     marks: () => (cloneRoot === undefined ? [] : listBuildInfoFiles(cloneRoot)),
   };

@@ -25,7 +25,8 @@ export class MemberProcess {
   readonly #child: ChildProcess;
   #exitReason: string | undefined;
 
-  constructor(options: BareNodeOptions) {
+  /** `nodeOptions` are passed to Node.js if the member is Corral's etcd. */
+  constructor(options: BareNodeOptions, nodeOptions: readonly string[]) {
     const { plan, root, logDir } = options;
     for (const dir of [root, logDir]) mkdirSync(dir, { recursive: true });
     let onReady = (): void => undefined;
@@ -34,7 +35,7 @@ export class MemberProcess {
     });
     const log = openSync(join(logDir, `${storeUnit}.log`), 'a');
     try {
-      this.#child = spawnGuarded(buildCommand(options), log, {
+      this.#child = spawnGuarded(buildCommand(options, nodeOptions), log, {
         cwd: root,
         env: buildEnvironment(options),
         onReady,
@@ -75,10 +76,14 @@ export class MemberProcess {
   }
 }
 
-function buildCommand({ plan, root, programs, nodeBinary }: BareNodeOptions): readonly string[] {
+function buildCommand(
+  { plan, root, programs, nodeBinary }: BareNodeOptions,
+  nodeOptions: readonly string[],
+): readonly string[] {
   if (plan.etcd !== undefined) return [plan.etcd.file];
   const path = '/usr/bin/etcd2';
-  const { file = path, words = [] } = resolveExecutable(path, root, programs, nodeBinary) ?? {};
+  const { file = path, words = [] } =
+    resolveExecutable(path, root, programs, nodeBinary, nodeOptions) ?? {};
   return [file, ...words];
 }
 

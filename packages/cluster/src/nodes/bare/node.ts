@@ -22,6 +22,7 @@ import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import { clientProxyUrls } from '../client-proxy/proxy-plan.js';
 import { requirePorts } from '../host/preflight.js';
 import { StartCoordinator } from '../lifecycle/start-coordinator.js';
+import { HostMachine } from '../machine/host-machine.js';
 import { nodeDevDir } from '../process/environment/mapping.js';
 import { StoreReachability } from '../process/links/store-reachability.js';
 import { replaceInRoot } from '../process/system-files.js';
@@ -38,6 +39,7 @@ export class BareNode implements NodeHandle {
   readonly peerUrls: readonly string[];
   readonly doorUrls: readonly string[];
   readonly devDir: string;
+  readonly machine: HostMachine;
   readonly #options: BareNodeOptions;
   readonly #starts = new StartCoordinator(this);
   readonly #reachability: StoreReachability;
@@ -61,6 +63,11 @@ export class BareNode implements NodeHandle {
     this.peerUrls = peer;
     this.doorUrls = clientProxyUrls(plan, node);
     this.devDir = nodeDevDir(root);
+    this.machine = new HostMachine({
+      ...options,
+      getState: () => this.#state,
+      isStoreRunning: () => this.#member?.pid !== undefined,
+    });
     this.#reachability = new StoreReachability({
       getUrls: () => [...client, ...peer],
       clock,
@@ -154,7 +161,8 @@ export class BareNode implements NodeHandle {
     throwIfCanceled();
     this.#bootFingerprint = programsFingerprint();
     if (plan.etcd === undefined) this.#storeBuildId = storeBuildId();
-    const member = new MemberProcess(this.#options);
+    this.machine.install();
+    const member = new MemberProcess(this.#options, this.machine.storeOptions);
     this.#member = member;
     this.#stopping = undefined;
     this.#state = 'running';

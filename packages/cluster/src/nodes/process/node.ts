@@ -1,6 +1,6 @@
 // A node that runs as host processes. A directory serves as its root file system, its cloud-config
 // is applied there, and a supervisor runs its units.
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { CallServer } from '@corral/kit';
 import {
@@ -33,6 +33,7 @@ import { redirectVariables } from '../../model/store-settings/outside-etcd.js';
 import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
 import { clientProxyUrls } from '../client-proxy/proxy-plan.js';
 import { StartCoordinator } from '../lifecycle/start-coordinator.js';
+import { HostMachine } from '../machine/host-machine.js';
 import { requirePorts } from '../host/preflight.js';
 import { writeAccounts, replaceInRoot } from './system-files.js';
 import { configureNode } from './configure.js';
@@ -64,11 +65,12 @@ import {
 } from './environment/node-environment.js';
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
 import type { StoreProcess } from '../../model/store-settings/observed-store.js';
-import { StoreObserver } from './store-observer.js';
+import { StoreObserver, readStoreProcess } from './store-observer.js';
 
 export class ProcessNode implements NodeHandle {
   readonly cluster: string;
   readonly devDir: string;
+  readonly machine: HostMachine;
   plan: NodePlan;
   readonly #root: string;
   readonly #options: ProcessNodeOptions;
@@ -97,6 +99,12 @@ export class ProcessNode implements NodeHandle {
     this.#root = options.root;
     this.devDir = nodeDevDir(options.root);
     this.#sandbox = this.#createSandbox();
+    this.machine = new HostMachine({
+      ...options,
+      getState: () => this.#state,
+      isStoreRunning: () => this.#supervisor?.pidOf(storeUnit) !== undefined,
+      readStoreArgs: () => this.#readStoreArgs(),
+    });
   }
 
   get clientUrls(): readonly string[] {
@@ -128,6 +136,7 @@ export class ProcessNode implements NodeHandle {
     // fails to listen would only report the port.
     await requirePorts(this.plan);
     throwIfCanceled();
+    this.machine.install();
     this.#state = 'running';
     this.#bootFingerprint = this.#options.programsFingerprint();
     this.#bootId = newBootId(this.#root);
@@ -291,7 +300,11 @@ export class ProcessNode implements NodeHandle {
           const fullArgs = isBuiltin ? withDefaultFlags(args, path, environment) : args;
           return mapFlags(fullArgs, location, cwd);
         },
-        resolveExecutable: (path) => resolveExecutable(path, root, programs, nodeBinary),
+        resolveExecutable: (path) => {
+          const isStore = basename(path) === 'etcd2' && plan.etcd === undefined;
+          const nodeOptions = isStore ? this.machine.storeOptions : [];
+          return resolveExecutable(path, root, programs, nodeBinary, nodeOptions);
+        },
         isOwnServer: (path) => isBuiltinServer(path, root, programs),
         inside: this.#createChrootMapping(),
       },
@@ -313,7 +326,14 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
+  #readStoreArgs(): readonly string[] | undefined {
+    const pid = this.#supervisor?.pidOf(storeUnit);
+    const isActive = pid !== undefined && this.#findUnit(storeUnit)?.state === 'active';
+    return readStoreProcess(pid)?.args ?? (isActive ? [] : undefined);
+  }
+
   #recordStore(store: StoreProcess): void {
+    this.machine.recordStore(store.args);
     // Corral's etcd runs on the host, and gets the host's paths.
     const toNodePath = (path: string): string =>
       path.startsWith(`${this.#root}/`) ? path.slice(this.#root.length) : path;

@@ -236,18 +236,20 @@ export function isBuiltinProgram(path: string, root: string, programs: ProgramPa
   return programs[basename(path)] !== undefined && !existsSync(resolveInRoot(root, path));
 }
 
+/** `nodeOptions` are passed to Node.js if the program is one of Corral's. */
 export function resolveExecutable(
   path: string,
   root: string,
   programs: ProgramPaths,
   nodeBinary: string,
+  nodeOptions: readonly string[] = [],
 ): { readonly file: string; readonly words: readonly string[] } | undefined {
   const builtinFile = programs[basename(path)];
   const devFile = join(nodeDevDir(root), `${basename(path)}.mjs`);
   if (builtinFile !== undefined && existsSync(devFile))
-    return { file: nodeBinary, words: [devFile] };
+    return { file: nodeBinary, words: [...nodeOptions, devFile] };
   const nodeFile = resolveInRoot(root, path);
   if (existsSync(nodeFile)) return { file: nodeFile, words: [] };
-  if (builtinFile !== undefined) return { file: nodeBinary, words: [builtinFile] };
+  if (builtinFile !== undefined) return { file: nodeBinary, words: [...nodeOptions, builtinFile] };
   return existsSync(path) ? { file: path, words: [] } : undefined;
 }

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { writeProgram } from '../../../model/installation/code-files.js';
 import type { ProgramPaths } from '../../../model/installation/installation.js';
+import { machineDirName } from '../../machine/host-machine.js';
+import { clockPrograms, machineScripts } from '../../machine/machine-files.js';
 import { runtimeDir } from './mount-points.js';
 import { rejectFunction } from './shim-rejections.js';
 
@@ -125,10 +127,13 @@ function unsupportedShim(name: string, reason: string): string {
 
 /** Like a unit, the wrapper prefers development code to the installed code. */
 function builtinWrapper(name: string, file: string): string {
+  // The script is missing if the node runs a real etcd, or if an older daemon started it.
+  const script = `${runtimeDir}/${machineDirName}/${machineScripts.clock}`;
+  const withClockFaults = `[ ! -e ${script} ] || exec ${runtimeDir}/node --require ${script} "$code" "$@"\n`;
   return `#!/bin/sh
 code=${runtimeDir}/dev/${name}.mjs
 [ -e "$code" ] || code='${file.replaceAll("'", `'\\''`)}'
-exec ${runtimeDir}/node "$code" "$@"
+${clockPrograms.includes(name) ? withClockFaults : ''}exec ${runtimeDir}/node "$code" "$@"
 `;
 }
 

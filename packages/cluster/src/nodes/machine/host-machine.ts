@@ -1,0 +1,90 @@
+// The disk, power and clock faults of a node whose store runs on the host: a process node or a bare one.
+import { mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { seededPrng, tryOrUndefined } from '@corral/kit';
+import type { PowerLossResult } from '../../model/runtime/machine-faults.js';
+import type { NodeState } from '../../model/runtime/runtime.js';
+import { machineScripts, renderMachineFiles } from './machine-files.js';
+import { Machine } from './machine.js';
+import type { MachineOptions } from './machine.js';
+import { undoUnsyncedChanges } from './preload/power-loss.js';
+import type { DiskLocation } from './preload/power-loss.js';
+import { confirmationFileName, ruleFileName } from './preload/rule-file.js';
+
+export type HostMachineOptions = MachineOptions & {
+  readonly root: string;
+  readonly getState: () => NodeState;
+  readonly isStoreRunning: () => boolean;
+  /** Omitted if the node can only run Corral's etcd2. */
+  readonly readStoreArgs?: () => readonly string[] | undefined;
+};
+
+/** The directory of the rule and the scripts. A node's sandbox has it in its runtime directory, read-only. */
+export const machineDirName = 'machine';
+
+export class HostMachine extends Machine {
+  readonly #options: HostMachineOptions;
+  readonly #dir: string;
+  /** Outside the node's root, so that its units cannot forge records. */
+  readonly #undoDir: string;
+  #isInstalled = false;
+
+  constructor(options: HostMachineOptions) {
+    super(options);
+    this.#options = options;
+    this.#dir = join(dirname(options.root), 'inside', 'own', machineDirName);
+    this.#undoDir = join(dirname(options.root), 'undo');
+  }
+
+  /** The Node.js options for Corral's etcd2. */
+  get storeOptions(): readonly string[] {
+    return ['--require', join(this.#dir, machineScripts.store)];
+  }
+
+  /** Call this before the node boots. The first call replaces the rule of a previous daemon. */
+  install(): void {
+    if (this.#isInstalled || this.#options.plan.etcd !== undefined) return;
+    const files = { ...renderMachineFiles(this.#prepareDisk()), [ruleFileName]: this.ruleText };
+    mkdirSync(this.#dir, { recursive: true });
+    for (const [name, text] of Object.entries(files)) this.#writeFile(name, text);
+    this.#isInstalled = true;
+  }
+
+  protected writeRule(): Promise<void> {
+    if (this.#isInstalled) this.#writeFile(ruleFileName, this.ruleText);
+    return Promise.resolve();
+  }
+
+  protected isConfirmed(ruleId: string): Promise<boolean> {
+    const { getState, isStoreRunning } = this.#options;
+    const path = join(this.#undoDir, confirmationFileName);
+    const confirmedId = tryOrUndefined(() => readFileSync(path, 'utf8'));
+    return Promise.resolve(confirmedId === ruleId || getState() !== 'running' || !isStoreRunning());
+  }
+
+  protected readStoreArgs(): Promise<readonly string[] | undefined> {
+    return Promise.resolve(this.#options.readStoreArgs?.());
+  }
+
+  protected isPoweredOn(): Promise<boolean> {
+    const { getState, isStoreRunning } = this.#options;
+    return Promise.resolve(['running', 'paused'].includes(getState()) || isStoreRunning());
+  }
+
+  protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {
+    return Promise.resolve(undoUnsyncedChanges(this.#prepareDisk(), seededPrng(seed)));
+  }
+
+  #prepareDisk(): DiskLocation {
+    const { root } = this.#options;
+    mkdirSync(this.#undoDir, { recursive: true, mode: 0o700 });
+    const nodeDir = realpathSync(dirname(root));
+    return { root: join(nodeDir, basename(root)), undoDir: join(nodeDir, basename(this.#undoDir)) };
+  }
+
+  #writeFile(name: string, text: string): void {
+    const path = join(this.#dir, name);
+    writeFileSync(`${path}.new`, text);
+    renameSync(`${path}.new`, path);
+  }
+}

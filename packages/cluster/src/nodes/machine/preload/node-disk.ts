@@ -1,0 +1,326 @@
+// The disk of a node as the store sees it. Each method is called before a file system operation. It
+// throws if a fault makes the operation fail, and otherwise records how to undo it.
+import { closeSync, constants, fstatSync, openSync, readSync, realpathSync } from 'node:fs';
+import { constants as osConstants } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import type { MachineRule } from '../../../model/runtime/machine-faults.js';
+import type { DiskLocation } from './power-loss.js';
+import { UndoLog, isWithin, statEntry, undoLimits } from './undo-log.js';
+
+/** An operation that has been started. */
+export type Operation = {
+  readonly onSuccess?: (result: unknown) => void;
+  /** Called after `onSuccess`, and also if the operation fails. */
+  readonly onEnd?: (() => void) | undefined;
+  /** Present if the operation syncs. Called after the sync delay, just before the program learns of the success. */
+  readonly onSynced?: (() => void) | undefined;
+};
+
+type OpenFile = {
+  readonly inode: string;
+  readonly flags: number;
+  path: string;
+  /** The file offset, not counting reads. */
+  offset: number;
+};
+
+const { O_APPEND, O_CREAT, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
+/** These directories of a node hold logs, or are not on its disk. */
+const excludedDirs = ['/dev', '/proc', '/run', '/sys', '/var/log'];
+const errorTexts = { ENOSPC: 'no space left on device', EIO: 'i/o error' };
+/** How long nothing is recorded after a failure. On a disk that is really full, the store needs the space. */
+const suspensionMs = 30_000;
+
+export class NodeDisk {
+  readonly #location: DiskLocation;
+  readonly #getRule: () => MachineRule;
+  readonly #now: () => number;
+  readonly #log: UndoLog;
+  /** The files on this disk that are open for writing, by descriptor. */
+  readonly #files = new Map<number, OpenFile>();
+  /** The removals in progress. Some versions of Node implement `rm` with other functions of node:fs. */
+  readonly #removedPaths = new Set<string>();
+  #suspendedUntil = -Infinity;
+
+  constructor(location: DiskLocation, getRule: () => MachineRule, now: () => number) {
+    this.#location = location;
+    this.#getRule = getRule;
+    this.#now = now;
+    this.#log = new UndoLog(location.undoDir);
+    this.#record(() => this.#log.recover());
+  }
+
+  get syncDelayMs(): number {
+    return this.#getRule().syncDelayMs;
+  }
+
+  /** `onSuccess` takes the descriptor. */
+  open(name: string, flags: number): Operation | undefined {
+    if ((flags & (O_WRONLY | O_RDWR | O_CREAT)) === 0) return undefined;
+    const path = this.#resolve(name, true);
+    if (path === undefined || ((flags & O_APPEND) !== 0 && path.endsWith('.log'))) return undefined;
+    const stats = statEntry(path);
+    if (stats !== undefined && (!stats.isFile() || (flags & O_EXCL) !== 0)) return undefined;
+    let change: Operation | undefined;
+    if (stats === undefined && (flags & O_CREAT) !== 0) change = this.create('open', path);
+    else if ((flags & O_TRUNC) !== 0) change = this.truncate(path, 0);
+    return {
+      onEnd: change?.onEnd,
+      onSuccess: (fd) => {
+        change?.onSuccess?.(fd);
+        const inode = String(fstatSync(fd as number, { bigint: true }).ino);
+        this.#files.set(fd as number, { inode, flags, path, offset: 0 });
+      },
+    };
+  }
+
+  close(fd: number): undefined {
+    this.#files.delete(fd);
+  }
+
+  /** Without a `position`, the write is at the file offset. */
+  write(fd: number, length: number, position: number | undefined): Operation | undefined {
+    const file = this.#files.get(fd);
+    if (file === undefined || length === 0) return undefined;
+    // Overwriting needs space too, as on a copy-on-write file system. Otherwise a full disk would
+    // have no effect until the preallocated log is used up.
+    this.#throwIfFaulty('write', true);
+    const { inode, flags, offset } = file;
+    const isDurable = (flags & (O_DSYNC | O_SYNC)) !== 0;
+    const onSuccess = (written: unknown): void => {
+      if (position === undefined) file.offset += written as number;
+    };
+    if (isDurable && this.syncDelayMs === 0 && !this.#log.isTracked(inode)) return { onSuccess };
+    const onEnd = this.#changeData(file, (size) => {
+      if ((flags & O_APPEND) !== 0) return [size, size + length];
+      if (position !== undefined) return [position, position + length];
+      // Reads may have moved the file offset as far as the end of the file.
+      return [offset, ((flags & O_RDWR) === 0 ? offset : Math.max(offset, size)) + length];
+    });
+    return { onSuccess, onEnd, onSynced: isDurable ? this.#prepareSync(inode) : undefined };
+  }
+
+  truncate(target: number | string, length: number): Operation | undefined {
+    const file = typeof target === 'number' ? this.#files.get(target) : this.#findFile(target);
+    if (file === undefined) return undefined;
+    this.#throwIfFaulty('ftruncate', false);
+    const toRange = (size: number) => [Math.min(size, length), Math.max(size, length)] as const;
+    return { onEnd: this.#changeData(file, toRange) };
+  }
+
+  copy(source: string, target: string): Operation | undefined {
+    const file = this.#findFile(target);
+    if (file !== undefined) {
+      this.#throwIfFaulty('copyfile', true);
+      const length = Number(statEntry(source)?.size ?? 0);
+      return { onEnd: this.#changeData(file, (size) => [0, Math.max(size, length)]) };
+    }
+    const creation = this.create('copyfile', target);
+    const onSuccess = (): void => {
+      creation?.onSuccess?.(undefined);
+      const copy = this.#findFile(target);
+      if (copy !== undefined) this.#changeData(copy, (size) => [0, size], true)?.();
+    };
+    return creation && { onSuccess, onEnd: creation.onEnd };
+  }
+
+  sync(fd: number): Operation | undefined {
+    const stats = attempt(() => fstatSync(fd, { bigint: true }));
+    if (stats === undefined || !(stats.isFile() || stats.isDirectory())) return undefined;
+    this.#throwIfFaulty('fsync', false);
+    this.#record(() => this.#log.refresh());
+    return { onSynced: this.#prepareSync(String(stats.ino)) };
+  }
+
+  /**
+   * A creation is recorded afterwards, when its inode is known. If the process dies first, it counts
+   * as durable. `onSuccess` takes the path if the operation chooses it. `source` is the file that is linked.
+   */
+  create(syscall: string, name: string, source?: string): Operation | undefined {
+    const path = this.#resolve(name, false);
+    if (path === undefined || (syscall !== 'mkdtemp' && statEntry(path) !== undefined))
+      return undefined;
+    this.#throwIfFaulty(syscall, true);
+    const newPaths = [path];
+    let dir = dirname(path);
+    for (; statEntry(dir) === undefined; dir = dirname(dir)) newPaths.unshift(dir);
+    const linked = source === undefined ? undefined : this.#resolve(source, false);
+    const onEnd = this.#change(linked === undefined ? [dir] : [dir, linked], () => []);
+    const onSuccess = (result: unknown): void => {
+      const paths = syscall === 'mkdtemp' ? [join(dir, basename(String(result)))] : newPaths;
+      for (const to of paths) {
+        this.#change([dirname(to), to], ([owner = '', subject = '']) => {
+          this.#log.add({ change: { kind: 'entry', to }, owners: [owner], subjects: [subject] });
+          return [];
+        })?.();
+      }
+    };
+    return { onSuccess, onEnd };
+  }
+
+  remove(syscall: string, name: string): Operation | undefined {
+    const from = this.#resolve(name, false);
+    if (from === undefined || statEntry(from) === undefined) return undefined;
+    if ([...this.#removedPaths].some((path) => isWithin(from, path))) return undefined;
+    this.#throwIfFaulty(syscall, false);
+    // Only a regular file keeps its inode when it is kept.
+    const paths = statEntry(from)?.isFile() === true ? [dirname(from), from] : [dirname(from)];
+    const endChange = this.#change(paths, ([owner = '', subject = owner]) => {
+      const record = { owners: [owner], subjects: [subject], deleted: from };
+      return [this.#log.keptPath(this.#log.add({ change: { kind: 'entry', from }, ...record }))];
+    });
+    this.#removedPaths.add(from);
+    const onEnd = (): void => {
+      this.#removedPaths.delete(from);
+      endChange?.();
+    };
+    return { onEnd };
+  }
+
+  rename(oldName: string, newName: string): Operation | undefined {
+    const [from, to] = [this.#resolve(oldName, false), this.#resolve(newName, false)];
+    if (from === undefined || to === undefined || from === to) return undefined;
+    if (statEntry(from) === undefined || statEntry(dirname(to)) === undefined) return undefined;
+    this.#throwIfFaulty('rename', false);
+    const replaced = statEntry(to);
+    const paths = [dirname(from), dirname(to), from, ...(replaced?.isFile() === true ? [to] : [])];
+    const onEnd = this.#change(paths, (inodes) => {
+      const sequence = this.#log.add({
+        change: { kind: 'entry', from, to },
+        owners: inodes.slice(0, 2),
+        subjects: inodes.slice(2),
+        deleted: replaced && to,
+      });
+      return [to, this.#log.keptPath(sequence)];
+    });
+    const onSuccess = (): void => {
+      for (const file of this.#files.values())
+        if (isWithin(file.path, from)) file.path = to + file.path.slice(from.length);
+      this.#record(() => this.#log.moveStamps(from, to));
+    };
+    return { onSuccess, onEnd };
+  }
+
+  /** Call this when the real disk is full. Frees the space that the records hold. */
+  suspendRecording(): void {
+    this.#suspendedUntil = this.#now() + suspensionMs;
+    attempt(() => this.#log.refresh());
+    attempt(() => this.#log.clear());
+  }
+
+  /** Returns the real path, or undefined if it is not on the node's disk. */
+  #resolve(name: string, followsLink: boolean): string | undefined {
+    const { root, undoDir } = this.#location;
+    const absolute = resolve(name);
+    const path = followsLink
+      ? toRealPath(absolute)
+      : join(toRealPath(dirname(absolute)), basename(absolute));
+    const isExcluded = excludedDirs.some((dir) => isWithin(path, join(root, dir)));
+    return isWithin(path, root) && !isWithin(path, undoDir) && !isExcluded ? path : undefined;
+  }
+
+  #findFile(name: string): Pick<OpenFile, 'inode' | 'path'> | undefined {
+    const path = this.#resolve(name, true);
+    const stats = path === undefined ? undefined : statEntry(path);
+    if (path === undefined || stats?.isFile() !== true) return undefined;
+    return { inode: String(stats.ino), path };
+  }
+
+  #throwIfFaulty(syscall: string, needsSpace: boolean): void {
+    const code = this.#getRule().diskError;
+    if (code === undefined || (code === 'ENOSPC' && !needsSpace)) return;
+    const error = new Error(`${code}: ${errorTexts[code]}, ${syscall}`);
+    throw Object.assign(error, { errno: -osConstants.errno[code], code, syscall });
+  }
+
+  /** A sync covers only the changes that were started before it. */
+  #prepareSync(inode: string): () => void {
+    const { lastSequence } = this.#log;
+    return () => this.#record(() => this.#log.markDurable(inode, lastSequence));
+  }
+
+  /** Returns the function that ends the change. With `isNew`, the file was empty before. */
+  #changeData(
+    file: Pick<OpenFile, 'inode' | 'path'>,
+    toRange: (size: number) => readonly [number, number],
+    isNew = false,
+  ): (() => void) | undefined {
+    const { inode } = file;
+    return this.#record(() => {
+      this.#log.refresh();
+      this.#log.startChange(inode, file.path);
+      const stats = statEntry(file.path);
+      const [position, end] = toRange(Number(stats?.size ?? 0));
+      const sizeBefore = isNew ? 0 : Number(stats?.size ?? 0);
+      const replacedBytes = Math.max(0, Math.min(end, sizeBefore) - position);
+      if (String(stats?.ino) !== inode || replacedBytes > undoLimits.bytes) this.#log.forget(inode);
+      else if (end > position) {
+        this.#log.add({
+          change: { kind: 'data', position, length: end - position, sizeBefore },
+          owners: [inode],
+          subjects: [],
+          before: readRange(file.path, position, replacedBytes),
+        });
+      }
+      return () => this.#record(() => this.#log.endChange(inode, [file.path]));
+    });
+  }
+
+  /**
+   * Starts a change to the inodes at `paths`, and returns the function that ends it. `addRecords`
+   * returns the paths to which the change may move them.
+   */
+  #change(
+    paths: readonly string[],
+    addRecords: (inodes: readonly string[]) => readonly string[],
+  ): (() => void) | undefined {
+    return this.#record(() => {
+      const entries = paths.map((path) => ({ path, inode: String(statEntry(path)?.ino ?? 0) }));
+      this.#log.refresh();
+      for (const { inode, path } of entries) this.#log.startChange(inode, path);
+      const newPaths = addRecords(entries.map(({ inode }) => inode));
+      return () =>
+        this.#record(() => {
+          for (const { inode, path } of entries) this.#log.endChange(inode, [path, ...newPaths]);
+        });
+    });
+  }
+
+  /** A failure to keep records must not affect the program. Everything then counts as durable. */
+  #record<T>(update: () => T): T | undefined {
+    if (this.#now() < this.#suspendedUntil) return undefined;
+    try {
+      return update();
+    } catch {
+      this.suspendRecording();
+      return undefined;
+    }
+  }
+}
+
+/** The last parts of the path need not exist. */
+function toRealPath(path: string): string {
+  const realPath = statEntry(path) && attempt(() => realpathSync.native(path));
+  return realPath ?? (path === '/' ? path : join(toRealPath(dirname(path)), basename(path)));
+}
+
+function readRange(path: string, position: number, length: number): Buffer {
+  const bytes = Buffer.alloc(length);
+  if (length === 0) return bytes;
+  const fd = openSync(path, 'r');
+  try {
+    readSync(fd, bytes, 0, length, position);
+    return bytes;
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** Like kit's `tryOrUndefined`, which would add much of kit to the preloaded bundle. */
+function attempt<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,135 @@
+// Applies a node's undo records, to leave its files as a power loss might. The outcomes are those
+// of sim/src/disk/disk-tree.ts, except that keeping everything is rare, because a kill does that.
+import {
+  closeSync,
+  constants,
+  ftruncateSync,
+  openSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmdirSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
+import { basename, dirname } from 'node:path';
+import type { Prng } from '@corral/kit';
+import type { PowerLossResult } from '../../../model/runtime/machine-faults.js';
+import { UndoLog, isWithin, statEntry } from './undo-log.js';
+import type { DataChange, EntryChange, UndoRecord } from './undo-log.js';
+
+/** Both paths are free of symlinks. */
+export type DiskLocation = { readonly root: string; readonly undoDir: string };
+
+type Outcome = keyof PowerLossResult;
+type DataUndo = DataChange & { readonly before: Buffer };
+type EntryUndo = EntryChange & UndoRecord;
+type Range = readonly [from: number, to: number];
+
+const sectorBytes = 512;
+
+/** No process may be using the files. A change to a directory counts as one write. */
+export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng): PowerLossResult {
+  const log = new UndoLog(undoDir);
+  log.recover();
+  const writesByInode = new Map<string, DataUndo[]>();
+  const entries: EntryUndo[] = [];
+  for (const record of log.records) {
+    const content = log.read(record);
+    if (content === undefined) continue;
+    const { change, before } = content;
+    const [inode = ''] = record.owners;
+    if (change.kind === 'entry') entries.push({ ...change, ...record });
+    else writesByInode.set(inode, [...(writesByInode.get(inode) ?? []), { ...change, before }]);
+  }
+  const outcomes: Outcome[] = [];
+  // Undo the data first, while each file is still where its stamp says.
+  for (const [inode, writes] of writesByInode) {
+    const path = log.locate(inode);
+    if (path !== undefined && (isConfined(path, root) || isConfined(path, undoDir)))
+      outcomes.push(...undoWrites(path, writes, prng.fork(basename(path))));
+  }
+  // File systems persist directory changes in order, so only the latest ones can be lost.
+  const keptCount = prng.below(entries.length + 1);
+  for (const [index, entry] of [...entries.entries()].reverse()) {
+    const isLost = index >= keptCount && undoEntry(entry, log.keptPath(entry.sequence), root);
+    outcomes.push(isLost ? 'lostWrites' : 'keptWrites');
+  }
+  log.clear();
+  const result = { keptWrites: 0, tornWrites: 0, lostWrites: 0 };
+  for (const outcome of outcomes) result[outcome] += 1;
+  return result;
+}
+
+/** A node's programs can replace a directory with a symlink that leads out of the node. */
+function isConfined(path: string, root: string): boolean {
+  const dir = dirname(path);
+  return isWithin(dir, root) && statEntry(dir) !== undefined && realpathSync(dir) === dir;
+}
+
+function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): readonly Outcome[] {
+  const listLostRanges = chooseLoss(writes.length, prng);
+  const fd = openSync(path, constants.O_WRONLY | constants.O_NOFOLLOW);
+  try {
+    let isTailLost = true;
+    return [...writes.entries()].reverse().map(([index, write]): Outcome => {
+      const { position, length, before, sizeBefore } = write;
+      const ranges = listLostRanges(index, [position, position + length]);
+      const lostBytes = ranges.reduce((sum, [from, to]) => sum + to - from, 0);
+      for (const [from, to] of ranges) {
+        const bytes = Buffer.alloc(to - from);
+        bytes.set(before.subarray(from - position, to - position));
+        writeSync(fd, bytes, 0, bytes.length, from);
+      }
+      isTailLost &&= lostBytes === length;
+      if (isTailLost) ftruncateSync(fd, sizeBefore);
+      if (lostBytes === 0) return 'keptWrites';
+      return lostBytes === length ? 'lostWrites' : 'tornWrites';
+    });
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** A file loses all of its unsynced writes, all from some byte on, or random sectors. */
+function chooseLoss(count: number, prng: Prng): (index: number, range: Range) => readonly Range[] {
+  const mode = prng.next();
+  if (mode < 0.5) return (_index, range) => [range];
+  if (mode < 0.75) {
+    const tornIndex = prng.below(count);
+    return (index, [from, to]) => {
+      if (index < tornIndex) return [];
+      return [[index === tornIndex ? from + prng.below(to - from) : from, to]];
+    };
+  }
+  return (_index, [from, to]) => {
+    const ranges: Range[] = [];
+    for (let start = from - (from % sectorBytes); start < to; start += sectorBytes)
+      if (prng.next() < 0.5)
+        ranges.push([Math.max(from, start), Math.min(to, start + sectorBytes)]);
+    return ranges;
+  };
+}
+
+/** Returns false if the directory does not show the change, for example because the process died before it. */
+function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root: string): boolean {
+  const isInOwner = (path: string | undefined): boolean =>
+    path === undefined ||
+    (isConfined(path, root) && owners.includes(String(statEntry(dirname(path))?.ino)));
+  if (!isInOwner(from) || !isInOwner(to)) return false;
+  if (from !== undefined && statEntry(from) !== undefined) return false;
+  const hasKept = statEntry(kept) !== undefined;
+  if (to === undefined) {
+    if (from !== undefined && hasKept) renameSync(kept, from);
+    return hasKept;
+  }
+  const stats = statEntry(to);
+  if (stats === undefined || String(stats.ino) !== subjects[0]) return false;
+  if (from !== undefined) renameSync(to, from);
+  else if (!stats.isDirectory()) unlinkSync(to);
+  // What is left in a directory was synced, or belongs to another program.
+  else if (readdirSync(to).length > 0) return false;
+  else rmdirSync(to);
+  if (hasKept) renameSync(kept, to);
+  return true;
+}

@@ -1,0 +1,322 @@
+// The undo records of a node's unsynced changes. Each is a file, so that it outlives the process
+// that made the change. A change without a record counts as durable, so whatever goes wrong here,
+// deleting records is safe.
+//
+// Each inode that a record refers to has a stamp: its path, and its ctime after the last recorded
+// change. If the stamp does not match, another program has changed the inode, and its records are void.
+import {
+  closeSync,
+  constants,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import type { BigIntStats } from 'node:fs';
+import { join } from 'node:path';
+
+/** A write or truncation. The record also holds the bytes that the range had before. */
+export type DataChange = {
+  readonly kind: 'data';
+  readonly position: number;
+  readonly length: number;
+  readonly sizeBefore: number;
+};
+
+/** A creation has only `to`, a removal has only `from`, and a rename has both. */
+export type EntryChange = { readonly kind: 'entry'; readonly from?: string; readonly to?: string };
+
+/** What the file name of a record says. */
+export type UndoRecord = {
+  readonly name: string;
+  readonly sequence: number;
+  /** The disk space that the record holds. */
+  readonly bytes: number;
+  /** The inodes whose sync makes the change durable. */
+  readonly owners: readonly string[];
+  /** The inodes that a directory change creates, moves or removes. */
+  readonly subjects: readonly string[];
+};
+
+export type NewRecord = Pick<UndoRecord, 'owners' | 'subjects'> & {
+  readonly change: DataChange | EntryChange;
+  readonly before?: Buffer;
+  /** The path of a file or tree that the change deletes, and that is kept with hard links. */
+  readonly deleted?: string | undefined;
+};
+
+/** `ctimeNs` is absent while a change is in progress. */
+type Stamp = { readonly path: string; readonly ctimeNs?: string };
+
+/** Beyond these limits the oldest changes become durable, as if the kernel had written them back. */
+export const undoLimits = { records: 512, bytes: 256 * 1024 * 1024 };
+/** If a process dies during a change, a ctime up to this much later is attributed to that change. */
+const changeDurationMaxNs = 1_000_000_000n;
+const recordPattern = /^(\d+)_(\d+)_([\d-]+)_([\d-]*)$/;
+
+export class UndoLog {
+  readonly #dir: string;
+  #records: UndoRecord[] = [];
+  #stampedInodes = new Set<string>();
+  /** The number of changes in progress, by inode. */
+  readonly #changeCounts = new Map<string, number>();
+  #lastSequence = 0;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  /** Oldest first. */
+  get records(): readonly UndoRecord[] {
+    return this.#records;
+  }
+
+  get lastSequence(): number {
+    return this.#lastSequence;
+  }
+
+  isTracked(inode: string): boolean {
+    return this.#stampedInodes.has(inode);
+  }
+
+  /** Lists the records again, because another process may have added some. */
+  refresh(): void {
+    const names = readdirSync(this.#dir);
+    this.#records = names.flatMap(parseRecordName).sort((a, b) => a.sequence - b.sequence);
+    this.#stampedInodes = new Set(names.flatMap((name) => /^\d+(?=\.stamp$)/.exec(name) ?? []));
+    this.#lastSequence = Math.max(this.#lastSequence, this.#records.at(-1)?.sequence ?? 0);
+  }
+
+  /** Loads the records, and deletes the void ones and what a killed process left incomplete. */
+  recover(): void {
+    this.refresh();
+    const inodes = this.#records.flatMap(({ owners, subjects }) => [...owners, ...subjects]);
+    for (const inode of new Set(inodes)) if (this.locate(inode) === undefined) this.forget(inode);
+    this.#removeUnusedStamps();
+    const keptNames = new Set(this.#records.map(({ sequence }) => `${sequence}.kept`));
+    for (const name of readdirSync(this.#dir))
+      if (name.endsWith('.kept') && !keptNames.has(name)) deleteKept(join(this.#dir, name));
+  }
+
+  /** Returns the inode's path, or undefined if it is gone or another program has changed it. */
+  locate(inode: string): string | undefined {
+    const stamp = this.#readStamp(inode);
+    const stats = stamp && statEntry(stamp.path);
+    if (stamp === undefined || stats === undefined || String(stats.ino) !== inode) return undefined;
+    const isUnchanged =
+      stamp.ctimeNs === undefined
+        ? stats.ctimeNs <= (statEntry(this.#stampPath(inode))?.mtimeNs ?? 0n) + changeDurationMaxNs
+        : stamp.ctimeNs === String(stats.ctimeNs);
+    return isUnchanged ? stamp.path : undefined;
+  }
+
+  /** Call this before changing an inode, and `endChange` afterwards. */
+  startChange(inode: string, path: string): void {
+    const count = this.#changeCounts.get(inode) ?? 0;
+    this.#changeCounts.set(inode, count + 1);
+    if (count === 0 && this.locate(inode) === undefined) this.forget(inode);
+    this.#writeStamp(inode, { path });
+  }
+
+  /** `paths` are the places where the inode may be now. */
+  endChange(inode: string, paths: readonly string[]): void {
+    const count = this.#changeCounts.get(inode) ?? 0;
+    if (count > 1) {
+      this.#changeCounts.set(inode, count - 1);
+      return;
+    }
+    this.#changeCounts.delete(inode);
+    for (const path of this.#isReferenced(inode) ? paths : []) {
+      const stats = statEntry(path);
+      if (String(stats?.ino) !== inode) continue;
+      this.#writeStamp(inode, { path, ctimeNs: String(stats?.ctimeNs) });
+      return;
+    }
+    this.forget(inode);
+  }
+
+  /** Updates the stamps of the inodes under a renamed directory. */
+  moveStamps(from: string, to: string): void {
+    for (const inode of this.#stampedInodes) {
+      const stamp = this.#readStamp(inode);
+      if (stamp?.path.startsWith(`${from}/`) === true)
+        this.#writeStamp(inode, { ...stamp, path: to + stamp.path.slice(from.length) });
+    }
+  }
+
+  /** Returns the record's sequence number. */
+  add({ change, owners, subjects, before = Buffer.alloc(0), deleted }: NewRecord): number {
+    const sequence = (this.#lastSequence += 1);
+    const keptBytes = deleted === undefined ? 0 : this.#keep(deleted, sequence);
+    if (keptBytes === undefined) {
+      for (const owner of owners) this.markDurable(owner, sequence);
+      return sequence;
+    }
+    const bytes = before.length + keptBytes;
+    const name = `${sequence}_${bytes}_${owners.join('-')}_${subjects.join('-')}`;
+    this.#records.push({ name, sequence, bytes, owners, subjects });
+    const content = Buffer.concat([Buffer.from(`${JSON.stringify(change)}\n`), before]);
+    writeFileSync(join(this.#dir, name), content, { mode: 0o600 });
+    this.#enforceLimits();
+    return sequence;
+  }
+
+  /** Returns undefined if the process died while writing the record, and so never made the change. */
+  read(record: UndoRecord): { change: DataChange | EntryChange; before: Buffer } | undefined {
+    const content = readFileSync(join(this.#dir, record.name));
+    const end = content.indexOf('\n');
+    if (end < 0) return undefined;
+    const change = JSON.parse(content.toString('utf8', 0, end)) as DataChange | EntryChange;
+    const before = content.subarray(end + 1);
+    return change.kind === 'data' && before.length < record.bytes ? undefined : { change, before };
+  }
+
+  /** Returns where a record keeps what its change deleted. */
+  keptPath(sequence: number): string {
+    return join(this.#dir, `${sequence}.kept`);
+  }
+
+  /** Deletes the records that a sync of `inode` covers, up to `sequence`. */
+  markDurable(inode: string, sequence: number): void {
+    this.#drop((record) => record.sequence <= sequence && record.owners.includes(inode));
+  }
+
+  /** Makes all changes to `inode` durable. A directory persists its changes in order, so the earlier ones follow. */
+  forget(inode: string): void {
+    for (const { owners, subjects, sequence } of this.#records.toReversed())
+      if (subjects.includes(inode)) for (const owner of owners) this.markDurable(owner, sequence);
+    this.markDurable(inode, Infinity);
+  }
+
+  /** Needs neither disk space nor a file descriptor. */
+  clear(): void {
+    this.#changeCounts.clear();
+    this.#drop(() => true);
+  }
+
+  /** Returns the size of what was kept, or undefined if it cannot be linked, as on another file system. */
+  #keep(path: string, sequence: number): number | undefined {
+    try {
+      return linkTree(path, this.keptPath(sequence));
+    } catch {
+      deleteKept(this.keptPath(sequence));
+      return undefined;
+    }
+  }
+
+  #enforceLimits(): void {
+    let bytes = 0;
+    const newestExcess = this.#records.findLast((record, index) => {
+      bytes += record.bytes;
+      return bytes > undoLimits.bytes || this.#records.length - index > undoLimits.records;
+    });
+    if (newestExcess !== undefined) this.#drop(({ sequence }) => sequence <= newestExcess.sequence);
+  }
+
+  /** Deletes the oldest first, so that the records that a killed process leaves are still consistent. */
+  #drop(isDurable: (record: UndoRecord) => boolean): void {
+    const dropped = this.#records.filter(isDurable);
+    this.#records = this.#records.filter((record) => !isDurable(record));
+    for (const { name, sequence, subjects } of dropped) {
+      deleteFile(join(this.#dir, name));
+      const kept = subjects.length > 0 ? statEntry(this.keptPath(sequence)) : undefined;
+      if (kept === undefined) continue;
+      deleteKept(this.keptPath(sequence));
+      this.markDurable(String(kept.ino), Infinity);
+    }
+    this.#removeUnusedStamps();
+  }
+
+  #removeUnusedStamps(): void {
+    for (const inode of this.#stampedInodes) {
+      if (this.#changeCounts.has(inode) || this.#isReferenced(inode)) continue;
+      this.#stampedInodes.delete(inode);
+      deleteFile(this.#stampPath(inode));
+    }
+  }
+
+  #isReferenced(inode: string): boolean {
+    return this.#records.some(
+      ({ owners, subjects }) => owners.includes(inode) || subjects.includes(inode),
+    );
+  }
+
+  #readStamp(inode: string): Stamp | undefined {
+    if (!this.#stampedInodes.has(inode)) return undefined;
+    const text = readFileSync(this.#stampPath(inode), 'utf8');
+    return text === '' ? undefined : (JSON.parse(text.slice(0, text.indexOf('\n'))) as Stamp);
+  }
+
+  /** Overwrites the first line in place, because ext4 flushes a file that is truncated or replaced. */
+  #writeStamp(inode: string, stamp: Stamp): void {
+    this.#stampedInodes.add(inode);
+    const fd = openSync(this.#stampPath(inode), constants.O_WRONLY | constants.O_CREAT, 0o600);
+    try {
+      writeSync(fd, `${JSON.stringify(stamp)}\n`);
+    } finally {
+      closeSync(fd);
+    }
+  }
+
+  #stampPath(inode: string): string {
+    return join(this.#dir, `${inode}.stamp`);
+  }
+}
+
+/** Does not follow a symlink. Returns undefined if the path does not exist. */
+export function statEntry(path: string): BigIntStats | undefined {
+  try {
+    return lstatSync(path, { bigint: true, throwIfNoEntry: false });
+  } catch {
+    return undefined;
+  }
+}
+
+export function isWithin(path: string, dir: string): boolean {
+  return dir === '/' || path === dir || path.startsWith(`${dir}/`);
+}
+
+function parseRecordName(name: string): UndoRecord[] {
+  const [, sequence, bytes, owners, subjects = ''] = recordPattern.exec(name) ?? [];
+  if (owners === undefined) return [];
+  return [
+    {
+      name,
+      sequence: Number(sequence),
+      bytes: Number(bytes),
+      owners: owners.split('-'),
+      subjects: subjects.split('-').filter(Boolean),
+    },
+  ];
+}
+
+/** Returns the total size of the files. Sockets and other special files are left out. */
+function linkTree(from: string, to: string): number {
+  const stats = lstatSync(from);
+  if (stats.isDirectory()) {
+    mkdirSync(to, stats.mode);
+    const names = readdirSync(from);
+    return names.reduce((sum, name) => sum + linkTree(join(from, name), join(to, name)), 0);
+  }
+  // On macOS, link(2) follows symlinks.
+  if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
+  else if (stats.isFile()) linkSync(from, to);
+  return stats.size;
+}
+
+function deleteKept(path: string): void {
+  if (statEntry(path)?.isDirectory() === true) rmSync(path, { recursive: true, force: true });
+  else deleteFile(path);
+}
+
+function deleteFile(path: string): void {
+  if (statEntry(path) !== undefined) unlinkSync(path);
+}
