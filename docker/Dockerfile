@@ -85,5 +85,7 @@ COPY programs/ /usr/lib/corral/
 ENV container=docker
 # This label tells Corral that the container prints a boot report when it has booted.
 LABEL io.corral.tells-boot=yes
+# This one tells it that `launch` and `node-init` support disk, power and clock faults.
+LABEL io.corral.machine-faults=yes
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/usr/lib/corral/node-init"]

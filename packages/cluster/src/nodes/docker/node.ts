@@ -40,6 +40,7 @@ import { isLeftDown, leafWrapper, toNodeState } from './container/node-container
 import { NodeContainerFactory } from './container/container-factory.js';
 import type { DockerNodeOptions } from './container/node-options.js';
 import { waitForForwardedPorts, waitForFreePorts } from './forwarded-ports.js';
+import { ContainerMachine } from './machine.js';
 import { publishedUrls } from './published-ports.js';
 import { toNodeError, removeContainer, removeVolume } from './engine/removal.js';
 import {
@@ -63,6 +64,7 @@ export class DockerNode implements NodeHandle {
   readonly cluster: string;
   readonly containerName: string;
   readonly devDir: string;
+  readonly machine: ContainerMachine;
   plan: NodePlan;
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
@@ -82,6 +84,12 @@ export class DockerNode implements NodeHandle {
     this.#factory = new NodeContainerFactory(options);
     this.containerName = this.#factory.name;
     this.devDir = this.#factory.mountedDirs.dev;
+    this.machine = new ContainerMachine({
+      ...options,
+      getContainer: () => this.#container,
+      inspect: () => this.#inspectContainer(),
+      run: (script) => this.run(script),
+    });
   }
 
   get clientUrls(): readonly string[] {
@@ -165,6 +173,11 @@ export class DockerNode implements NodeHandle {
     return this.#runIfPresent('given its development code', () =>
       this.#factory.mountedDirs.syncDev(this.#container),
     );
+  }
+
+  /** Also replaces the rule that a previous daemon has left on the node. */
+  syncMachineRule(): Promise<void> {
+    return this.#runIfPresent('given its disk and clock faults', () => this.machine.writeRule());
   }
 
   /** A node that is not running applies the routes when it boots or resumes. See member-routes.ts. */
@@ -280,7 +293,7 @@ export class DockerNode implements NodeHandle {
   }
 
   async #stopNow(): Promise<NodeStopResult> {
-    await this.#containerOperation.catch(() => undefined);
+    await this.#waitForContainer();
     const info = await this.#inspectContainer();
     if (info === undefined) return cleanStop;
     await this.#setRestartPolicy('no');
@@ -293,7 +306,7 @@ export class DockerNode implements NodeHandle {
 
   async #startNow(throwIfCanceled: () => void): Promise<void> {
     // Wait for an image change that may be in progress.
-    await this.#containerOperation.catch(() => undefined);
+    await this.#waitForContainer();
     // Pass `false` so that an interrupted image change is always recovered. Even a node that has
     // never started may have had one.
     const info = await this.#inspectContainer(false);
@@ -346,6 +359,7 @@ export class DockerNode implements NodeHandle {
       await this.#factory.updateConfigFiles(this.#container);
       await this.syncDevDir();
     }
+    if (info !== undefined || this.machine.hasRule) await this.syncMachineRule();
     // Creating the container is slow and starting it is slower, so check for cancellation in between.
     throwIfCanceled();
     const reportsBoot = info === undefined || reportsBootLabel in info.Config.Labels;
@@ -379,7 +393,12 @@ export class DockerNode implements NodeHandle {
 
   async #cancelStart(): Promise<void> {
     this.#markStopRequested();
+    await this.#waitForContainer();
+  }
+
+  async #waitForContainer(): Promise<void> {
     await this.#containerOperation.catch(() => undefined);
+    await this.machine.powerLoss;
   }
 
   /** The policy `no` keeps a deliberately stopped node down, even if the Docker daemon restarts. */
@@ -419,7 +438,8 @@ export class DockerNode implements NodeHandle {
     const image = info.Config.Labels[pinnedImageLabel] ?? shortenImageReference(info.Config.Image);
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
-    return { state: toNodeState(info.State), container: info.Id, image, code };
+    const state = this.machine.powerLoss === undefined ? toNodeState(info.State) : 'killed';
+    return { state, container: info.Id, image, code };
   }
 
   async #runIfPresent(action: string, operation: () => Promise<unknown>): Promise<void> {
@@ -473,6 +493,7 @@ export class DockerNode implements NodeHandle {
   async #recordStore(report: string): Promise<void> {
     const store = parseStoreProcess(report);
     if (store === undefined) return;
+    this.machine.recordStore(store.args);
     const observed = withObservedStore(this.plan, store, { hasOwnLoopback: true });
     if (observed === this.plan) return;
     this.plan = observed;

@@ -181,12 +181,13 @@ export class DockerRuntime implements NodeRuntime {
     this.#onStoreChange = onChange;
   }
 
-  /** Takes over the running containers of a previous Corral daemon, and clears the link rules that it had set. */
+  /** Takes over the running containers of a previous Corral daemon, and clears the faults that it had injected. */
   async adopt(): Promise<void> {
     const { clusterDir, plan } = this.#options;
     const { publicKey, isNew: isNewKey } = ensureSshKey(clusterDir);
     this.#isDiscoveryUp = (await this.#discovery.inspect())?.State.Running === true;
     await Promise.all([...this.#nodes.values()].map((node) => node.recoverImageChange()));
+    await Promise.all([...this.#nodes.values()].map((node) => node.syncMachineRule()));
     const running: DockerNode[] = [];
     for (const node of this.#nodes.values()) if (await node.isRunning()) running.push(node);
     const names = new Set(running.map((node) => node.plan.name));

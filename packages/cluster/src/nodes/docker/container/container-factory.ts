@@ -11,6 +11,7 @@ import {
 } from '../../../model/plan/initial-data.js';
 import { etcdCommand } from '../../../model/store-settings/etcd-plan.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
+import { renderMachineFiles } from '../../machine/machine-files.js';
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
 import { routeFiles, withAdvertisedProxy } from './member-routes.js';
 import { MountedDirs } from './mounted-dirs.js';
@@ -21,6 +22,10 @@ import { adaptForPodman } from './podman.js';
 import { toNodeError, removeContainer } from '../engine/removal.js';
 import { createTar } from '../archive/tar.js';
 import { replaceDirectory } from '../archive/upload.js';
+
+/** Where a container has its scripts and its rule for disk, power and clock faults. docker/ has the same paths. */
+export const machineDir = '/usr/lib/corral/machine';
+export const containerDisk = { root: '/', undoDir: '/var/lib/corral-undo' };
 
 export class NodeContainerFactory {
   readonly name: string;
@@ -104,7 +109,11 @@ export class NodeContainerFactory {
       caCert: await getCaCert(),
       publicKey: await publicKey(),
     });
-    return hasIsolatedNetwork(plan) ? [...files, ...routeFiles(nodes())] : files;
+    const machineFiles = Object.entries(renderMachineFiles(containerDisk)).map(([name, text]) => ({
+      path: `${machineDir}/${name}`,
+      text,
+    }));
+    return [...files, ...machineFiles, ...(hasIsolatedNetwork(plan) ? routeFiles(nodes()) : [])];
   }
 
   get #preStartCommand(): string {

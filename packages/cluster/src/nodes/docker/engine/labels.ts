@@ -24,6 +24,8 @@ export const caCertLabel = 'io.corral.ca';
  * image. Containers from earlier releases lack it, and print no report.
  */
 export const reportsBootLabel = 'io.corral.tells-boot';
+/** Marks a node whose image supports disk, power and clock faults. It is inherited from the image too. */
+export const machineFaultsLabel = 'io.corral.machine-faults';
 
 export type ClusterKey = { readonly home: string; readonly name: string };
 

@@ -1,0 +1,128 @@
+// The disk, power and clock faults of a container node. Files are copied in and out with the Docker
+// API, which works on every engine and in every state of the container.
+import type Docker from 'dockerode';
+import type { PowerLossResult } from '../../model/runtime/machine-faults.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+import { Machine } from '../machine/machine.js';
+import type { MachineOptions } from '../machine/machine.js';
+import { confirmationFileName, ruleFileName } from '../machine/preload/rule-file.js';
+import { createTar, readSingleFile } from './archive/tar.js';
+import { containerDisk, machineDir } from './container/container-factory.js';
+import { toNodeState } from './container/node-container.js';
+import { machineFaultsLabel } from './engine/labels.js';
+import type { ExecResult } from './exec/exec.js';
+import { parseStoreProcess, parseUnits, waitAtMost } from './exec/units.js';
+
+export type ContainerMachineOptions = MachineOptions & {
+  readonly getContainer: () => Docker.Container;
+  /** Returns undefined if the node has no container. */
+  readonly inspect: () => Promise<Docker.ContainerInspectInfo | undefined>;
+  readonly run: (script: string) => Promise<ExecResult>;
+};
+
+/** If this file exists, `node-init` in docker/node applies the undo records and exits. */
+const seedPath = `${machineDir}/power-loss-seed`;
+const resultPath = `${machineDir}/power-loss-result`;
+/** Prints the ID of the confirmed rule, or `down`. systemd does not respond early in the boot. */
+const confirmationScript = `pid=$(systemctl show --property=MainPID --value ${storeUnit})
+if [ "\${pid:-0}" = 0 ]; then echo down; else cat ${containerDisk.undoDir}/${confirmationFileName}; fi`;
+const queryTimeoutMs = 10_000;
+
+export class ContainerMachine extends Machine {
+  readonly #options: ContainerMachineOptions;
+  #lastUpload: Promise<unknown> = Promise.resolve();
+  #powerLoss: Promise<unknown> | undefined;
+
+  constructor(options: ContainerMachineOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** Defined while the container runs only to apply the undo records. Never rejects. */
+  get powerLoss(): Promise<unknown> | undefined {
+    return this.#powerLoss;
+  }
+
+  override async findUnsupportedReason(): Promise<string | undefined> {
+    const { plan, node, inspect } = this.#options;
+    const info = await inspect();
+    if (plan.etcd === undefined && info !== undefined && !supportsFaults(info))
+      return `${node.name} runs the image of an older release of Corral; update it with "corral upgrade", or recreate the cluster`;
+    return super.findUnsupportedReason();
+  }
+
+  /** Uploads one at a time, so that the latest rule is the last to arrive. */
+  writeRule(): Promise<void> {
+    const { getContainer, inspect } = this.#options;
+    const upload = this.#lastUpload.then(async () => {
+      const info = await inspect();
+      if (info === undefined || !supportsFaults(info)) return;
+      const files = [{ path: `${machineDir}/${ruleFileName}`, text: this.ruleText }];
+      await getContainer().putArchive(await createTar(files), { path: '/' });
+    });
+    this.#lastUpload = upload.catch(() => undefined);
+    return upload;
+  }
+
+  protected async isConfirmed(ruleId: string): Promise<boolean> {
+    if (!(await this.#isRunning())) return true;
+    return [ruleId, 'down'].includes((await this.#query(confirmationScript)).trim());
+  }
+
+  protected async readStoreArgs(): Promise<readonly string[] | undefined> {
+    if (!(await this.#isRunning())) return undefined;
+    const report = await this.#query('/usr/lib/corral/units');
+    const unit = parseUnits(report).find(({ name }) => name === storeUnit);
+    return parseStoreProcess(report)?.args ?? (unit?.state === 'active' ? [] : undefined);
+  }
+
+  protected async isPoweredOn(): Promise<boolean> {
+    return (await this.#options.inspect())?.State.Running === true;
+  }
+
+  protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {
+    const result = this.#runPowerLoss(seed).finally(() => (this.#powerLoss = undefined));
+    this.#powerLoss = result.catch(() => undefined);
+    return result;
+  }
+
+  /** The Docker API cannot change part of a file or delete one, so the container has to do it. */
+  async #runPowerLoss(seed: number): Promise<PowerLossResult> {
+    const info = await this.#options.inspect();
+    if (info === undefined || info.State.Status === 'created')
+      return { keptWrites: 0, tornWrites: 0, lostWrites: 0 };
+    if (!supportsFaults(info)) throw new Error('its image is from an older release of Corral');
+    const container = this.#options.getContainer();
+    const files = [
+      { path: seedPath, text: `${seed}\n` },
+      { path: resultPath, text: 'the container exited before it had finished' },
+    ];
+    await container.putArchive(await createTar(files), { path: '/' });
+    await container.start();
+    await container.wait({ condition: 'not-running' });
+    const output = await readSingleFile(await container.getArchive({ path: resultPath }));
+    if (!output.startsWith('{')) throw new Error(output.trim());
+    return JSON.parse(output) as PowerLossResult;
+  }
+
+  async #isRunning(): Promise<boolean> {
+    const info = await this.#options.inspect();
+    return (
+      info !== undefined && toNodeState(info.State) === 'running' && this.#powerLoss === undefined
+    );
+  }
+
+  /** Returns an empty string if the node is killed or paused in the meantime. */
+  async #query(script: string): Promise<string> {
+    const { clock, run } = this.#options;
+    let output = '';
+    await waitAtMost(clock, queryTimeoutMs, async () => {
+      output = (await run(script)).stdout;
+    });
+    return output;
+  }
+}
+
+function supportsFaults(info: Docker.ContainerInspectInfo): boolean {
+  return machineFaultsLabel in info.Config.Labels;
+}
