@@ -6,6 +6,7 @@ import type { DirectedLink } from '@corral/trials';
 import type { ClusterError } from '../../src/model/errors.js';
 import { healthyLinkRule } from '../../src/model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../src/model/runtime/runtime.js';
+import { describeMachine } from './machine/machine.contract.js';
 
 export type RuntimeUnderTest = AsyncDisposable & {
   readonly runtime: NodeRuntime;
@@ -25,6 +26,7 @@ const activeStore = expect.objectContaining({
 export function describeRuntime(
   name: string,
   createFixture: () => Promise<RuntimeUnderTest>,
+  { hasMachine = true } = {},
 ): void {
   describe(`the ${name} runtime`, () => {
     // Nodes boot slowly on some runtimes, so all tests share two nodes, and each test first puts
@@ -207,6 +209,8 @@ export function describeRuntime(
       expect(urlWhileStopped).toBeUndefined();
       expect(discovery.url).toBe(initialUrl);
     });
+
+    if (hasMachine) describeMachine(async () => (await startFirstNodeOnly())[0]);
   });
 }
 

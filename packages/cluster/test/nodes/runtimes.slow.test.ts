@@ -13,22 +13,26 @@ import { startProcessRuntime } from '../support/process-runtime.js';
 
 const spec = { central: 2, workers: 0, ignoreUnknown: false };
 
-describeRuntime('memory', async (): Promise<RuntimeUnderTest> => {
-  const home = mkdtempSync(join(tmpdir(), 'corral-runtime-'));
-  const runtime = new MemoryRuntime(home);
-  const plan = testPlan({ central: 2, name: 'memory' });
-  await runtime.discovery.start();
-  const [first, second] = plan.nodes.map((node) => runtime.create(node));
-  return {
-    runtime,
-    nodes: [first!, second!],
-    probeResultWhenDown: 'refused',
-    [Symbol.asyncDispose]: async () => {
-      await runtime.close();
-      rmSync(home, { recursive: true, force: true });
-    },
-  };
-});
+describeRuntime(
+  'memory',
+  async (): Promise<RuntimeUnderTest> => {
+    const home = mkdtempSync(join(tmpdir(), 'corral-runtime-'));
+    const runtime = new MemoryRuntime(home);
+    const plan = testPlan({ central: 2, name: 'memory' });
+    await runtime.discovery.start();
+    const [first, second] = plan.nodes.map((node) => runtime.create(node));
+    return {
+      runtime,
+      nodes: [first!, second!],
+      probeResultWhenDown: 'refused',
+      [Symbol.asyncDispose]: async () => {
+        await runtime.close();
+        rmSync(home, { recursive: true, force: true });
+      },
+    };
+  },
+  { hasMachine: false },
+);
 
 let clusterCount = 0;
 
