@@ -63,6 +63,12 @@ export function hookFileSystem(disk: NodeDisk, timers: Timers): void {
     const bytes = typeof data === 'string' ? Buffer.from(data, encoding ?? 'utf8') : data;
     return real(file, bytes, options);
   });
+  replace(fs, 'writeFile', (real) => (...args) => {
+    if (typeof args[0] === 'number') return real(...args);
+    const callback = args.pop() as AnyFunction;
+    const written = createWriteFile('w')(...args) as Promise<void>;
+    return void written.then(() => callback(null), callback);
+  });
   replace(fs.promises, 'writeFile', () => createWriteFile('w'));
   replace(fs.promises, 'appendFile', () => createWriteFile('a'));
   syncBuiltinESMExports();

@@ -3,6 +3,7 @@
 import {
   closeSync,
   constants,
+  fstatSync,
   ftruncateSync,
   openSync,
   readdirSync,
@@ -73,7 +74,10 @@ function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): read
   try {
     let isTailLost = true;
     return [...writes.entries()].reverse().map(([index, write]): Outcome => {
-      const { position, length, before, sizeBefore } = write;
+      const { position, before, sizeBefore } = write;
+      // The record may cover more than was written.
+      const sizeMax = Math.max(fstatSync(fd).size, sizeBefore, position);
+      const length = Math.min(write.length, sizeMax - position);
       const ranges = listLostRanges(index, [position, position + length]);
       const lostBytes = ranges.reduce((sum, [from, to]) => sum + to - from, 0);
       for (const [from, to] of ranges) {
