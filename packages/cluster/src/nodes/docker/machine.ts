@@ -7,6 +7,7 @@ import { Machine } from '../machine/machine.js';
 import type { MachineOptions } from '../machine/machine.js';
 import { confirmationFileName, ruleFileName } from '../machine/preload/rule-file.js';
 import { createTar, readSingleFile } from './archive/tar.js';
+import type { ArchiveFile } from './archive/tar.js';
 import { containerDisk, machineDir } from './container/container-factory.js';
 import { toNodeState } from './container/node-container.js';
 import { machineFaultsLabel } from './engine/labels.js';
@@ -17,10 +18,12 @@ export type ContainerMachineOptions = MachineOptions & {
   readonly getContainer: () => Docker.Container;
   /** Returns undefined if the node has no container. */
   readonly inspect: () => Promise<Docker.ContainerInspectInfo | undefined>;
+  /** Resolves when the stopped container can be started. */
+  readonly prepareStart: () => Promise<void>;
   readonly run: (script: string) => Promise<ExecResult>;
 };
 
-/** If this file exists, `node-init` in docker/node applies the undo records and exits. */
+/** If this file has a seed, `node-init` in docker/node applies the undo records and exits. */
 const seedPath = `${machineDir}/power-loss-seed`;
 const resultPath = `${machineDir}/power-loss-result`;
 /** Prints the ID of the confirmed rule, or `down`. systemd does not respond early in the boot. */
@@ -53,12 +56,10 @@ export class ContainerMachine extends Machine {
 
   /** Uploads one at a time, so that the latest rule is the last to arrive. */
   writeRule(): Promise<void> {
-    const { getContainer, inspect } = this.#options;
     const upload = this.#lastUpload.then(async () => {
-      const info = await inspect();
+      const info = await this.#options.inspect();
       if (info === undefined || !supportsFaults(info)) return;
-      const files = [{ path: `${machineDir}/${ruleFileName}`, text: this.ruleText }];
-      await getContainer().putArchive(await createTar(files), { path: '/' });
+      await this.#upload({ path: `${machineDir}/${ruleFileName}`, text: this.ruleText });
     });
     this.#lastUpload = upload.catch(() => undefined);
     return upload;
@@ -93,16 +94,23 @@ export class ContainerMachine extends Machine {
       return { keptWrites: 0, tornWrites: 0, lostWrites: 0 };
     if (!supportsFaults(info)) throw new Error('its image is from an older release of Corral');
     const container = this.#options.getContainer();
-    const files = [
+    await this.#options.prepareStart();
+    await this.#upload(
       { path: seedPath, text: `${seed}\n` },
       { path: resultPath, text: 'the container exited before it had finished' },
-    ];
-    await container.putArchive(await createTar(files), { path: '/' });
-    await container.start();
+    );
+    await container.start().catch(async (error: unknown) => {
+      await this.#upload({ path: seedPath, text: '' });
+      throw error;
+    });
     await container.wait({ condition: 'not-running' });
     const output = await readSingleFile(await container.getArchive({ path: resultPath }));
     if (!output.startsWith('{')) throw new Error(output.trim());
     return JSON.parse(output) as PowerLossResult;
+  }
+
+  async #upload(...files: readonly ArchiveFile[]): Promise<void> {
+    await this.#options.getContainer().putArchive(await createTar(files), { path: '/' });
   }
 
   async #isRunning(): Promise<boolean> {

@@ -88,6 +88,7 @@ export class DockerNode implements NodeHandle {
       ...options,
       getContainer: () => this.#container,
       inspect: () => this.#inspectContainer(),
+      prepareStart: () => this.#prepareStart(true, () => undefined),
       run: (script) => this.run(script),
     });
   }
@@ -348,11 +349,7 @@ export class DockerNode implements NodeHandle {
     if (info === undefined && !this.#options.isNew()) {
       throw containerGoneError(this.plan, this.#options.plan);
     }
-    if (info !== undefined && this.#options.plan.isEngineInVm === true) {
-      const { name, published = {} } = this.plan;
-      await waitForFreePorts(name, Object.values(published), this.#options.clock, throwIfCanceled);
-    }
-    this.#factory.mountedDirs.create();
+    await this.#prepareStart(info !== undefined, throwIfCanceled);
     if (info === undefined || neverRan) await (this.#creation = this.#factory.recreate(info));
     else {
       await this.#setRestartPolicy('on-failure');
@@ -369,6 +366,14 @@ export class DockerNode implements NodeHandle {
       if (engineStatusCode(error) !== 304) throw this.#wrapError('started', error);
     });
     return bootReport;
+  }
+
+  async #prepareStart(hasContainer: boolean, throwIfCanceled: () => void): Promise<void> {
+    if (hasContainer && this.#options.plan.isEngineInVm === true) {
+      const { name, published = {} } = this.plan;
+      await waitForFreePorts(name, Object.values(published), this.#options.clock, throwIfCanceled);
+    }
+    this.#factory.mountedDirs.create();
   }
 
   #attachBootReport(): Promise<BootReport> {
