@@ -94,8 +94,9 @@ export function ensureAutoTlsCertificate(options: {
     const hosts = [...new Set(urls.map((url) => unbracketHost(new URL(url).hostname)))];
     const { server } = issueCertificates({ authorityName: 'etcd', hosts, now, days });
     mkdirSync(dir, { recursive: true, mode: 0o700 });
-    writeFileSync(keyFile, server.key, { mode: 0o600 });
-    writeFileSync(certFile, server.cert);
+    // Sync the key first. After a power loss, a valid certificate would be reused with a damaged key.
+    writeFileSync(keyFile, server.key, { mode: 0o600, flush: true });
+    writeFileSync(certFile, server.cert, { flush: true });
   }
   return { certFile, keyFile };
 }

@@ -1,6 +1,6 @@
 // Cuts the power of three members under load. CORRAL_POWER_LOSSES sets the number of rounds, and
 // CORRAL_SEED the faults and what they lose.
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { randomPrng, seededPrng, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -9,6 +9,7 @@ import { writeCode } from '../../../src/model/installation/code-files.js';
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
 import type { PowerLossResult } from '../../../src/model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../../src/model/runtime/runtime.js';
+import { UndoLog } from '../../../src/nodes/machine/preload/undo-log.js';
 import { waitUntil } from '../../support/process-node.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 import { buildUnsyncedStore, listKeys, put, totalLossSeed } from './store-access.js';
@@ -32,6 +33,20 @@ it('loses acknowledged writes in a power loss of all nodes if the store does not
   await waitForWrite(nodes[0]!);
 
   expect(await listKeys(nodes[0]!, '/keys')).toEqual(['/keys/synced']);
+});
+
+it('syncs a generated certificate and its key, because a damaged key would stop the member', async () => {
+  const [node] = await startMembers(1, { ETCD_PEER_AUTO_TLS: 'true' });
+  const root = (await node!.inspect()).root!;
+  await node!.kill();
+  const log = new UndoLog(join(root, '../undo'));
+  log.refresh();
+  const unsyncedInodes = log.records.flatMap(({ owners }) => owners);
+
+  for (const name of ['cert.pem', 'key.pem']) {
+    const { ino } = statSync(join(root, 'var/lib/etcd2/fixtures/peer', name), { bigint: true });
+    expect(unsyncedInodes, name).not.toContain(String(ino));
+  }
 });
 
 it(
@@ -77,7 +92,7 @@ it(
       tornWrites: total('tornWrites'),
       lostWrites: total('lostWrites'),
       segmentRolls: Math.max(...list('wal', '.wal').map((name) => parseInt(name, 16))),
-      lastSnapshot: list('snap', '.snap').sort().at(-1),
+      lastSnapshot: list('snap', '.snap').toSorted().at(-1),
     };
     console.log(`${roundCount} power losses: ${JSON.stringify(summary)}`);
     expect(summary.lostWrites + summary.tornWrites).toBeGreaterThan(0);
@@ -150,12 +165,12 @@ function startLoad(
   };
 }
 
-async function startMembers(): Promise<readonly NodeHandle[]> {
-  const spec = { central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false, isBare: true };
+async function startMembers(central = 3, settings = {}): Promise<readonly NodeHandle[]> {
+  const spec = { central, workers: 0, cloudConfigs: {}, ignoreUnknown: false, isBare: true };
   const { runtime, plan, close } = await startProcessRuntime('power-loss', spec);
   await runtime.setPlan(plan);
   const nodes = plan.nodes.map((node) =>
-    runtime.create({ ...node, store: { ...node.store, ETCD_SNAPSHOT_COUNT: '100' } }),
+    runtime.create({ ...node, store: { ...node.store, ETCD_SNAPSHOT_COUNT: '100', ...settings } }),
   );
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.kill()));
