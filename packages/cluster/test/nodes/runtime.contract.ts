@@ -210,7 +210,11 @@ export function describeRuntime(
       expect(discovery.url).toBe(initialUrl);
     });
 
-    if (hasMachine) describeMachine(async () => (await startFirstNodeOnly())[0]);
+    if (hasMachine)
+      describeMachine(
+        async () => (await startFirstNodeOnly())[0],
+        () => fixture.runtime,
+      );
   });
 }
 

@@ -3,14 +3,17 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { removeCode, writeCode } from '../../../src/model/installation/code-files.js';
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
 import type { MachineRule } from '../../../src/model/runtime/machine-faults.js';
-import type { NodeHandle } from '../../../src/model/runtime/runtime.js';
+import type { NodeHandle, NodeRuntime } from '../../../src/model/runtime/runtime.js';
 import { waitUntil } from '../../support/process-node.js';
 import { buildUnsyncedStore, listKeys, put, totalLossSeed } from './store-access.js';
 
 const dayMs = 86_400_000;
 
 /** `startNode` returns a running node that is the only member of its cluster. */
-export function describeMachine(startNode: () => Promise<NodeHandle>): void {
+export function describeMachine(
+  startNode: () => Promise<NodeHandle>,
+  getRuntime: () => NodeRuntime,
+): void {
   describe('disk, power and clock faults', () => {
     let node: NodeHandle;
     const setRule = (rule: Partial<MachineRule>): Promise<void> =>
@@ -95,7 +98,8 @@ export function describeMachine(startNode: () => Promise<NodeHandle>): void {
       await node.syncDevDir?.();
       await node.restartUnit('etcd2.service');
       await put(node, '/power/before-restart');
-      await node.restartUnit('etcd2.service', 'kill');
+      await node.kill();
+      await node.start();
       await put(node, '/power/after-restart');
 
       await node.pause();
@@ -107,6 +111,20 @@ export function describeMachine(startNode: () => Promise<NodeHandle>): void {
       expect(state).toBe('killed');
       expect(result.lostWrites).toBeGreaterThanOrEqual(2);
       expect(await listKeys(node, '/power')).toEqual(['/power/synced']);
+    });
+
+    // This test comes last, because it replaces the node's handle.
+    it('has no faults under a new daemon', async () => {
+      await setRule({ clockOffsetMs: dayMs });
+      // Only containers outlive their daemon.
+      if ((await node.inspect()).container === null) await node.kill();
+
+      node = getRuntime().create(node.plan);
+      onTestFinished(() => node.kill());
+      await getRuntime().adopt();
+      await node.start();
+
+      await waitUntil('the real time', async () => (await readOffsetDays()) === 0);
     });
   });
 }
