@@ -1,6 +1,14 @@
 // The disk of a node as the store sees it. Each method is called before a file system operation. It
 // throws if a fault makes the operation fail, and otherwise records how to undo it.
-import { closeSync, constants, fstatSync, openSync, readSync, realpathSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  openSync,
+  readSync,
+  realpathSync,
+} from 'node:fs';
 import { constants as osConstants } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { MachineRule } from '../../../model/runtime/machine-faults.js';
@@ -32,7 +40,8 @@ const errorTexts = { ENOSPC: 'no space left on device', EIO: 'i/o error' };
 const suspensionMs = 30_000;
 
 export class NodeDisk {
-  readonly #location: DiskLocation;
+  readonly #root: string;
+  readonly #excludedDirs: readonly string[];
   readonly #getRule: () => MachineRule;
   readonly #now: () => number;
   readonly #log: UndoLog;
@@ -43,7 +52,8 @@ export class NodeDisk {
   #suspendedUntil = -Infinity;
 
   constructor(location: DiskLocation, getRule: () => MachineRule, now: () => number) {
-    this.#location = location;
+    this.#root = location.root;
+    this.#excludedDirs = [location.undoDir, ...excludedDirs.map((dir) => join(location.root, dir))];
     this.#getRule = getRule;
     this.#now = now;
     this.#log = new UndoLog(location.undoDir);
@@ -61,6 +71,7 @@ export class NodeDisk {
     if (path === undefined || ((flags & O_APPEND) !== 0 && path.endsWith('.log'))) return undefined;
     const stats = statEntry(path);
     if (stats !== undefined && (!stats.isFile() || (flags & O_EXCL) !== 0)) return undefined;
+    this.#record(() => this.#log.refresh());
     let change: Operation | undefined;
     if (stats === undefined && (flags & O_CREAT) !== 0) change = this.create('open', path);
     else if ((flags & O_TRUNC) !== 0) change = this.truncate(path, 0);
@@ -145,15 +156,10 @@ export class NodeDisk {
     let dir = dirname(path);
     for (; statEntry(dir) === undefined; dir = dirname(dir)) newPaths.unshift(dir);
     const linked = source === undefined ? undefined : this.#resolve(source, false);
-    const onEnd = this.#change(linked === undefined ? [dir] : [dir, linked], () => []);
+    const onEnd = this.#change(linked === undefined ? [dir] : [dir, linked]);
     const onSuccess = (result: unknown): void => {
       const paths = syscall === 'mkdtemp' ? [join(dir, basename(String(result)))] : newPaths;
-      for (const to of paths) {
-        this.#change([dirname(to), to], ([owner = '', subject = '']) => {
-          this.#log.add({ change: { kind: 'entry', to }, owners: [owner], subjects: [subject] });
-          return [];
-        })?.();
-      }
+      for (const to of paths) this.#record(() => this.#recordCreation(to));
     };
     return { onSuccess, onEnd };
   }
@@ -210,13 +216,12 @@ export class NodeDisk {
 
   /** Returns the real path, or undefined if it is not on the node's disk. */
   #resolve(name: string, followsLink: boolean): string | undefined {
-    const { root, undoDir } = this.#location;
     const absolute = resolve(name);
     const path = followsLink
       ? toRealPath(absolute)
       : join(toRealPath(dirname(absolute)), basename(absolute));
-    const isExcluded = excludedDirs.some((dir) => isWithin(path, join(root, dir)));
-    return isWithin(path, root) && !isWithin(path, undoDir) && !isExcluded ? path : undefined;
+    const isExcluded = this.#excludedDirs.some((dir) => isWithin(path, dir));
+    return isWithin(path, this.#root) && !isExcluded ? path : undefined;
   }
 
   #findFile(name: string): Pick<OpenFile, 'inode' | 'path'> | undefined {
@@ -233,6 +238,14 @@ export class NodeDisk {
     throw Object.assign(error, { errno: -osConstants.errno[code], code, syscall });
   }
 
+  #recordCreation(to: string): void {
+    const [owner, subject] = [readInode(dirname(to)), readInode(to)];
+    for (const inode of [owner, subject]) this.#log.startChange(inode);
+    this.#log.add({ change: { kind: 'entry', to }, owners: [owner], subjects: [subject] });
+    this.#log.endChange(owner, [dirname(to)]);
+    this.#log.endChange(subject, [to]);
+  }
+
   /** A sync covers only the changes that were started before it. */
   #prepareSync(inode: string): () => void {
     const { lastSequence } = this.#log;
@@ -247,7 +260,6 @@ export class NodeDisk {
   ): (() => void) | undefined {
     const { inode } = file;
     return this.#record(() => {
-      this.#log.refresh();
       this.#log.startChange(inode, file.path);
       const stats = statEntry(file.path);
       const [position, end] = toRange(Number(stats?.size ?? 0));
@@ -272,13 +284,12 @@ export class NodeDisk {
    */
   #change(
     paths: readonly string[],
-    addRecords: (inodes: readonly string[]) => readonly string[],
+    addRecords?: (inodes: readonly string[]) => readonly string[],
   ): (() => void) | undefined {
     return this.#record(() => {
-      const entries = paths.map((path) => ({ path, inode: String(statEntry(path)?.ino ?? 0) }));
-      this.#log.refresh();
-      for (const { inode, path } of entries) this.#log.startChange(inode, path);
-      const newPaths = addRecords(entries.map(({ inode }) => inode));
+      const entries = paths.map((path) => ({ path, inode: readInode(path) }));
+      for (const { inode, path } of entries) this.#log.startChange(inode, addRecords && path);
+      const newPaths = addRecords?.(entries.map(({ inode }) => inode)) ?? [];
       return () =>
         this.#record(() => {
           for (const { inode, path } of entries) this.#log.endChange(inode, [path, ...newPaths]);
@@ -298,9 +309,13 @@ export class NodeDisk {
   }
 }
 
+function readInode(path: string): string {
+  return String(statEntry(path)?.ino ?? 0);
+}
+
 /** The last parts of the path need not exist. */
 function toRealPath(path: string): string {
-  const realPath = statEntry(path) && attempt(() => realpathSync.native(path));
+  const realPath = existsSync(path) ? attempt(() => realpathSync.native(path)) : undefined;
   return realPath ?? (path === '/' ? path : join(toRealPath(dirname(path)), basename(path)));
 }
 

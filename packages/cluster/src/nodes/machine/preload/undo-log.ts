@@ -118,12 +118,15 @@ export class UndoLog {
     return isUnchanged ? stamp.path : undefined;
   }
 
-  /** Call this before changing an inode, and `endChange` afterwards. */
-  startChange(inode: string, path: string): void {
+  /**
+   * Call this before changing an inode, and `endChange` afterwards. Without its `path`, the inode's
+   * records are void if the process dies in between.
+   */
+  startChange(inode: string, path?: string): void {
     const count = this.#changeCounts.get(inode) ?? 0;
     this.#changeCounts.set(inode, count + 1);
     if (count === 0 && this.locate(inode) === undefined) this.forget(inode);
-    this.#writeStamp(inode, { path });
+    if (path !== undefined) this.#writeStamp(inode, { path });
   }
 
   /** `paths` are the places where the inode may be now. */
@@ -141,6 +144,7 @@ export class UndoLog {
       return;
     }
     this.forget(inode);
+    this.#removeUnusedStamps();
   }
 
   /** Updates the stamps of the inodes under a renamed directory. */
@@ -200,6 +204,7 @@ export class UndoLog {
   clear(): void {
     this.#changeCounts.clear();
     this.#drop(() => true);
+    this.#removeUnusedStamps();
   }
 
   /** Returns the size of what was kept, or undefined if it cannot be linked, as on another file system. */
@@ -224,6 +229,7 @@ export class UndoLog {
   /** Deletes the oldest first, so that the records that a killed process leaves are still consistent. */
   #drop(isDurable: (record: UndoRecord) => boolean): void {
     const dropped = this.#records.filter(isDurable);
+    if (dropped.length === 0) return;
     this.#records = this.#records.filter((record) => !isDurable(record));
     for (const { name, sequence, subjects } of dropped) {
       deleteFile(join(this.#dir, name));
