@@ -25,6 +25,8 @@ import { watchContainerEvents } from './engine/events.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { ensureNetwork } from './engine/network.js';
+import { renderMachineFiles } from '../machine/machine-files.js';
+import { containerDisk } from './container/container-factory.js';
 import { DockerNode } from './node.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
@@ -126,6 +128,7 @@ export class DockerRuntime implements NodeRuntime {
       ensureNetwork: () => this.#ensureNetwork(),
       getCaCert: () => this.#discovery.getCaCert(),
       publicKey: () => Promise.resolve(ensureSshKey(this.#options.clusterDir).publicKey),
+      machineFiles: () => renderMachineFiles(containerDisk),
       isNew: () => this.#creatableNodes.has(node.name),
       onStarted: async ({ name }) => {
         this.#creatableNodes.delete(name);

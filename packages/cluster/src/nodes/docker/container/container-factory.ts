@@ -11,7 +11,6 @@ import {
 } from '../../../model/plan/initial-data.js';
 import { etcdCommand } from '../../../model/store-settings/etcd-plan.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
-import { renderMachineFiles } from '../../machine/machine-files.js';
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
 import { routeFiles, withAdvertisedProxy } from './member-routes.js';
 import { MountedDirs } from './mounted-dirs.js';
@@ -109,7 +108,7 @@ export class NodeContainerFactory {
       caCert: await getCaCert(),
       publicKey: await publicKey(),
     });
-    const machineFiles = Object.entries(renderMachineFiles(containerDisk)).map(([name, text]) => ({
+    const machineFiles = Object.entries(this.#options.machineFiles()).map(([name, text]) => ({
       path: `${machineDir}/${name}`,
       text,
     }));

@@ -17,6 +17,8 @@ export type DockerNodeOptions = {
   readonly ensureNetwork: () => Promise<void>;
   readonly getCaCert: () => Promise<string>;
   readonly publicKey: () => Promise<string>;
+  /** Returns the scripts for disk, power and clock faults, by file name. */
+  readonly machineFiles: () => Readonly<Record<string, string>>;
   /** Whether the container may be created. If not, it must already exist, because it holds data. */
   readonly isNew: () => boolean;
   /** Called after the node has started. A restart clears the node's link rules, so they must be reapplied. */

@@ -37,6 +37,7 @@ function createNodeOptions(
     getCaCert: resolveText,
     publicKey: resolveText,
     nodes: () => plan.nodes,
+    machineFiles: () => ({}),
     isNew: () => false,
     ensureNetwork: noop,
     onStarted: noop,
