@@ -1,6 +1,15 @@
-// Describes node and link faults as data, independently of how they are injected. To add a fault
-// kind, add an entry here, and the compiler will point out what else it needs. Browser pages import
-// this file too, so it must not depend on Node.
+// Derives the types of faults from the descriptors in fault-kinds/, and answers questions about a
+// fault. Browser pages import this file too, so it must not depend on Node.
+import type {
+  LinkEffect,
+  LinkFaultDescriptor,
+  NodeFaultDescriptor,
+} from './fault-kinds/descriptor.js';
+import type { FaultParameter, ParameterValues } from './fault-kinds/parameters.js';
+import { faultDescriptors } from './fault-kinds/registry.js';
+
+export { formatPercent, parameterTypes } from './fault-kinds/parameters.js';
+export type { FaultParameter, ParameterValues };
 
 /**
  * A directed link: the traffic from one node to another, regardless of which side dialed. One end
@@ -11,24 +20,18 @@ export type DirectedLink = { readonly from: string; readonly to: string };
 /** The link endpoint that represents etcd clients on the host, other than Corral's own connections. */
 export const clientEndpoint = 'client';
 
-export type Fault =
-  /** Affects all processes of a node: SIGKILL, SIGSTOP or a graceful shutdown. */
-  | { readonly kind: 'kill' | 'pause' | 'stop'; readonly node: string }
-  /** Makes the discovery service unreachable. */
-  | { readonly kind: 'discovery' }
-  /** All members keep running, but cannot reach each other. There is no leader, and no write succeeds. */
-  | { readonly kind: 'no-leader' }
-  /** `cut` stalls traffic. `reset` resets connections once, and `refuse` also refuses new ones. */
-  | { readonly kind: 'cut' | 'refuse' | 'reset'; readonly links: readonly DirectedLink[] }
-  | {
-      readonly kind: 'slow';
-      readonly links: readonly DirectedLink[];
-      readonly delayMs: number;
-      readonly jitterMs: number;
-      readonly bytesPerSecond?: number | undefined;
-    }
-  /** Drops a fraction of the packets, from 0 to 1. */
-  | { readonly kind: 'drop'; readonly links: readonly DirectedLink[]; readonly lossRatio: number };
+type Descriptors = typeof faultDescriptors;
+
+export type Fault = {
+  [Kind in keyof Descriptors]: { readonly kind: Kind } & FieldsOf<Descriptors[Kind]>;
+}[keyof Descriptors];
+
+type FieldsOf<Descriptor> =
+  Descriptor extends NodeFaultDescriptor<infer Values>
+    ? { readonly node: string } & Values
+    : Descriptor extends LinkFaultDescriptor<infer Values>
+      ? { readonly links: readonly DirectedLink[] } & Values
+      : unknown;
 
 /**
  * A fault that a user may request. `clock` and `disk` faults are always rejected with an
@@ -37,7 +40,8 @@ export type Fault =
 export type FaultSpec = Fault | { readonly kind: 'clock' | 'disk'; readonly on: string };
 
 export type FaultKind = FaultSpec['kind'];
-export type NodeFaultKind = Extract<Fault, { readonly node: string }>['kind'];
+export type NodeFault = Extract<Fault, { readonly node: string }>;
+export type NodeFaultKind = NodeFault['kind'];
 export type LinkFault = Extract<Fault, { readonly links: unknown }>;
 export type LinkFaultKind = LinkFault['kind'];
 type ClusterFaultKind = Exclude<Fault['kind'], NodeFaultKind | LinkFaultKind>;
@@ -52,140 +56,64 @@ export type FaultRecord = {
   readonly until: string | null;
 };
 
-type FaultDescription = {
-  /** The description in `corral fault --help`. */
-  readonly help: string;
-  /** The past participle for messages, as in "n2 was killed". */
-  readonly past: string;
-  /** The label of the dashboard button that injects the fault, if there is one. */
-  readonly button?: string;
+export const faultKinds = Object.keys(faultDescriptors) as readonly Fault['kind'][];
+export const nodeFaultKinds = faultKinds.filter(isNodeKind);
+export const linkFaultKinds = faultKinds.filter(isLinkKind);
+export const clusterFaultKinds = faultKinds.filter(isClusterKind);
+
+/** The fields of a descriptor that earlier releases exported. */
+type ReleasedFields = { readonly button?: string; readonly measures: readonly string[] };
+
+export const nodeFaults = toTable<NodeFaultKind, NodeFaultDescriptor<ParameterValues>>(
+  nodeFaultKinds,
+);
+export const linkFaults = toTable<LinkFaultKind, LinkFaultDescriptor<ParameterValues>>(
+  linkFaultKinds,
+);
+export const clusterFaults: Pick<Descriptors, ClusterFaultKind> = {
+  discovery: faultDescriptors.discovery,
+  'no-leader': faultDescriptors['no-leader'],
 };
 
-/** The faults that target a running node. Each is also a method of the node's handle. */
-export const nodeFaults: Readonly<Record<NodeFaultKind, FaultDescription>> = {
-  kill: {
-    help: 'send SIGKILL to all processes of a node; it stays down until healed',
-    past: 'killed',
-    button: 'Kill',
-  },
-  pause: { help: 'freeze all processes of a node with SIGSTOP', past: 'paused', button: 'Pause' },
-  stop: { help: 'shut a node down gracefully', past: 'stopped' },
+function toTable<Kind extends NodeFaultKind | LinkFaultKind, Descriptor>(
+  kinds: readonly Kind[],
+): Readonly<Record<Kind, Descriptor & ReleasedFields>> {
+  const entries = kinds.map((kind) => {
+    const { buttons, parameters } = faultDescriptors[kind];
+    const released = { button: buttons?.[0]?.label, measures: Object.keys(parameters) };
+    return [kind, { ...faultDescriptors[kind], ...released }];
+  });
+  return Object.fromEntries(entries) as Record<Kind, Descriptor & ReleasedFields>;
+}
+
+/** The parameters of the link faults. `listParameters` covers all kinds. */
+export const faultParameters = {
+  ...faultDescriptors.slow.parameters,
+  ...faultDescriptors.drop.parameters,
 };
 
-type LinkFaultDescription = FaultDescription & {
-  /**
-   * Whether the fault blocks all traffic on its links, and so can isolate a node. After injecting
-   * such a fault, Corral verifies that nothing gets through.
-   */
-  readonly blocks?: true;
-  /** The parameters that set the fault's severity. */
-  readonly measures: readonly FaultParameterName[];
-  /**
-   * If set, process nodes do not support the fault, and this is the reason that the user sees.
-   * Container nodes support all link faults.
-   */
-  readonly notOnProcesses?: string;
-};
-
-export const linkFaults: Readonly<Record<LinkFaultKind, LinkFaultDescription>> = {
-  cut: {
-    help: 'cut all links between two groups of nodes, such as n1,n2 / n3',
-    past: 'cut',
-    button: 'Cut',
-    blocks: true,
-    measures: [],
-  },
-  refuse: {
-    help: 'reset the connections on a link, such as n1:n3, and refuse new ones',
-    past: 'refused',
-    button: 'Refuse',
-    blocks: true,
-    measures: [],
-  },
-  reset: {
-    help: 'reset the connections on a link, such as n1:n3, once',
-    past: 'reset',
-    measures: [],
-  },
-  slow: {
-    help: 'add latency to a link, such as n1:n3, or limit its bandwidth',
-    past: 'slowed',
-    button: 'Slow',
-    measures: ['delayMs', 'jitterMs', 'bytesPerSecond'],
-  },
-  drop: {
-    help: 'drop packets on a link, such as n1:n3 (container nodes only)',
-    past: 'made lossy',
-    button: 'Drop',
-    measures: ['lossRatio'],
-    notOnProcesses:
-      'process nodes share one network stack, and TCP hides packet loss from them; cut or slow a link instead',
-  },
-};
-
-type FaultParameterName = 'delayMs' | 'jitterMs' | 'bytesPerSecond' | 'lossRatio';
-
-type FaultParameter = {
-  /** Without the leading dashes. */
-  readonly flag: 'delay' | 'jitter' | 'rate' | 'loss';
-  /** The format of the flag's value, such as 80ms, 1mbit or 30%. */
-  readonly value: 'duration' | 'rate' | 'percent';
-  readonly help: string;
-  /** The flag's default value, in command-line syntax. */
-  readonly usual?: string;
-  readonly isOptional?: true;
-  readonly max?: number;
-};
-
-/** The fields that set a fault's severity. Their values are non-negative numbers. */
-export const faultParameters: Readonly<Record<FaultParameterName, FaultParameter>> = {
-  delayMs: { flag: 'delay', value: 'duration', help: 'latency to add' },
-  jitterMs: {
-    flag: 'jitter',
-    value: 'duration',
-    help: 'maximum random latency to add on top of --delay',
-  },
-  bytesPerSecond: {
-    flag: 'rate',
-    value: 'rate',
-    help: 'bandwidth limit, such as 1mbit',
-    isOptional: true,
-  },
-  lossRatio: {
-    flag: 'loss',
-    value: 'percent',
-    help: 'percentage of packets to drop',
-    usual: '30%',
-    max: 1,
-  },
-};
+export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
 /**
- * Texts for the faults that affect the whole cluster:
- * - `command`: the arguments of `corral fault`.
- * - `where`: what the fault affects.
- * - `mark`: its label in a check's timeline.
- * - `title`, `story`, `healed`: the event's title, and its messages for injection and healing.
+ * The kinds of a check: those of `corral fault`, with `cut` split in two.
+ * `partition` isolates the target nodes from all others, and `one-way` does so in one direction
+ * only. If all central nodes are targets, they are isolated from each other.
  */
-export const clusterFaults = {
-  discovery: {
-    command: ['kill', 'discovery'],
-    where: 'discovery',
-    mark: 'the discovery service is down',
-    title: 'discovery service down',
-    story: 'the discovery service was taken down',
-    healed: 'the discovery service is back',
-  },
-  'no-leader': {
-    help: 'keep all members running but without a leader, so that no write succeeds',
-    command: ['no-leader'],
-    where: 'all central nodes',
-    mark: 'no leader',
-    title: 'leader election blocked',
-    story: 'the members were prevented from electing a leader',
-    healed: 'the members can elect a leader again',
-  },
-} as const satisfies Record<ClusterFaultKind, unknown>;
+export type CheckFaultKind =
+  | NodeFaultKind
+  | 'partition'
+  | 'one-way'
+  | Exclude<LinkFaultKind, 'cut'>;
+
+/** These kinds need a second central node. */
+export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.flatMap((kind) =>
+  kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
+);
+
+export const checkFaultKinds: readonly CheckFaultKind[] = [
+  ...nodeFaultKinds,
+  ...checkLinkFaultKinds,
+];
 
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
@@ -196,18 +124,60 @@ export function getClusterFaultTexts(kind: string): ClusterFaultTexts {
   return textsByKind[kind] ?? { where, mark: kind, title: kind, story, healed };
 }
 
-export const nodeFaultKinds = Object.keys(nodeFaults) as readonly NodeFaultKind[];
-export const linkFaultKinds = Object.keys(linkFaults) as readonly LinkFaultKind[];
-export const clusterFaultKinds = Object.keys(clusterFaults) as readonly ClusterFaultKind[];
-
-export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
-
 export function isNodeKind(kind: unknown): kind is NodeFaultKind {
-  return nodeFaultKinds.some((candidate) => candidate === kind);
+  return findTarget(kind) === 'node';
 }
 
 export function isLinkKind(kind: unknown): kind is LinkFaultKind {
-  return linkFaultKinds.some((candidate) => candidate === kind);
+  return findTarget(kind) === 'link';
+}
+
+export function isClusterKind(kind: unknown): kind is ClusterFaultKind {
+  return findTarget(kind) === 'cluster';
+}
+
+function findTarget(kind: unknown): string | undefined {
+  const knownKind = faultKinds.find((candidate) => candidate === kind);
+  return knownKind && faultDescriptors[knownKind].target;
+}
+
+export function getDescriptor(kind: NodeFaultKind | LinkFaultKind) {
+  return isNodeKind(kind) ? nodeFaults[kind] : linkFaults[kind];
+}
+
+/** Returns the kind's parameters, each with the name of its JSON field. */
+export function listParameters(
+  kind: NodeFaultKind | LinkFaultKind,
+): readonly (readonly [string, FaultParameter])[] {
+  return Object.entries(getDescriptor(kind).parameters);
+}
+
+export function getParameterValues(spec: NodeFault | LinkFault): ParameterValues {
+  const fields: Readonly<Record<string, unknown>> = spec;
+  const entries = listParameters(spec.kind).map(([name]) => [name, fields[name]]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as ParameterValues;
+}
+
+/** Returns the fault's severity for display, such as "80 ms", most important first. */
+export function listAmounts(spec: NodeFault | LinkFault): readonly string[] {
+  return getDescriptor(spec.kind).listAmounts?.(getParameterValues(spec)) ?? [];
+}
+
+/** Returns a text such as "killed", "slow, 80 ms, 1 Mbit/s" or "loses 30%". */
+export function describeEffect(spec: NodeFault | LinkFault): string {
+  const descriptor = getDescriptor(spec.kind);
+  return descriptor.formatLabel?.(getParameterValues(spec)) ?? descriptor.past;
+}
+
+/** Returns what the fault adds to the rule of each link that it affects, if anything. */
+export function getLinkEffect(spec: Fault): LinkEffect | undefined {
+  if (spec.kind === 'no-leader') return { cut: true };
+  return 'links' in spec ? linkFaults[spec.kind].linkRule?.(getParameterValues(spec)) : undefined;
+}
+
+/** Whether the fault keeps `node` from running: killed, paused or stopped. */
+export function takesDown(spec: Fault, node: string): boolean {
+  return 'node' in spec && spec.node === node;
 }
 
 /** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
@@ -219,7 +189,9 @@ export function getUnsupportedReason(
   if ('on' in spec) {
     return `${isProcess ? 'process nodes' : 'container nodes'} share the ${spec.kind} of this machine`;
   }
-  return isProcess && 'links' in spec ? linkFaults[spec.kind].notOnProcesses : undefined;
+  return isProcess && !isClusterKind(spec.kind)
+    ? getDescriptor(spec.kind).notOnProcesses
+    : undefined;
 }
 
 export function getAffectedNodes(spec: Fault): readonly string[] {
@@ -231,12 +203,8 @@ export function getAffectedNodes(spec: Fault): readonly string[] {
 
 export function getFaultParameters(
   spec: LinkFault,
-): readonly (readonly [FaultParameterName, number])[] {
-  const fields: Readonly<Record<string, unknown>> = spec;
-  return linkFaults[spec.kind].measures.flatMap((name) => {
-    const value = fields[name];
-    return typeof value === 'number' ? [[name, value] as const] : [];
-  });
+): readonly (readonly [keyof typeof faultParameters, number])[] {
+  return Object.entries(getParameterValues(spec)) as [keyof typeof faultParameters, number][];
 }
 
 export function blockedLinks(spec: Fault): readonly DirectedLink[] {

@@ -1,15 +1,22 @@
 // Validates faults that arrive as JSON from a command or the dashboard.
 import { ClusterError } from '@corral/kit';
 import {
+  faultKinds,
+  getDescriptor,
+  isClusterKind,
   isLinkKind,
   isNodeKind,
-  linkFaultKinds,
-  linkFaults,
-  faultParameters,
-  nodeFaultKinds,
-  clusterFaultKinds,
+  listParameters,
 } from './faults.js';
-import type { FaultSpec, LinkFault, DirectedLink } from './faults.js';
+import type {
+  DirectedLink,
+  Fault,
+  FaultParameter,
+  FaultSpec,
+  LinkFaultKind,
+  NodeFaultKind,
+  ParameterValues,
+} from './faults.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -17,19 +24,26 @@ type Fields = Readonly<Record<string, unknown>>;
 export function parseFault(value: unknown): FaultSpec {
   const fields = isRecord(value) ? value : {};
   const { kind } = fields;
-  if (isNodeKind(kind)) return { kind, node: parseNodeName(fields, 'node') };
-  if (isLinkKind(kind)) {
-    const parameters = linkFaults[kind].measures.flatMap((name) =>
-      faultParameters[name].isOptional === true && fields[name] === undefined
-        ? []
-        : [[name, parseParameter(fields, name)] as const],
-    );
-    return { kind, links: parseLinks(fields), ...Object.fromEntries(parameters) } as LinkFault;
-  }
-  if (kind === 'discovery' || kind === 'no-leader') return { kind };
+  if (isClusterKind(kind)) return { kind };
   if (kind === 'clock' || kind === 'disk') return { kind, on: parseNodeName(fields, 'on') };
-  const validKinds = [...nodeFaultKinds, ...clusterFaultKinds, ...linkFaultKinds];
-  throw createInvalidError('kind', `one of ${validKinds.join(' ')}`, kind);
+  if (!isNodeKind(kind) && !isLinkKind(kind))
+    throw createInvalidError('kind', `one of ${faultKinds.join(' ')}`, kind);
+  const values = parseValues(kind, fields);
+  const target = isNodeKind(kind)
+    ? { node: parseNodeName(fields, 'node') }
+    : { links: parseLinks(fields) };
+  return { kind, ...target, ...values } as Fault;
+}
+
+function parseValues(kind: NodeFaultKind | LinkFaultKind, fields: Fields): ParameterValues {
+  const values = Object.fromEntries(
+    listParameters(kind)
+      .filter(([name, { isOptional }]) => isOptional !== true || fields[name] !== undefined)
+      .map(([name, parameter]) => [name, parseValue(name, parameter, fields[name])]),
+  );
+  const problem = getDescriptor(kind).findProblem?.(values, (name) => `"${name}"`);
+  if (problem === undefined) return values;
+  throw new ClusterError('E_CONFIG', `invalid fault: ${problem}`);
 }
 
 function parseLinks(fields: Fields): readonly DirectedLink[] {
@@ -53,9 +67,8 @@ function parseNodeName(fields: Fields, name: string): string {
   return value;
 }
 
-function parseParameter(fields: Fields, name: keyof typeof faultParameters): number {
-  const value = fields[name];
-  const { max = Number.MAX_VALUE } = faultParameters[name];
+function parseValue(name: string, parameter: FaultParameter, value: unknown): number {
+  const { max = Number.MAX_VALUE } = parameter;
   if (typeof value === 'number' && value >= 0 && value <= max) return value;
   const range = max === Number.MAX_VALUE ? 'of 0 or more' : `from 0 to ${max}`;
   throw createInvalidError(name, `a number ${range}`, value);

@@ -16,7 +16,6 @@ import {
   clientEndpoint,
   linkFaults,
   linksBetween,
-  faultParameters,
   nodeFaults,
   getUnsupportedReason,
 } from '@corral/trials/faults';
@@ -32,6 +31,7 @@ import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { formatFaultExpiry, formatFaultTarget } from '../render/status.js';
 import { formatTable } from '../render/table.js';
+import { readFaultParameters } from '../options/fault-parameters.js';
 import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import {
@@ -40,17 +40,12 @@ import {
   openCluster,
   openRunningCluster,
   createProgress,
-  readRate,
 } from '../options/options.js';
 import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view/report.js';
 
 export type FaultFlags = CommonOptions & {
   readonly for?: string;
   readonly oneWay?: boolean;
-  readonly delay?: string;
-  readonly jitter?: string;
-  readonly rate?: string;
-  readonly loss?: string;
   readonly all?: boolean;
   /** If false, the command does not wait for the cluster to settle. */
   readonly wait?: boolean;
@@ -64,8 +59,9 @@ export async function injectNodeFault(
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
+  const { values } = readFaultParameters(kind, flags);
   const cluster = await openRunningCluster(flags, context);
-  if (kind !== 'pause' && target === 'discovery') {
+  if (nodeFaults[kind].acceptsDiscovery === true && target === 'discovery') {
     if (isValidateOnly(flags)) return;
     await cluster.inject({ kind: 'discovery' }, { forMs: readHealAfterMs(flags.for) });
     await reportAction(
@@ -80,7 +76,7 @@ export async function injectNodeFault(
   const node = await findNode(cluster, target);
   const previousRole = node.raft === null ? node.role : `${node.raft.role}, term ${node.raft.term}`;
   await injectAndReport(cluster, flags, context, {
-    inject: (options) => cluster.inject({ kind, node: node.name }, options),
+    inject: (options) => cluster.inject(parseFault({ kind, node: node.name, ...values }), options),
     description: `${nodeFaults[kind].past} ${node.name} (${previousRole})`,
     lostNode: node.name,
     losesLeader: node.raft?.role === 'leader',
@@ -203,25 +199,17 @@ export async function injectLinkFault(
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
-  const amounts = linkFaults[kind].measures.map(
-    (name) => [name, readFaultParameter(name, flags)] as const,
-  );
-  const { delay, jitter, loss } = flags;
-  const amountText = [delay, jitter === undefined ? undefined : `0..${jitter}`, flags.rate, loss]
-    .filter((value) => value !== undefined)
-    .join(', ');
-  if (kind === 'slow' && amountText === '') {
-    throw new UsageError('slow needs at least one of --delay, --jitter and --rate');
-  }
+  const { values, texts } = readFaultParameters(kind, flags);
   const cluster = await openRunningCluster(flags, context);
   const links = await readLinks(cluster, text);
-  const spec = parseFault({ kind, links, ...Object.fromEntries(amounts) });
+  const spec = parseFault({ kind, links, ...values });
   requireRelayedLinks(cluster.plan, spec);
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
-  if (amounts.length === 0) {
+  const description = `${linkText} ${linkFaults[kind].formatReport?.(texts) ?? linkFaults[kind].past}`;
+  if (Object.keys(values).length === 0) {
     await injectAndReport(cluster, flags, context, {
       inject: (options) => cluster.inject(spec, options),
-      description: `${linkText} ${linkFaults[kind].past}`,
+      description,
     });
     warnOfUnaffectedAddresses(cluster, links, context);
     return;
@@ -230,25 +218,8 @@ export async function injectLinkFault(
   if (isValidateOnly(flags) && getUnsupportedReason(spec, cluster.plan.runtime) === undefined)
     return;
   await cluster.inject(spec, { forMs: readHealAfterMs(flags.for) });
-  const effect = kind === 'drop' ? `drops ${amountText} of its packets` : `slowed: ${amountText}`;
-  await reportAction(cluster, await cluster.status(), `${linkText} ${effect}`, flags, context);
+  await reportAction(cluster, await cluster.status(), description, flags, context);
   warnOfUnaffectedAddresses(cluster, links, context);
-}
-
-/** Parses the option for a fault parameter, such as `--delay` or `--loss`. Throws UsageError. */
-function readFaultParameter(
-  name: keyof typeof faultParameters,
-  flags: FaultFlags,
-): number | undefined {
-  const { flag, value } = faultParameters[name];
-  const [option, text] = [`--${flag}`, flags[flag]];
-  if (value === 'duration') return readDuration(option, text);
-  if (value === 'rate') return readRate(option, text);
-  const percent = Number(/^(\d{1,3}(?:\.\d+)?)%$/.exec(text ?? '')?.[1] ?? 0);
-  if (percent > 0 && percent <= 100) return percent / 100;
-  throw new UsageError(
-    `${option} ${text ?? ''}: expected a percentage above 0% and up to 100%, such as 30%`,
-  );
 }
 
 export async function heal(

@@ -2,11 +2,12 @@
 import {
   linkFaultKinds,
   linkFaults,
-  faultParameters,
+  listParameters,
   nodeFaultKinds,
   nodeFaults,
   clusterFaults,
 } from '@corral/trials/faults';
+import type { LinkFaultKind, NodeFaultKind } from '@corral/trials/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { FaultFlags } from '../commands/fault.js';
@@ -54,10 +55,10 @@ Container nodes:
 
 function addNodeFaults(fault: Command, context: Context): void {
   for (const kind of nodeFaultKinds) {
-    addTimedFaultOptions(
-      fault.command(kind).description(nodeFaults[kind].help).argument('<target>'),
-    ).action(async (target: string, flags: FaultFlags) =>
-      (await load()).injectNodeFault(kind, target, flags, context),
+    const command = fault.command(kind).description(nodeFaults[kind].help).argument('<target>');
+    addTimedFaultOptions(addParameterOptions(command, kind)).action(
+      async (target: string, flags: FaultFlags) =>
+        (await load()).injectNodeFault(kind, target, flags, context),
     );
   }
 }
@@ -92,17 +93,12 @@ function addPartitions(fault: Command, context: Context): void {
 
 function addLinkFaults(fault: Command, context: Context): void {
   for (const kind of linkFaultKinds.filter((candidate) => candidate !== 'cut')) {
-    const { help, measures: parameterNames } = linkFaults[kind];
-    const command = fault.command(kind).description(help).argument('<link>');
-    for (const { flag, value, help: text, usual: defaultValue } of parameterNames.map(
-      (name) => faultParameters[name],
-    )) {
-      command.option(`--${flag} <${value}>`, text, defaultValue);
-    }
-    // A reset is instantaneous, so it takes no `--for`.
-    (kind === 'reset' ? addFaultOptions(command) : addTimedFaultOptions(command)).action(
-      async (link: string, flags: FaultFlags) =>
-        (await load()).injectLinkFault(kind, link, flags, context),
+    const command = fault.command(kind).description(linkFaults[kind].help).argument('<link>');
+    // A fault without a rule is instantaneous, so it takes no `--for`.
+    const addOptions =
+      linkFaults[kind].linkRule === undefined ? addFaultOptions : addTimedFaultOptions;
+    addOptions(addParameterOptions(command, kind)).action(async (link: string, flags: FaultFlags) =>
+      (await load()).injectLinkFault(kind, link, flags, context),
     );
   }
 }
@@ -138,6 +134,12 @@ function addHealAndList(fault: Command, context: Context): void {
     async (name: string | undefined, flags: FaultFlags) =>
       (await load()).runFaultList(name, flags, context),
   );
+}
+
+function addParameterOptions(command: Command, kind: NodeFaultKind | LinkFaultKind): Command {
+  for (const [, { flag, value, help, usual }] of listParameters(kind))
+    command.option(`--${flag} <${value}>`, help, usual);
+  return command;
 }
 
 function addTimedFaultOptions(command: Command): Command {

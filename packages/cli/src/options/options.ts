@@ -150,16 +150,6 @@ export function readDuration(option: string, text: string | undefined): number {
   throw new UsageError(`${option} ${text}: expected a duration such as 250ms, 5s or 2m`);
 }
 
-/** Parses a rate in tc's syntax, such as `1mbit`, into bytes per second. Throws UsageError. */
-export function readRate(option: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const match = /^(\d+(?:\.\d+)?)(k|m|g)?bit$/.exec(text);
-  const factor = { '': 1, k: 1e3, m: 1e6, g: 1e9 }[match?.[2] ?? ''];
-  const value = match === null || factor === undefined ? 0 : (Number(match[1]) * factor) / 8;
-  if (value > 0) return value;
-  throw new UsageError(`${option} ${text}: expected a rate such as 64kbit or 1mbit`);
-}
-
 /** Resolves a node name or role. Skips the status of units, which costs an exec in each container. */
 export function findNode(cluster: Cluster, target: string): Promise<NodeStatus> {
   return cluster.resolve(target, { units: false });

@@ -3,11 +3,11 @@
 import { supportedRequestFaultKinds } from '@corral/cluster';
 import {
   linkFaultKinds,
-  linkFaults,
-  faultParameters,
+  listParameters,
   nodeFaultKinds,
   clusterFaultKinds,
 } from '@corral/trials/faults';
+import type { LinkFaultKind, NodeFaultKind } from '@corral/trials/faults';
 
 type Schema = Readonly<Record<string, unknown>>;
 
@@ -38,10 +38,15 @@ function objectSchema(properties: Readonly<Record<string, Schema>>): Schema {
 const kind = (...values: readonly string[]): Schema => ({ enum: values });
 const links = { ...list(ref('Link')), minItems: 1 };
 
-function toParameterProperty(name: keyof typeof faultParameters): readonly [string, Schema] {
-  const { isOptional, max } = faultParameters[name];
-  const schema = max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max };
-  return [isOptional === true ? `${name}?` : name, schema];
+function faultSchema(
+  name: NodeFaultKind | LinkFaultKind,
+  target: Readonly<Record<string, Schema>>,
+): Schema {
+  const parameters = listParameters(name).map(([field, { isOptional, max }]): [string, Schema] => [
+    isOptional === true ? `${field}?` : field,
+    max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max },
+  ]);
+  return objectSchema({ kind: kind(name), ...target, ...Object.fromEntries(parameters) });
 }
 
 export const schemas: Readonly<Record<string, Schema>> = {
@@ -165,12 +170,9 @@ export const schemas: Readonly<Record<string, Schema>> = {
   },
   FaultSpec: {
     oneOf: [
-      objectSchema({ kind: kind(...nodeFaultKinds), node: string }),
+      ...nodeFaultKinds.map((name) => faultSchema(name, { node: string })),
       objectSchema({ kind: kind(...clusterFaultKinds) }),
-      ...linkFaultKinds.map((name) => {
-        const amounts = Object.fromEntries(linkFaults[name].measures.map(toParameterProperty));
-        return objectSchema({ kind: kind(name), links, ...amounts });
-      }),
+      ...linkFaultKinds.map((name) => faultSchema(name, { links })),
     ],
   },
   FaultRecord: objectSchema({

@@ -1,29 +1,11 @@
 // Generates a check's faults from a seed. The same seed gives the same sequence of faults. Targets
 // are chosen by role (leader or follower), and mapped to node names only when a fault is injected.
 import type { Prng } from '@corral/kit';
-import { isNodeKind, linkFaultKinds, linksBetween, nodeFaultKinds } from '../faults.js';
-import type { FaultSpec, LinkFaultKind, DirectedLink, NodeFaultKind } from '../faults.js';
+import { getDescriptor, isNodeKind, linksBetween } from '../faults.js';
+import type { CheckFaultKind, Fault, FaultSpec, DirectedLink } from '../faults.js';
 
-/**
- * The kinds of `corral fault`, with `cut` split in two. `partition` isolates the target nodes from
- * all others, and `one-way` does so in one direction only. If all central nodes are targets, they
- * are isolated from each other.
- */
-export type CheckFaultKind =
-  | NodeFaultKind
-  | 'partition'
-  | 'one-way'
-  | Exclude<LinkFaultKind, 'cut'>;
-
-/** These kinds need a second central node. */
-export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.flatMap((kind) =>
-  kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
-);
-
-export const checkFaultKinds: readonly CheckFaultKind[] = [
-  ...nodeFaultKinds,
-  ...checkLinkFaultKinds,
-];
+export { checkFaultKinds, checkLinkFaultKinds } from '../faults.js';
+export type { CheckFaultKind };
 
 export type PlannedFault = {
   readonly kind: CheckFaultKind;
@@ -110,24 +92,14 @@ export function toFaultSpecs(
   const targetNames = targets.flatMap((index) => centralNames[index] ?? []);
   const partitions = splitNodes(targetNames, centralNames, allNames);
   const links = partitions.flatMap(([group, others]) => linksBetween(group, others));
-  if (isNodeKind(kind)) return targetNames.map((node) => ({ kind, node }));
-  switch (kind) {
-    case 'partition':
-      return [{ kind: 'cut', links }];
-    case 'one-way':
-      return [
-        {
-          kind: 'cut',
-          links: partitions.flatMap((partition) => oneWayLinks(partition, degree < 0.5)),
-        },
-      ];
-    case 'slow':
-      return [{ kind, links, delayMs: 20 + Math.round(degree * 300), jitterMs: 20 }];
-    case 'drop':
-      return [{ kind, links, lossRatio: 0.1 + degree * 0.4 }];
-    default:
-      return [{ kind, links }];
+  if (kind === 'partition') return [{ kind: 'cut', links }];
+  if (kind === 'one-way') {
+    const oneWay = partitions.flatMap((partition) => oneWayLinks(partition, degree < 0.5));
+    return [{ kind: 'cut', links: oneWay }];
   }
+  const values = getDescriptor(kind).chooseValues?.(degree);
+  if (!isNodeKind(kind)) return [{ kind, links, ...values } as Fault];
+  return targetNames.map((node) => ({ kind, node, ...values }) as Fault);
 }
 
 type Partition = readonly [targets: readonly string[], others: readonly string[]];

@@ -9,6 +9,7 @@ import {
   checkLinkFaultKinds,
 } from '@corral/trials/check';
 import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/trials/check';
+import { parseFault } from '@corral/trials';
 import { isLinkKind, linkFaults } from '@corral/trials/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
@@ -157,7 +158,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
 }
 
 /**
- * The only way to find out whether the runtime supports `slow` or `drop` faults is to try, so this
+ * The only way to find out whether the runtime supports some link faults is to try, so this
  * injects a harmless one and heals it.
  */
 async function checkFaultSupported(
@@ -167,11 +168,11 @@ async function checkFaultSupported(
 ): Promise<void> {
   const [from = '', to = 'client'] = names;
   const links = [{ from, to }];
-  if (kind !== 'slow' && kind !== 'drop') return;
-  const record = await cluster.inject(
-    kind === 'slow' ? { kind, links, delayMs: 1, jitterMs: 0 } : { kind, links, lossRatio: 0 },
-    { forMs: probeFaultMs },
-  );
+  const values = isLinkKind(kind) ? linkFaults[kind].probeValues : undefined;
+  if (values === undefined) return;
+  const record = await cluster.inject(parseFault({ kind, links, ...values }), {
+    forMs: probeFaultMs,
+  });
   if (record !== undefined) await cluster.heal({ id: record.id });
 }
 

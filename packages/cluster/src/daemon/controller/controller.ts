@@ -4,6 +4,7 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
+import { takesDown } from '@corral/trials/faults';
 import {
   explainTimeout,
   adjustRemediesAfterRollback,
@@ -299,7 +300,7 @@ export class Controller {
     const isDown = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
     const downNodes = nodes.filter(isDown);
     const isDownByFault = ({ name }: NodeStatus): boolean =>
-      this.faults.list().some(({ spec }) => 'node' in spec && spec.node === name);
+      this.faults.list().some(({ spec }) => takesDown(spec, name));
     const nodesToStart =
       downNodes.length === nodes.length
         ? downNodes

@@ -4,7 +4,15 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
-import { blockedLinks, getAffectedNodes, getUnsupportedReason } from '@corral/trials/faults';
+import {
+  blockedLinks,
+  getAffectedNodes,
+  getLinkEffect,
+  getUnsupportedReason,
+  linkFaults,
+  nodeFaults,
+  takesDown,
+} from '@corral/trials/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
@@ -41,7 +49,7 @@ export class FaultManager {
   }
 
   isInjecting(node: string): boolean {
-    return [...this.#injecting].some((spec) => 'node' in spec && spec.node === node);
+    return [...this.#injecting].some((spec) => takesDown(spec, node));
   }
 
   /** Returns labels such as `kill`, `no-leader` or `cut:n1>n2` for the active faults that affect a node. */
@@ -69,7 +77,7 @@ export class FaultManager {
     // Take the event's timestamp before injecting, because applications notice that a node is dying
     // before all its processes have exited.
     const at = clock.wallTime();
-    if (spec.kind === 'reset') {
+    if ('links' in spec && getLinkEffect(spec) === undefined) {
       for (const link of spec.links) await runtime.resetLink(link);
       this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
@@ -139,7 +147,7 @@ export class FaultManager {
   /** Drops a node's faults without undoing them, because an explicit action or a new fault has superseded them. */
   forgetNode(node: string, replacedAt?: number): void {
     for (const [id, { record }] of [...this.#active]) {
-      if ('node' in record.spec && record.spec.node === node) this.#deactivate(id, replacedAt);
+      if (takesDown(record.spec, node)) this.#deactivate(id, replacedAt);
     }
   }
 
@@ -186,13 +194,14 @@ export class FaultManager {
   async #apply(spec: Fault): Promise<void> {
     const { runtime, getHandle } = this.#options;
     if ('node' in spec) {
-      await getHandle(spec.node)[spec.kind]();
+      const { action } = nodeFaults[spec.kind];
+      if (action !== undefined) await getHandle(spec.node)[action]();
       return;
     }
     if (spec.kind === 'discovery') return runtime.discovery.stop();
     const links = this.#affectedLinks(spec);
     await this.#applyLinks(links);
-    if (spec.kind !== 'refuse') return;
+    if (!('links' in spec) || linkFaults[spec.kind].resetsConnections !== true) return;
     for (const link of links) await runtime.resetLink(link);
   }
 
@@ -222,7 +231,6 @@ export class FaultManager {
     throw new ClusterError('E_FAILED', message);
   }
 
-  /** Delays add up, the lowest rate wins, and packet losses compound. */
   #combinedRule(link: DirectedLink): LinkRule {
     const isSameLink = ({ from, to }: DirectedLink): boolean =>
       from === link.from && to === link.to;
@@ -264,31 +272,18 @@ function checkFaultSupported(spec: FaultSpec, runtime: RuntimeKind): asserts spe
   throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
 }
 
+/** Delays add up, the lowest rate wins, and packet losses compound. */
 function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
-  if ('node' in spec) return rule;
-  switch (spec.kind) {
-    case 'cut':
-    case 'no-leader':
-      return { ...rule, cut: true };
-    case 'refuse':
-      return { ...rule, refuse: true };
-    case 'drop':
-      return { ...rule, lossRatio: 1 - (1 - rule.lossRatio) * (1 - spec.lossRatio) };
-    case 'slow': {
-      const rates = [rule.bytesPerSecond, spec.bytesPerSecond].filter((rate) => rate !== undefined);
-      return {
-        ...rule,
-        delayMs: rule.delayMs + spec.delayMs,
-        jitterMs: rule.jitterMs + spec.jitterMs,
-        bytesPerSecond: rates.length === 0 ? undefined : Math.min(...rates),
-      };
-    }
-    case 'reset':
-    case 'discovery':
-      return rule;
-    default:
-      return spec satisfies never;
-  }
+  const added = { ...healthyLinkRule, ...getLinkEffect(spec) };
+  const rates = [rule.bytesPerSecond, added.bytesPerSecond].filter((rate) => rate !== undefined);
+  return {
+    cut: rule.cut || added.cut,
+    refuse: rule.refuse || added.refuse,
+    delayMs: rule.delayMs + added.delayMs,
+    jitterMs: rule.jitterMs + added.jitterMs,
+    bytesPerSecond: rates.length === 0 ? undefined : Math.min(...rates),
+    lossRatio: 1 - (1 - rule.lossRatio) * (1 - added.lossRatio),
+  };
 }
 
 function involvesNode(node: string): (link: DirectedLink) => boolean {

@@ -1,5 +1,5 @@
 // Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Does no I/O.
-import { blockedLinks } from '@corral/trials/faults';
+import { blockedLinks, takesDown } from '@corral/trials/faults';
 import { eventEndTime } from '../../model/events/event-times.js';
 import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/events/events.js';
 
@@ -180,7 +180,7 @@ function blocksQuorum(
   leader: string,
   central: readonly string[],
 ): boolean {
-  if ('node' in spec) return spec.node === leader;
+  if ('node' in spec) return takesDown(spec, leader);
   if (spec.kind === 'no-leader') return true;
   const blocked = blockedLinks(spec);
   const unreachable = central.filter(

@@ -3,6 +3,7 @@
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/trials';
+import { takesDown } from '@corral/trials/faults';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
@@ -287,10 +288,7 @@ function isExpectedState(
   { node, state, since }: { node: string; state: string; since: number },
 ): boolean {
   const lastFaultEvent = events.findLast(
-    (event) =>
-      (event.kind === 'fault' || event.kind === 'healed') &&
-      'node' in event.spec &&
-      event.spec.node === node,
+    (event) => (event.kind === 'fault' || event.kind === 'healed') && takesDown(event.spec, node),
   );
   if (
     lastFaultEvent?.kind === 'fault' &&
@@ -304,6 +302,6 @@ function isExpectedState(
       return event.action !== (state === 'running' ? 'stop' : 'start');
     }
     const isStart = event.kind === 'healed' && state === 'running';
-    return isStart && 'node' in event.spec && event.spec.node === node;
+    return isStart && takesDown(event.spec, node);
   });
 }

@@ -1,5 +1,6 @@
 // Describes faults as text, either as a label or as a sentence about what happened. Does no I/O.
 import {
+  describeEffect,
   linkFaults,
   nodeFaults,
   getPartitionSides,
@@ -18,11 +19,11 @@ export function formatList(names: readonly string[], max = 6): string {
 
 /** Returns a short label such as "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
 export function formatFaultLabel(spec: Fault): string {
-  if ('node' in spec) return `${spec.node} ${nodeFaults[spec.kind].past}`;
+  if ('node' in spec) return `${spec.node} ${describeEffect(spec)}`;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).title;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${formatList(right, 4)}`;
-  return `${linkText} ${describeLinkEffect(spec)}`;
+  return `${linkText} ${describeEffect(spec)}`;
 }
 
 /** Returns a past-tense sentence without a final period, such as "n2 was killed". */
@@ -47,32 +48,6 @@ function describeLink({ links }: LinkFault): string {
   return isMutual
     ? `the link between ${formatList(left)} and ${formatList(right)}`
     : `the link from ${formatList(left)} to ${formatList(right)}`;
-}
-
-/** Returns a text such as "cut", "slow, 80 ms, 1 Mbit/s" or "loses 30%". */
-export function describeLinkEffect(spec: LinkFault): string {
-  if (spec.kind === 'slow') return ['slow', ...describeSlowLink(spec)].join(', ');
-  if (spec.kind === 'drop') return `loses ${formatPercent(spec.lossRatio)}`;
-  return linkFaults[spec.kind].past;
-}
-
-/** Returns the delay and the rate limit, if set, such as "80 ms" and "1 Mbit/s". */
-export function describeSlowLink(
-  spec: Extract<Fault, { readonly kind: 'slow' }>,
-): readonly string[] {
-  const { delayMs, jitterMs, bytesPerSecond } = spec;
-  return [
-    ...(delayMs > 0 || jitterMs > 0
-      ? [`${delayMs}${jitterMs > 0 ? ` to ${delayMs + jitterMs}` : ''} ms`]
-      : []),
-    ...(bytesPerSecond === undefined
-      ? []
-      : [`${Number(((bytesPerSecond * 8) / 1e6).toPrecision(3))} Mbit/s`]),
-  ];
-}
-
-export function formatPercent(ratio: number): string {
-  return `${Number((ratio * 100).toFixed(2))}%`;
 }
 
 function withWasOrWere(names: readonly string[]): string {

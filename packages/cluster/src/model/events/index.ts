@@ -3,15 +3,18 @@
 export { eventEndTime, sortByTime, highestEventId } from './event-times.js';
 export { describeAction, toSentenceCase, formatEventTitle } from './describe-event.js';
 export {
-  describeLinkEffect,
   describeInjection,
   formatFaultLabel,
   describeHealing,
   formatList,
-  formatPercent,
-  describeSlowLink,
 } from './describe-fault.js';
-export { getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
+export {
+  describeEffect as describeLinkEffect,
+  formatPercent,
+  getAffectedNodes,
+  getPartitionSides,
+  listAmounts as describeSlowLink,
+} from '@corral/trials/faults';
 export type { PartitionSides } from '@corral/trials/faults';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -32,8 +35,6 @@ export {
   formatEventTitle as titleOf,
 } from './describe-event.js';
 export {
-  /** @deprecated Use `describeLinkEffect`. */
-  describeLinkEffect as effectOf,
   /** @deprecated Use `describeInjection`. */
   describeInjection as faultStory,
   /** @deprecated Use `formatFaultLabel`. */
@@ -42,12 +43,14 @@ export {
   describeHealing as healStory,
   /** @deprecated Use `formatList`. */
   formatList as listed,
+} from './describe-fault.js';
+export {
+  /** @deprecated Use `describeLinkEffect`. */
+  describeEffect as effectOf,
   /** @deprecated Use `formatPercent`. */
   formatPercent as percentOf,
   /** @deprecated Use `describeSlowLink`. */
-  describeSlowLink as slownessOf,
-} from './describe-fault.js';
-export {
+  listAmounts as slownessOf,
   /** @deprecated Use `getAffectedNodes`. */
   getAffectedNodes as nodesOf,
   /** @deprecated Use `getPartitionSides`. */

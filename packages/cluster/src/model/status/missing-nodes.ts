@@ -3,7 +3,7 @@
 // browser.
 import { joinRemedies, shellQuote } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
-import { blockedLinks } from '@corral/trials/faults';
+import { blockedLinks, takesDown } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
 import { explainDamage } from './damage.js';
@@ -251,7 +251,7 @@ function explainNode(
   const flag = nameFlag(status.name);
   const damage = explainDamage(node, status, flag);
   if (damage !== undefined) return damage;
-  const nodeFault = faults.find(({ spec }) => 'node' in spec && spec.node === node.name);
+  const nodeFault = faults.find(({ spec }) => takesDown(spec, node.name));
   if (node.state !== 'running') {
     if (nodeFault === undefined) {
       return { why: node.state, remedy: `corral node start ${node.name}${flag}` };

@@ -2,13 +2,7 @@
 // diagram, or on the leader if nothing is selected.
 import type { NodeAction, NodeStatus } from '@corral/cluster';
 import { formatFaultLabel } from '@corral/cluster/words';
-import {
-  clientEndpoint,
-  nodeFaultKinds,
-  nodeFaults,
-  getAffectedNodes,
-} from '@corral/trials/faults';
-import type { NodeFaultKind } from '@corral/trials/faults';
+import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/trials/faults';
 import { select, selection } from '../diagram/selection.js';
 import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
@@ -17,6 +11,7 @@ import { formatDuration, formatRemaining } from '../format/time.js';
 import { formatCommand } from './command.js';
 import { performAction, actionError } from './perform-action.js';
 import { DurationSelect, faultDurationMs } from './duration-select.js';
+import { FaultButtons, FaultRows } from './fault-buttons.js';
 import { LinkTargetSelect } from './link-target-select.js';
 import { LinkForm } from './link-form.js';
 import { steps } from './steps.js';
@@ -60,7 +55,7 @@ function LeaderActions() {
         <Button
           variant="main"
           disabled={leader === null}
-          onPress={() => leader !== null && injectNodeFault('kill', leader)}
+          onPress={() => leader !== null && kill(leader)}
         >
           Kill the leader
         </Button>
@@ -102,13 +97,7 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
         </Button>
       </div>
       <div class="buttons">
-        {nodeFaultKinds
-          .filter((kind) => nodeFaults[kind].button !== undefined)
-          .map((kind) => (
-            <Button key={kind} disabled={!isRunning} onPress={() => injectNodeFault(kind, name)}>
-              {nodeFaults[kind].button}
-            </Button>
-          ))}
+        <FaultButtons kinds={nodeFaultKinds} target={{ node: name }} disabled={!isRunning} />
         <Button disabled={!isRunning} onPress={() => isolate(name)}>
           Isolate
         </Button>
@@ -119,6 +108,7 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
           Heal
         </Button>
       </div>
+      <FaultRows kinds={nodeFaultKinds} target={{ node: name }} disabled={!isRunning} />
       <div class="buttons">
         {isRunning ? (
           <Button onPress={createActionHandler('stop')}>Stop</Button>
@@ -171,8 +161,12 @@ function ClientActions() {
   );
 }
 
-function injectNodeFault(kind: NodeFaultKind, node: string): Promise<void> {
-  return performAction({ kind: 'fault', spec: { kind, node }, forMs: faultDurationMs.value });
+function kill(node: string): Promise<void> {
+  return performAction({
+    kind: 'fault',
+    spec: { kind: 'kill', node },
+    forMs: faultDurationMs.value,
+  });
 }
 
 function isolate(node: string): Promise<void> {

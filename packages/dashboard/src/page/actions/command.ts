@@ -2,13 +2,13 @@
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
 import {
-  faultParameters,
-  getFaultParameters,
+  getParameterValues,
+  listParameters,
+  parameterTypes,
   getPartitionSides,
   clusterFaults,
 } from '@corral/trials/faults';
-import type { Fault, LinkFault } from '@corral/trials/faults';
-import { formatPercent } from '@corral/cluster/words';
+import type { Fault, LinkFault, NodeFault } from '@corral/trials/faults';
 import type { UserAction } from './user-action.js';
 
 /** If the action takes several commands, they are joined with `&&`. */
@@ -34,7 +34,7 @@ export function formatCommand(action: UserAction, cluster: string): string {
 }
 
 function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
-  if ('node' in spec) return [[spec.kind, spec.node]];
+  if ('node' in spec) return [[spec.kind, spec.node, ...faultParameterFlags(spec)]];
   if (!('links' in spec)) return [clusterFaults[spec.kind].command];
   if (spec.kind !== 'cut') {
     return spec.links.map(({ from, to }) => [
@@ -48,19 +48,16 @@ function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
   return [['partition', ...groups, ...(isMutual ? [] : ['--one-way'])]];
 }
 
-function faultParameterFlags(spec: LinkFault): readonly string[] {
-  const amounts = getFaultParameters(spec);
-  const nonZero = amounts.filter(([, amount]) => amount > 0);
-  // The command requires at least one parameter flag, so keep the first one if all are zero.
-  return (nonZero.length === 0 ? amounts.slice(0, 1) : nonZero).flatMap(([name, amount]) => {
-    const { flag, value } = faultParameters[name];
-    const formatted = {
-      duration: `${amount}ms`,
-      rate: `${(amount * 8) / 1000}kbit`,
-      percent: formatPercent(amount),
-    };
-    return [`--${flag}`, formatted[value]];
+function faultParameterFlags(spec: NodeFault | LinkFault): readonly string[] {
+  const values = getParameterValues(spec);
+  const flags = listParameters(spec.kind).flatMap(([name, { flag, value: type }]) => {
+    const value = values[name];
+    if (value === undefined) return [];
+    return [{ value, args: [`--${flag}`, parameterTypes[type].format(value)] }];
   });
+  const nonZero = flags.filter(({ value }) => value !== 0);
+  // The command requires at least one parameter flag, so keep the first one if all are zero.
+  return (nonZero.length === 0 ? flags.slice(0, 1) : nonZero).flatMap(({ args }) => args);
 }
 
 function durationFlag(forMs: number | undefined): readonly string[] {

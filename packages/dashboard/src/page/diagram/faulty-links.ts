@@ -1,7 +1,6 @@
 // Converts the active faults into the faulty links that the diagram draws. Does no I/O.
-import { linksAmong } from '@corral/trials/faults';
+import { describeEffect, getLinkEffect, linksAmong, listAmounts } from '@corral/trials/faults';
 import type { Fault, FaultRecord } from '@corral/trials/faults';
-import { describeLinkEffect, formatPercent, describeSlowLink } from '@corral/cluster/words';
 
 export type FaultyLink = {
   readonly from: string;
@@ -27,14 +26,11 @@ export function findFaultyLinks(
   for (const record of faults) {
     const spec: Fault =
       record.spec.kind === 'no-leader' ? { kind: 'cut', links: linksAmong(central) } : record.spec;
-    if (!('links' in spec) || spec.kind === 'reset') continue;
-    const { kind } = spec;
-    const label =
-      kind === 'slow'
-        ? (describeSlowLink(spec)[0] ?? '')
-        : kind === 'drop'
-          ? formatPercent(spec.lossRatio)
-          : '';
+    const effect = getLinkEffect(spec);
+    if (!('links' in spec) || effect === undefined) continue;
+    const { cut, refuse, lossRatio } = effect;
+    const kind = cut ? 'cut' : refuse ? 'refuse' : lossRatio === undefined ? 'slow' : 'drop';
+    const [label = ''] = listAmounts(spec);
     for (const { from, to } of spec.links) {
       const existing = directedLinks.get(`${from}>${to}`);
       if (
@@ -42,7 +38,7 @@ export function findFaultyLinks(
         kindsBySeverity.indexOf(existing.kind) <= kindsBySeverity.indexOf(kind)
       )
         continue;
-      const description = describeLinkEffect(spec);
+      const description = describeEffect(spec);
       directedLinks.set(`${from}>${to}`, { from, to, isMutual: false, kind, label, description });
     }
   }

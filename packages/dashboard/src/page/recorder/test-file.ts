@@ -1,7 +1,7 @@
 // Generates a vitest test that replays the user's recorded actions while a workload writes. The
 // test refers to nodes by role instead of by name, since the leader may differ between runs. Does no I/O.
 import type { ClusterStatus } from '@corral/cluster';
-import { getFaultParameters, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
+import { getParameterValues, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
 import type { Fault } from '@corral/trials/faults';
 import type { UserAction } from '../actions/user-action.js';
 import { NodeVariables } from './node-variables.js';
@@ -180,12 +180,12 @@ function generateFaultCall(
       ({ from, to }) => `{ from: ${nameExpression(from)}, to: ${nameExpression(to)} }`,
     );
     fields.push(`links: [${links.join(', ')}]`);
-    fields.push(
-      ...getFaultParameters(spec).map(
-        ([parameter, amount]) => `${parameter}: ${formatNumberLiteral(amount)}`,
-      ),
-    );
   }
+  const values = 'node' in spec || 'links' in spec ? getParameterValues(spec) : {};
+  for (const [name, value] of Object.entries(values))
+    fields.push(
+      `${name}: ${typeof value === 'number' ? formatNumberLiteral(value) : String(value)}`,
+    );
   return `cluster.inject(${formatArgs(`{ ${fields.join(', ')} }`, forMs)})`;
 }
 

@@ -1,0 +1,39 @@
+// Reads the options that set a fault's parameters, such as `--delay` or `--loss`.
+import { getDescriptor, listParameters, parameterTypes } from '@corral/trials/faults';
+import type {
+  FaultParameter,
+  LinkFaultKind,
+  NodeFaultKind,
+  ParameterValues,
+} from '@corral/trials/faults';
+import { UsageError } from '../render/error.js';
+
+/** Both results are keyed by the parameters' JSON fields. Throws UsageError. */
+export function readFaultParameters(
+  kind: NodeFaultKind | LinkFaultKind,
+  flags: Readonly<Record<string, unknown>>,
+): { readonly values: ParameterValues; readonly texts: Readonly<Record<string, string>> } {
+  const texts: Record<string, string> = {};
+  const values: Record<string, ParameterValues[string]> = {};
+  const defaults: Record<string, number> = {};
+  for (const [name, parameter] of listParameters(kind)) {
+    const text = flags[parameter.flag];
+    if (parameter.isOptional !== true) defaults[name] = 0;
+    if (typeof text !== 'string') continue;
+    texts[name] = text;
+    values[name] = parseValue(parameter, text);
+  }
+  const descriptor = getDescriptor(kind);
+  const problem = descriptor.findProblem?.(
+    values,
+    (name) => `--${descriptor.parameters[name]?.flag ?? name}`,
+  );
+  if (problem !== undefined) throw new UsageError(problem);
+  return { values: { ...defaults, ...values }, texts };
+}
+
+function parseValue({ flag, value: type }: FaultParameter, text: string): number {
+  const value = parameterTypes[type].parse(text);
+  if (value !== undefined) return value;
+  throw new UsageError(`--${flag} ${text}: expected ${parameterTypes[type].expected}`);
+}

@@ -1,0 +1,12 @@
+// An outage of the discovery service.
+import type { ClusterFaultDescriptor } from './descriptor.js';
+
+export const discovery: ClusterFaultDescriptor = {
+  target: 'cluster',
+  command: ['kill', 'discovery'],
+  where: 'discovery',
+  mark: 'the discovery service is down',
+  title: 'discovery service down',
+  story: 'the discovery service was taken down',
+  healed: 'the discovery service is back',
+};

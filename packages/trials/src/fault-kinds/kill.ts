@@ -1,0 +1,12 @@
+// A crash of all processes of a node.
+import type { NodeFaultDescriptor } from './descriptor.js';
+
+export const kill: NodeFaultDescriptor = {
+  target: 'node',
+  help: 'send SIGKILL to all processes of a node; it stays down until healed',
+  past: 'killed',
+  parameters: {},
+  buttons: [{ label: 'Kill', values: {} }],
+  action: 'kill',
+  acceptsDiscovery: true,
+};

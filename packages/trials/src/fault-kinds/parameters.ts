@@ -1,0 +1,57 @@
+// The types of fault parameters, and their syntax on the command line.
+import { parseDuration } from '@corral/kit/page';
+
+export type FaultParameter = {
+  /** Without the leading dashes. */
+  readonly flag: string;
+  /** The format of the flag's value. See `parameterTypes`. */
+  readonly value: keyof typeof parameterTypes;
+  readonly help: string;
+  /** The flag's default value, in command-line syntax. */
+  readonly usual?: string;
+  /** Whether the JSON may omit the field. Otherwise, an omitted flag means 0. */
+  readonly isOptional?: true;
+  readonly max?: number;
+};
+
+export type ParameterValues = Readonly<Record<string, number | undefined>>;
+
+type ParameterType = {
+  /** Completes "expected ...". */
+  readonly expected: string;
+  /** Returns undefined for an invalid text. */
+  parse(text: string): number | undefined;
+  format(value: number): string;
+};
+
+export const parameterTypes = {
+  /** In milliseconds. */
+  duration: {
+    expected: 'a duration such as 250ms, 5s or 2m',
+    parse: parseDuration,
+    format: (ms) => `${ms}ms`,
+  },
+  /** In bytes per second. The syntax is that of tc. */
+  rate: {
+    expected: 'a rate such as 64kbit or 1mbit',
+    parse(text) {
+      const [, amount = '0', prefix = ''] = /^(\d+(?:\.\d+)?)(k|m|g)?bit$/.exec(text) ?? [];
+      const bits = Number(amount) * ({ k: 1e3, m: 1e6, g: 1e9 }[prefix] ?? 1);
+      return bits > 0 ? bits / 8 : undefined;
+    },
+    format: (bytesPerSecond) => `${(bytesPerSecond * 8) / 1000}kbit`,
+  },
+  /** A fraction from 0 to 1. */
+  percent: {
+    expected: 'a percentage above 0% and up to 100%, such as 30%',
+    parse(text) {
+      const percent = Number(/^(\d{1,3}(?:\.\d+)?)%$/.exec(text)?.[1] ?? 0);
+      return percent > 0 && percent <= 100 ? percent / 100 : undefined;
+    },
+    format: formatPercent,
+  },
+} satisfies Record<string, ParameterType>;
+
+export function formatPercent(ratio: number): string {
+  return `${Number((ratio * 100).toFixed(2))}%`;
+}

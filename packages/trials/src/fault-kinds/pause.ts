@@ -1,0 +1,11 @@
+// A node that keeps its connections open, but does not respond.
+import type { NodeFaultDescriptor } from './descriptor.js';
+
+export const pause: NodeFaultDescriptor = {
+  target: 'node',
+  help: 'freeze all processes of a node with SIGSTOP',
+  past: 'paused',
+  parameters: {},
+  buttons: [{ label: 'Pause', values: {} }],
+  action: 'pause',
+};

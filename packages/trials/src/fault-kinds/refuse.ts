@@ -1,0 +1,13 @@
+// A link that resets its connections and refuses new ones.
+import type { LinkFaultDescriptor } from './descriptor.js';
+
+export const refuse: LinkFaultDescriptor = {
+  target: 'link',
+  help: 'reset the connections on a link, such as n1:n3, and refuse new ones',
+  past: 'refused',
+  parameters: {},
+  buttons: [{ label: 'Refuse', values: {} }],
+  blocks: true,
+  resetsConnections: true,
+  linkRule: () => ({ refuse: true }),
+};

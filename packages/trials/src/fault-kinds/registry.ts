@@ -1,0 +1,24 @@
+// Lists all kinds of faults, in the order in which help and error messages show them.
+import { cut } from './cut.js';
+import { discovery } from './discovery.js';
+import { drop } from './drop.js';
+import { kill } from './kill.js';
+import { noLeader } from './no-leader.js';
+import { pause } from './pause.js';
+import { refuse } from './refuse.js';
+import { reset } from './reset.js';
+import { slow } from './slow.js';
+import { stop } from './stop.js';
+
+export const faultDescriptors = {
+  kill,
+  pause,
+  stop,
+  discovery,
+  'no-leader': noLeader,
+  cut,
+  refuse,
+  reset,
+  slow,
+  drop,
+};

@@ -1,0 +1,10 @@
+// A single reset of the connections on a link.
+import type { LinkFaultDescriptor } from './descriptor.js';
+
+export const reset: LinkFaultDescriptor = {
+  target: 'link',
+  help: 'reset the connections on a link, such as n1:n3, once',
+  past: 'reset',
+  parameters: {},
+  resetsConnections: true,
+};

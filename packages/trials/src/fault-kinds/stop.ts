@@ -1,0 +1,11 @@
+// A graceful shutdown of a node.
+import type { NodeFaultDescriptor } from './descriptor.js';
+
+export const stop: NodeFaultDescriptor = {
+  target: 'node',
+  help: 'shut a node down gracefully',
+  past: 'stopped',
+  parameters: {},
+  action: 'stop',
+  acceptsDiscovery: true,
+};
