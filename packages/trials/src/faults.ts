@@ -28,7 +28,10 @@ export type Fault = {
 
 type FieldsOf<Descriptor> =
   Descriptor extends NodeFaultDescriptor<infer Values>
-    ? { readonly node: string } & Values
+    ? {
+        /** One node, or several separated by commas. See `getAffectedNodes`. */
+        readonly node: string;
+      } & Values
     : Descriptor extends LinkFaultDescriptor<infer Values>
       ? { readonly links: readonly DirectedLink[] } & Values
       : unknown;
@@ -177,7 +180,7 @@ export function getLinkEffect(spec: Fault): LinkEffect | undefined {
 
 /** Whether the fault keeps `node` from running: killed, paused or stopped. */
 export function takesDown(spec: Fault, node: string): boolean {
-  return 'node' in spec && spec.node === node;
+  return 'node' in spec && getAffectedNodes(spec).includes(node);
 }
 
 /** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
@@ -195,7 +198,7 @@ export function getUnsupportedReason(
 }
 
 export function getAffectedNodes(spec: Fault): readonly string[] {
-  if ('node' in spec) return [spec.node];
+  if ('node' in spec) return spec.node.split(',');
   if (!('links' in spec)) return [];
   const endpoints = new Set(spec.links.flatMap(({ from, to }) => [from, to]));
   return [...endpoints].filter((name) => name !== clientEndpoint);

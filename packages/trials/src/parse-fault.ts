@@ -29,9 +29,7 @@ export function parseFault(value: unknown): FaultSpec {
   if (!isNodeKind(kind) && !isLinkKind(kind))
     throw createInvalidError('kind', `one of ${faultKinds.join(' ')}`, kind);
   const values = parseValues(kind, fields);
-  const target = isNodeKind(kind)
-    ? { node: parseNodeName(fields, 'node') }
-    : { links: parseLinks(fields) };
+  const target = isNodeKind(kind) ? { node: parseNodeList(fields) } : { links: parseLinks(fields) };
   return { kind, ...target, ...values } as Fault;
 }
 
@@ -58,6 +56,12 @@ function parseLinks(fields: Fields): readonly DirectedLink[] {
       throw createInvalidError('links', 'links with two different ends', link);
     return parsed;
   });
+}
+
+function parseNodeList(fields: Fields): string {
+  const list = parseNodeName(fields, 'node');
+  if (!list.split(',').includes('')) return list;
+  throw createInvalidError('node', 'a node name, or several separated by commas', list);
 }
 
 function parseNodeName(fields: Fields, name: string): string {

@@ -8,7 +8,7 @@ import {
   withExternalVoters,
   requireRelayedLinks,
 } from '@corral/cluster';
-import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
+import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import { parseFault } from '@corral/trials';
@@ -73,14 +73,19 @@ export async function injectNodeFault(
     );
     return;
   }
-  const node = await findNode(cluster, target);
-  const previousRole = node.raft === null ? node.role : `${node.raft.role}, term ${node.raft.term}`;
+  const nodes = await cluster.resolveAll(target);
+  const spec = parseFault({ kind, node: nodes.map(({ name }) => name).join(','), ...values });
+  const leader = nodes.find(({ raft }) => raft?.role === 'leader');
   await injectAndReport(cluster, flags, context, {
-    inject: (options) => cluster.inject(parseFault({ kind, node: node.name, ...values }), options),
-    description: `${nodeFaults[kind].past} ${node.name} (${previousRole})`,
-    lostNode: node.name,
-    losesLeader: node.raft?.role === 'leader',
+    inject: (options) => cluster.inject(spec, options),
+    description: `${nodeFaults[kind].past} ${nodes.map(formatNodeWithRole).join(', ')}`,
+    lostNode: (leader ?? nodes[0])?.name,
+    losesLeader: leader !== undefined,
   });
+}
+
+function formatNodeWithRole({ name, role, raft }: NodeStatus): string {
+  return `${name} (${raft === null ? role : `${raft.role}, term ${raft.term}`})`;
 }
 
 /** Also validates `--for`, which `--check` would otherwise skip. Throws UsageError. */
@@ -251,7 +256,9 @@ async function resolveHealTarget(
 ): Promise<Parameters<Cluster['heal']>[0]> {
   if (target === undefined) return undefined;
   const id = /^#?(\d+)$/.exec(target)?.[1];
-  if (id === undefined) return { node: await cluster.linkEnd(target) };
+  if (target === clientEndpoint) return { node: target };
+  if (id === undefined)
+    return { node: (await cluster.resolveAll(target)).map(({ name }) => name).join(',') };
   const isActive = (await cluster.faults()).some((fault) => fault.id === Number(id));
   const hint: Hint = `no active fault has the ID ${id}; to list the faults: corral fault ls${nameFlag(cluster.name)}`;
   if (!isActive) throw new UsageError(hint);

@@ -29,8 +29,9 @@ export function addFaultCommands(program: Command, context: Context): void {
       'after',
       `
 Targets:
-  A node name, or a role: leader, follower, worker or any. "kill" and "stop" also accept
-  discovery, the discovery service.
+  A node name, or a role: leader, follower, worker or any. Node faults also accept a list, such
+  as n1,n2, or all, and hit those nodes together. "kill" and "stop" also accept discovery, the
+  discovery service.
 
 Links:
   FROM:TO is the traffic from one node to another, in that direction. FROM without :TO is the
@@ -121,7 +122,7 @@ function addHealAndList(fault: Command, context: Context): void {
     fault
       .command('heal')
       .description('heal faults; killed nodes restart and paused nodes resume')
-      .argument('[target]', 'a node, or a fault ID from "corral fault ls"')
+      .argument('[target]', 'a node, a list of nodes, or a fault ID from "corral fault ls"')
       .option('--all', 'heal all faults'),
   ).action(async (target: string | undefined, flags: FaultFlags) =>
     (await load()).heal(target, flags, context),

@@ -47,7 +47,7 @@ import { connectV3, toConnectionOptions, listEndpoints } from './store-clients.j
 import type { ClientOptions, Etcd3ClientOptions } from './store-clients.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
-import { resolveTarget, listStoreAddresses } from '../model/status/targets.js';
+import { resolveTarget, resolveTargets, listStoreAddresses } from '../model/status/targets.js';
 import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
 import {
   listChangedFileWarnings,
@@ -403,6 +403,11 @@ export class Cluster extends FaultShorthands {
     return resolveTarget(await this.status(options), target);
   }
 
+  /** Like `resolve`, for targets that are separated by commas, or `all`. The nodes' units are omitted. */
+  async resolveAll(targets: string): Promise<readonly NodeStatus[]> {
+    return resolveTargets(await this.status({ units: false }), targets);
+  }
+
   /**
    * Resolves the source or destination of a network link to a node name. The special name `client`
    * is returned unchanged. Throws ClusterError E_UNKNOWN_NODE.
@@ -414,6 +419,13 @@ export class Cluster extends FaultShorthands {
   protected async nameOf(target: string): Promise<string> {
     const isName = this.plan.nodes.some(({ name }) => name === target);
     return isName ? target : (await this.resolve(target, { units: false })).name;
+  }
+
+  async #namesOf(targets: string): Promise<readonly string[]> {
+    const names = [...new Set(targets.split(','))];
+    const { nodes } = this.plan;
+    if (names.every((target) => nodes.some(({ name }) => name === target))) return names;
+    return (await this.resolveAll(targets)).map(({ name }) => name);
   }
 
   /** Starts, stops, restarts or reboots a node, and resolves when that is done. Reports progress as `stop` does. */
@@ -429,15 +441,16 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Injects a fault, and resolves when it has taken effect. Nodes may be specified by role. Returns
-   * undefined for a one-shot fault, which needs no healing. Throws ClusterError
-   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
+   * Injects a fault, and resolves when it has taken effect. Nodes may be specified by role, and
+   * `node` may be a list such as `n1,n2`, or `all`. Returns undefined for a one-shot fault, which needs
+   * no healing. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     // An old daemon silently ignores `no-leader` faults. Such a daemon also lacks the `events`
     // call, so call it first to fail with an error instead.
     if (spec.kind === 'no-leader') await this.#daemon.call('events', {});
     const resolvedSpec = await this.#resolveNodeNames(spec);
+    await this.#requireDaemonSupport(resolvedSpec);
     const record = await this.#daemon.call('inject', {
       spec: resolvedSpec,
       forMs: options.forMs ?? 0,
@@ -446,8 +459,16 @@ export class Cluster extends FaultShorthands {
     return record;
   }
 
+  /**
+   * An old daemon misreads a list as one node's name. It also lacks the `checkFault` call, and the
+   * error for that explains what to do.
+   */
+  async #requireDaemonSupport(spec: FaultSpec): Promise<void> {
+    if ('node' in spec && spec.node.includes(',')) await this.#daemon.call('checkFault', { spec });
+  }
+
   async #resolveNodeNames(spec: FaultSpec): Promise<FaultSpec> {
-    if ('node' in spec) return { ...spec, node: await this.nameOf(spec.node) };
+    if ('node' in spec) return { ...spec, node: (await this.#namesOf(spec.node)).join(',') };
     if (!('links' in spec)) return spec;
     const links = spec.links.map(async ({ from, to }) => ({
       from: await this.linkEnd(from),
@@ -461,12 +482,20 @@ export class Cluster extends FaultShorthands {
     return (await this.#daemon.callIfRunning('faults', {})) ?? [];
   }
 
-  /** Heals one fault, the faults of one node, or all faults. Killed nodes are restarted and paused nodes resume. */
+  /**
+   * Heals one fault, the faults of some nodes (such as `n1,n2`), or all faults. Killed nodes are
+   * restarted and paused nodes resume.
+   */
   async heal(target: HealTarget = {}): Promise<ClusterStatus> {
     const { node } = target;
-    const resolvedTarget =
-      node === undefined ? target : { ...target, node: await this.linkEnd(node) };
-    const status = await this.#daemon.call('heal', resolvedTarget);
+    const names =
+      node === undefined || node === clientEndpoint ? [node] : await this.#namesOf(node);
+    // One call for each node, which old daemons understand too. The calls run concurrently, because
+    // a member that starts waits for a quorum.
+    const [first, ...others] = await Promise.all(
+      names.map((name) => this.#daemon.call('heal', { ...target, node: name })),
+    );
+    const status = first !== undefined && others.length === 0 ? first : await this.status();
     await this.#eventReader.syncTimeline(false);
     return status;
   }

@@ -114,7 +114,7 @@ function toTimelineEvents(
         return [{ at, ...untilField, kind: 'fault', text: describeFault(event.spec) }];
       }
       case 'healed':
-        healTimes.set(event.fault, at);
+        if (event.isPartial !== true) healTimes.set(event.fault, at);
         return [];
       case 'order':
         return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];

@@ -8,6 +8,9 @@ export type FaultOptions = {
   readonly forMs?: number;
 };
 
+/** Names or roles of nodes, or `all`. A fault hits them together. */
+type Targets = string | readonly string[];
+
 type SlowLinkOptions = {
   readonly delayMs: number;
   /** The upper bound of a random delay that is added to `delayMs`. */
@@ -18,19 +21,17 @@ type SlowLinkOptions = {
 export abstract class FaultShorthands {
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
   abstract status(): Promise<ClusterStatus>;
-  /** Accepts a node's name, a unique prefix of its name, or its role. */
-  protected abstract nameOf(target: string): Promise<string>;
-  /** Like `nameOf`, but also accepts `client`. */
+  /** Accepts a node's name, a unique prefix of its name, its role, or `client`. */
   abstract linkEnd(target: string): Promise<string>;
 
   /** Sends SIGKILL to all processes of a node. */
-  async kill(node: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'kill', node: await this.nameOf(node) }, options);
+  kill(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'kill', node: toList(node) }, options);
   }
 
   /** Sends SIGSTOP to all processes of a node. */
-  async pause(node: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'pause', node: await this.nameOf(node) }, options);
+  pause(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'pause', node: toList(node) }, options);
   }
 
   /**
@@ -116,4 +117,8 @@ export abstract class FaultShorthands {
   #resolveLinkEnds(targets: string | readonly string[]): Promise<readonly string[]> {
     return Promise.all([targets].flat().map((target) => this.linkEnd(target)));
   }
+}
+
+function toList(targets: Targets): string {
+  return [targets].flat().join(',');
 }

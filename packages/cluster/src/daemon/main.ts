@@ -198,6 +198,10 @@ const handlers: CallHandlers = {
     return controller.status();
   },
   inject: ({ spec, forMs }) => controller.inject(spec, forMs),
+  async checkFault({ spec }) {
+    await controller.faults.check(spec);
+    return undefined;
+  },
   faults: () => controller.faults.list(),
   async heal(target) {
     await controller.heal(target);

@@ -36,6 +36,10 @@ function objectSchema(properties: Readonly<Record<string, Schema>>): Schema {
 }
 
 const kind = (...values: readonly string[]): Schema => ({ enum: values });
+const nodeList = {
+  ...string,
+  description: 'A node, or several separated by commas. Requests may also use roles, or `all`.',
+};
 const links = { ...list(ref('Link')), minItems: 1 };
 
 function faultSchema(
@@ -170,7 +174,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
   },
   FaultSpec: {
     oneOf: [
-      ...nodeFaultKinds.map((name) => faultSchema(name, { node: string })),
+      ...nodeFaultKinds.map((name) => faultSchema(name, { node: nodeList })),
       objectSchema({ kind: kind(...clusterFaultKinds) }),
       ...linkFaultKinds.map((name) => faultSchema(name, { links })),
     ],
@@ -254,7 +258,12 @@ export const schemas: Readonly<Record<string, Schema>> = {
     }),
     oneOf: [
       objectSchema({ kind: kind('fault'), fault: orNull(integer), spec: ref('FaultSpec') }),
-      objectSchema({ kind: kind('healed'), fault: integer, spec: ref('FaultSpec') }),
+      objectSchema({
+        kind: kind('healed'),
+        fault: integer,
+        spec: ref('FaultSpec'),
+        'isPartial?': { const: true, description: 'The fault stays active on its other nodes.' },
+      }),
       objectSchema({
         kind: kind('order'),
         node: string,

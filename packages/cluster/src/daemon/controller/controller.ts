@@ -4,7 +4,7 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
-import { takesDown } from '@corral/trials/faults';
+import { getAffectedNodes, takesDown } from '@corral/trials/faults';
 import {
   explainTimeout,
   adjustRemediesAfterRollback,
@@ -421,7 +421,8 @@ export class Controller {
       // Throws if only one member is left.
       listMemberLinks(withoutRemovedNodes(this.#plan, current));
     }
-    if ('node' in spec) this.#countAction(spec.node);
+    if ('node' in spec)
+      for (const name of getAffectedNodes(spec)) if (takesDown(spec, name)) this.#countAction(name);
     return this.faults.inject(spec, forMs);
   }
 

@@ -13,6 +13,7 @@ import {
   nodeFaults,
   takesDown,
 } from '@corral/trials/faults';
+import type { NodeFault } from '@corral/trials/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
@@ -55,7 +56,7 @@ export class FaultManager {
   /** Returns labels such as `kill`, `no-leader` or `cut:n1>n2` for the active faults that affect a node. */
   listLabels(node: string): readonly string[] {
     const labels = this.list().flatMap(({ spec }): string[] => {
-      if ('node' in spec) return spec.node === node ? [spec.kind] : [];
+      if ('node' in spec) return getAffectedNodes(spec).includes(node) ? [spec.kind] : [];
       const links = this.#affectedLinks(spec).filter(involvesNode(node));
       return links.map(({ from, to }) =>
         spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
@@ -65,15 +66,26 @@ export class FaultManager {
   }
 
   /**
+   * Validates a fault for all its targets, so that it hits all of them or none. Throws ClusterError
+   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
+   */
+  async check(spec: FaultSpec): Promise<Fault> {
+    checkFaultSupported(spec, this.#options.runtime.kind);
+    const handles = getAffectedNodes(spec).map((node) => this.#options.getHandle(node));
+    if ('node' in spec && nodeFaults[spec.kind].action === 'pause' && handles.length > 1)
+      await Promise.all(handles.map((handle) => requireRunning(handle, spec)));
+    return spec;
+  }
+
+  /**
    * Injects a fault, and resolves when it has taken effect. Links that it blocks are probed to
    * verify that. Returns undefined for a one-shot fault. If `forMs` is positive, the fault heals
    * that long after it took effect, but not before the verification ends. Throws ClusterError
    * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes.
    */
-  async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+  async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     const { runtime, clock } = this.#options;
-    checkFaultSupported(spec, runtime.kind);
-    for (const node of getAffectedNodes(spec)) this.#options.getHandle(node);
+    const spec = await this.check(request);
     // Take the event's timestamp before injecting, because applications notice that a node is dying
     // before all its processes have exited.
     const at = clock.wallTime();
@@ -82,18 +94,14 @@ export class FaultManager {
       this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
     }
-    const isLinkFault = this.#affectedLinks(spec).length > 0;
-    // Apply a node fault before registering it, so that it only replaces the node's previous fault
-    // if it succeeds.
-    this.#injecting.add(spec);
-    try {
-      if (!isLinkFault) await this.#apply(spec);
-    } finally {
-      this.#injecting.delete(spec);
+    if ('node' in spec) return this.#takeDown(spec, at, forMs);
+    if (spec.kind === 'discovery') {
+      await runtime.discovery.stop();
+      return this.#healAfter(this.#register(spec, at), forMs, clock.now());
     }
-    if ('node' in spec) this.forgetNode(spec.node, at);
+    // Throws before the fault is registered if there are no links between members.
+    this.#affectedLinks(spec);
     const record = this.#register(spec, at);
-    if (!isLinkFault) return this.#healAfter(record, forMs, clock.now());
     try {
       await this.#apply(spec);
       const activeSince = clock.now();
@@ -112,13 +120,15 @@ export class FaultManager {
   async heal(id: number): Promise<void> {
     const fault = this.#active.get(id);
     if (fault === undefined) return;
+    const { record } = fault;
+    const { spec } = record;
+    if ('node' in spec) return this.#healNodes(record, spec, getAffectedNodes(spec));
     this.#deactivate(id);
     try {
-      await this.#revert(fault.record.spec);
+      if (spec.kind === 'discovery') await this.#options.runtime.discovery.start();
+      else await this.#applyLinks(this.#affectedLinks(spec));
     } catch (error) {
-      const record = { ...fault.record, until: null };
-      this.#active.set(id, { record, at: this.#options.clock.wallTime(), timer: undefined });
-      this.#options.recordEvent?.({ kind: 'fault', fault: id, spec: record.spec });
+      this.#reactivate(record, spec);
       throw error;
     }
   }
@@ -129,26 +139,28 @@ export class FaultManager {
 
   /** Heals the faults on a node and on its links. */
   async healNode(node: string): Promise<void> {
-    for (const [id, { record }] of [...this.#active]) {
-      const { spec } = record;
-      if ('node' in spec && spec.node === node) await this.heal(id);
+    const healings = this.list().map(async (record) => {
+      const { id, spec } = record;
+      if ('node' in spec && getAffectedNodes(spec).includes(node))
+        return this.#healNodes(record, spec, [node]);
+      const healedLinks = this.#affectedLinks(spec).filter(involvesNode(node));
+      if (healedLinks.length === 0) return;
       // A `no-leader` fault cannot be healed partially, because reconnecting even one node may
       // allow an election.
-      if (spec.kind === 'no-leader' && this.#affectedLinks(spec).some(involvesNode(node)))
-        await this.heal(id);
-      if (!('links' in spec)) continue;
-      const healedLinks = spec.links.filter(involvesNode(node));
-      if (healedLinks.length === 0) continue;
+      if (spec.kind === 'no-leader') return this.heal(id);
       this.#filterLinks(id, (link) => !involvesNode(node)(link));
       await this.#applyLinks(healedLinks);
-    }
+    });
+    await Promise.all(healings);
   }
 
-  /** Drops a node's faults without undoing them, because an explicit action or a new fault has superseded them. */
+  /**
+   * Drops the faults that keep a node down without undoing them, because an explicit action or a new
+   * fault has superseded them.
+   */
   forgetNode(node: string, replacedAt?: number): void {
-    for (const [id, { record }] of [...this.#active]) {
-      if (takesDown(record.spec, node)) this.#deactivate(id, replacedAt);
-    }
+    for (const { id, spec } of this.list())
+      if (takesDown(spec, node)) this.#removeNodes(id, [node], replacedAt);
   }
 
   /** Drops the links of a removed node from all faults. */
@@ -191,24 +203,70 @@ export class FaultManager {
     return fault.record;
   }
 
-  async #apply(spec: Fault): Promise<void> {
-    const { runtime, getHandle } = this.#options;
-    if ('node' in spec) {
-      const { action } = nodeFaults[spec.kind];
-      if (action !== undefined) await getHandle(spec.node)[action]();
+  /** If the action fails on some nodes, the fault is still registered for the others, so that they can be healed. */
+  async #takeDown(spec: NodeFault, at: number, forMs: number): Promise<FaultRecord> {
+    const { getHandle, clock } = this.#options;
+    const { action = 'kill' } = nodeFaults[spec.kind];
+    // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
+    this.#injecting.add(spec);
+    const { succeeded, errors } = await runOnNodes(getAffectedNodes(spec), (node) =>
+      getHandle(node)[action](),
+    );
+    this.#injecting.delete(spec);
+    if (succeeded.length === 0) throw errors[0];
+    for (const node of succeeded) this.forgetNode(node, at);
+    const record = this.#healAfter(
+      this.#register(withNodes(spec, succeeded), at),
+      forMs,
+      clock.now(),
+    );
+    if (errors.length > 0) throw errors[0];
+    return record;
+  }
+
+  /** Starts the nodes together, because each member waits for a quorum. */
+  async #healNodes(record: FaultRecord, spec: NodeFault, nodes: readonly string[]): Promise<void> {
+    this.#removeNodes(record.id, nodes);
+    const { failed, errors } = await runOnNodes(nodes, (node) => this.#options.start(node));
+    if (failed.length === 0) return;
+    const remaining = this.#active.get(record.id)?.record.spec;
+    const remainingNodes = remaining === undefined ? [] : getAffectedNodes(remaining);
+    this.#reactivate(record, withNodes(spec, [...remainingNodes, ...failed]));
+    throw errors[0];
+  }
+
+  /** Keeps a fault whose healing failed, until it is healed again. */
+  #reactivate({ id, ...fields }: FaultRecord, spec: Fault): void {
+    const previous = this.#active.get(id);
+    const record = { id, ...fields, spec, until: previous?.record.until ?? null };
+    this.#active.set(id, { record, at: this.#options.clock.wallTime(), timer: previous?.timer });
+    this.#options.recordEvent?.({ kind: 'fault', fault: id, spec });
+  }
+
+  #removeNodes(id: number, nodes: readonly string[], replacedAt?: number): void {
+    const fault = this.#active.get(id);
+    if (fault === undefined || !('node' in fault.record.spec)) return;
+    const { spec } = fault.record;
+    const remaining = getAffectedNodes(spec).filter((node) => !nodes.includes(node));
+    if (remaining.length === 0) {
+      this.#deactivate(id, replacedAt);
       return;
     }
-    if (spec.kind === 'discovery') return runtime.discovery.stop();
+    fault.record = { ...fault.record, spec: withNodes(spec, remaining) };
+    const event = {
+      kind: 'healed',
+      fault: id,
+      spec: withNodes(spec, nodes),
+      isPartial: true,
+    } as const;
+    this.#options.recordEvent?.(event, replacedAt && Math.max(replacedAt, fault.at));
+  }
+
+  async #apply(spec: Fault): Promise<void> {
     const links = this.#affectedLinks(spec);
     await this.#applyLinks(links);
     if (!('links' in spec) || linkFaults[spec.kind].resetsConnections !== true) return;
-    for (const link of links) await runtime.resetLink(link);
-  }
-
-  async #revert(spec: Fault): Promise<void> {
-    if ('node' in spec) await this.#options.start(spec.node);
-    else if (spec.kind === 'discovery') await this.#options.runtime.discovery.start();
-    else await this.#applyLinks(this.#affectedLinks(spec));
+    for (const link of links) await this.#options.runtime.resetLink(link);
   }
 
   async #applyLinks(links: readonly DirectedLink[]): Promise<void> {
@@ -270,6 +328,36 @@ function checkFaultSupported(spec: FaultSpec, runtime: RuntimeKind): asserts spe
   if (reason === undefined) return;
   const message = `fault ${spec.kind} is not available here: ${reason}`;
   throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
+}
+
+async function requireRunning(handle: NodeHandle, { kind, node }: NodeFault): Promise<void> {
+  const { state } = await handle.inspect({ units: false });
+  if (state === 'running') return;
+  const { name } = handle.plan;
+  throw new ClusterError('E_FAILED', `cannot ${kind} ${node}: ${name} is ${state}`, {
+    remedies: [`leave ${name} out of the list`],
+  });
+}
+
+function withNodes(spec: NodeFault, nodes: readonly string[]): NodeFault {
+  return { ...spec, node: nodes.join(',') };
+}
+
+/** Starts `work` on all nodes before it waits for any, and waits for all of them even if some fail. */
+async function runOnNodes(
+  nodes: readonly string[],
+  work: (node: string) => Promise<unknown>,
+): Promise<
+  Readonly<Record<'succeeded' | 'failed', readonly string[]> & { errors: readonly unknown[] }>
+> {
+  const results = await Promise.allSettled(nodes.map(async (node) => work(node)));
+  return {
+    succeeded: nodes.filter((_, i) => results[i]?.status === 'fulfilled'),
+    failed: nodes.filter((_, i) => results[i]?.status === 'rejected'),
+    errors: results.flatMap((result): unknown[] =>
+      result.status === 'rejected' ? [result.reason] : [],
+    ),
+  };
 }
 
 /** Delays add up, the lowest rate wins, and packet losses compound. */

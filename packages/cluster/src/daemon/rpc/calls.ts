@@ -61,6 +61,8 @@ export type DaemonCalls = {
     { readonly spec: FaultSpec; readonly forMs: number },
     FaultRecord | undefined
   >;
+  /** Fails as `inject` would, but changes nothing. */
+  readonly checkFault: CallSignature<{ readonly spec: FaultSpec }, undefined>;
   readonly faults: CallSignature<NoParams, readonly FaultRecord[]>;
   readonly heal: CallSignature<HealTarget, ClusterStatus>;
   readonly reset: CallSignature<{ readonly user?: string | undefined }, ClusterStatus>;
@@ -158,6 +160,7 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       spec: parseFault(params.any('spec')),
       forMs: params.optionalNumber('forMs') ?? 0,
     }),
+    checkFault: (params) => ({ spec: parseFault(params.any('spec')) }),
     faults: noParams,
     heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
     reset: (params) => ({ user: params.optionalText('user') }),

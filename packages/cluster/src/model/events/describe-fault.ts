@@ -1,6 +1,7 @@
 // Describes faults as text, either as a label or as a sentence about what happened. Does no I/O.
 import {
   describeEffect,
+  getAffectedNodes,
   linkFaults,
   nodeFaults,
   getPartitionSides,
@@ -19,7 +20,7 @@ export function formatList(names: readonly string[], max = 6): string {
 
 /** Returns a short label such as "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
 export function formatFaultLabel(spec: Fault): string {
-  if ('node' in spec) return `${spec.node} ${describeEffect(spec)}`;
+  if ('node' in spec) return `${formatList(getAffectedNodes(spec), 4)} ${describeEffect(spec)}`;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).title;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${formatList(right, 4)}`;
@@ -28,7 +29,8 @@ export function formatFaultLabel(spec: Fault): string {
 
 /** Returns a past-tense sentence without a final period, such as "n2 was killed". */
 export function describeInjection(spec: Fault): string {
-  if ('node' in spec) return `${spec.node} was ${nodeFaults[spec.kind].past}`;
+  if ('node' in spec)
+    return `${withWasOrWere(getAffectedNodes(spec))} ${nodeFaults[spec.kind].past}`;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).story;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   if (spec.kind === 'cut' && isMutual)
@@ -38,7 +40,10 @@ export function describeInjection(spec: Fault): string {
 
 /** Returns a sentence such as "n2 is back" or "the link between n1 and n3 is healed". */
 export function describeHealing(spec: Fault): string {
-  if ('node' in spec) return `${spec.node} is back`;
+  if ('node' in spec) {
+    const names = getAffectedNodes(spec);
+    return `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} back`;
+  }
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).healed;
   return `${describeLink(spec)} is healed`;
 }

@@ -19,7 +19,13 @@ export type ElectionStep = {
 export type ClusterEventData =
   /** `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
   | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
-  | { readonly kind: 'healed'; readonly fault: number; readonly spec: Fault }
+  /** With `isPartial`, `spec` names the healed nodes, and the fault stays active on its other nodes. */
+  | {
+      readonly kind: 'healed';
+      readonly fault: number;
+      readonly spec: Fault;
+      readonly isPartial?: true;
+    }
   /** A user started, stopped, restarted or rebooted a node. */
   | { readonly kind: 'order'; readonly node: string; readonly action: NodeAction }
   | {

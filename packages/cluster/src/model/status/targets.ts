@@ -47,6 +47,42 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
   );
 }
 
+/**
+ * Resolves targets that are separated by commas, such as `leader,n3`, to distinct nodes. `all` means
+ * every node, unless a node has that name. Throws ClusterError E_UNKNOWN_NODE.
+ */
+export function resolveTargets(status: ClusterStatus, list: string): readonly NodeStatus[] {
+  const targets = list.split(',');
+  if (targets.includes('')) {
+    const message = `"${list}" is not a list of nodes: separate the names with single commas, as in n1,n2`;
+    throw new ClusterError('E_UNKNOWN_NODE', message);
+  }
+  const isName = (target: string): boolean => status.nodes.some(({ name }) => name === target);
+  const isChoice = (target: string): boolean =>
+    !isName(target) && target !== 'leader' && roleTargets.includes(target);
+  const chosen = new Set(
+    targets
+      .filter((target) => !isChoice(target))
+      .flatMap((target) =>
+        target === 'all' && !isName(target)
+          ? status.nodes.filter(({ removed }) => removed !== true)
+          : [resolveTarget(status, target)],
+      ),
+  );
+  // These roles come last, so that `n2,follower` and `follower,follower` mean two nodes.
+  for (const role of targets.filter(isChoice)) {
+    const nodes = status.nodes.filter((node) => !chosen.has(node));
+    const node = findByRole({ ...status, nodes }, role) ?? resolveTarget(status, role);
+    if (chosen.has(node))
+      throw new ClusterError(
+        'E_UNKNOWN_NODE',
+        `"${list}" names more nodes with the role ${role} than "${status.name}" has`,
+      );
+    chosen.add(node);
+  }
+  return status.nodes.filter((node) => chosen.has(node));
+}
+
 /** `targets` defaults to the central nodes that vote. Throws ClusterError. */
 export function listStoreAddresses(
   status: ClusterStatus,

@@ -81,6 +81,8 @@ describe('FaultManager', () => {
     const { faults, runtime } = await createFixture();
     const node = runtime.nodes.get('n1')!;
     node.slowUnits = ['db.service'];
+    // The fake's own `kill` would also finish the stop.
+    node.kill = () => Promise.resolve();
 
     const stopping = faults.inject({ kind: 'stop', node: 'n1' }, 0);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -211,6 +213,78 @@ describe('FaultManager', () => {
     });
     expect(faults.list()).toEqual([]);
     expect(runtime.rules.size).toBe(0);
+  });
+});
+
+describe('faults on several nodes', () => {
+  /** Makes each node's `method` block until it has been called on `count` nodes. */
+  function requireConcurrency(
+    runtime: MemoryRuntime,
+    method: 'kill' | 'start',
+    count: number,
+  ): void {
+    const waiting: (() => void)[] = [];
+    for (const node of runtime.nodes.values()) {
+      const original = node[method].bind(node);
+      node[method] = async () => {
+        await new Promise<void>((resolve) => {
+          if (waiting.push(resolve) === count) for (const release of waiting) release();
+        });
+        await original();
+      };
+    }
+  }
+
+  it('kills the nodes together as one fault, and starts them together when it ends', async () => {
+    const { faults, runtime, clock, states } = await createFixture();
+    requireConcurrency(runtime, 'kill', 2);
+    requireConcurrency(runtime, 'start', 2);
+
+    const record = await faults.inject({ kind: 'kill', node: 'n1,n3' }, 1_000);
+
+    expect(faults.list()).toEqual([record]);
+    expect(states()).toBe('killed running killed');
+    expect(faults.listLabels('n3')).toEqual(['kill']);
+    await clock.advance(1_000);
+    expect(states()).toBe('running running running');
+  });
+
+  it('keeps the fault on the other nodes when one is healed or gets a new fault', async () => {
+    const { faults, clock, states } = await createFixture();
+    await faults.inject({ kind: 'pause', node: 'n1,n2,n3' }, 1_000);
+
+    await faults.healNode('n1');
+    await faults.inject({ kind: 'kill', node: 'n2' }, 0);
+
+    expect(faults.list().map(({ spec }) => spec)).toEqual([
+      { kind: 'pause', node: 'n3' },
+      { kind: 'kill', node: 'n2' },
+    ]);
+    await clock.advance(1_000);
+    expect(states()).toBe('running killed running');
+  });
+
+  it('changes no node if one target is invalid', async () => {
+    const { faults, states } = await createFixture();
+    await faults.inject({ kind: 'kill', node: 'n3' }, 0);
+
+    await expect(faults.inject({ kind: 'kill', node: 'n1,n9' }, 0)).rejects.toThrow('n9');
+    await expect(faults.inject({ kind: 'pause', node: 'n1,n3' }, 0)).rejects.toThrow(
+      'n3 is killed',
+    );
+
+    expect(states()).toBe('running running killed');
+  });
+
+  it('keeps the fault only on the node that does not start', async () => {
+    const { faults, runtime, states } = await createFixture();
+    await faults.inject({ kind: 'kill', node: 'n1,n2' }, 0);
+    runtime.nodes.get('n2')!.startError = new Error('no such program');
+
+    await expect(faults.heal(1)).rejects.toThrow('no such program');
+
+    expect(states()).toBe('running killed running');
+    expect(faults.list()).toMatchObject([{ id: 1, spec: { node: 'n2' } }]);
   });
 });
 

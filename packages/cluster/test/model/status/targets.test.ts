@@ -6,7 +6,9 @@ import { makePlan } from '../../../src/model/planner/plan.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status.js';
-import { resolveTarget } from '../../../src/model/status/targets.js';
+import { nodeStatus } from '../../support/node-status.js';
+import { testPlan } from '../../support/plan.js';
+import { resolveTarget, resolveTargets } from '../../../src/model/status/targets.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
 const spec: ClusterSpec = {
@@ -98,5 +100,51 @@ describe('comparing a spec with a plan', () => {
       'central: 3 -> 5',
       'worker cloud-config: built-in worker.yaml -> mine.yaml',
     ]);
+  });
+});
+
+describe('resolveTargets', () => {
+  const raft = (role: 'leader' | 'follower') => ({
+    raft: { role, term: 2, commit: 1, applied: 1 },
+  });
+  const resolve = (list: string, lastName = 'w1'): string => {
+    const nodes = [
+      nodeStatus('n1', raft('follower')),
+      nodeStatus('n2', raft('leader')),
+      nodeStatus('n3', raft('follower')),
+      nodeStatus('n4', { removed: true, raft: null }),
+      nodeStatus(lastName, { role: 'worker', raft: null }),
+    ];
+    const cluster = {
+      ...stoppedStatus(testPlan()),
+      state: 'healthy',
+      leader: 'n2',
+      nodes,
+    } as const;
+    return resolveTargets(cluster, list)
+      .map(({ name }) => name)
+      .join(' ');
+  };
+
+  it.each([
+    ['n3,leader', 'n2 n3'],
+    ['n2,leader', 'n2'],
+    ['follower,n1', 'n1 n3'],
+    ['follower,follower', 'n1 n3'],
+    ['all', 'n1 n2 n3 w1'],
+  ])('resolves %s to %s', (list, names) => {
+    expect(resolve(list)).toBe(names);
+  });
+
+  it('prefers a node that is named "all"', () => {
+    expect(resolve('all', 'all')).toBe('all');
+  });
+
+  it.each([
+    ['n1,n9', 'No node "n9"'],
+    ['n1,', 'is not a list of nodes'],
+    ['worker,worker', 'more nodes with the role worker'],
+  ])('rejects %s', (list, message) => {
+    expect(() => resolve(list)).toThrow(message);
   });
 });

@@ -94,7 +94,8 @@ function buildFaultRows(
   activeFaultIds: readonly number[],
 ): readonly (readonly LaneItem[])[] {
   const healTimes = new Map<number, number>();
-  for (const event of events) if (event.kind === 'healed') healTimes.set(event.fault, event.at);
+  for (const event of events)
+    if (event.kind === 'healed' && event.isPartial !== true) healTimes.set(event.fault, event.at);
   const activeIds = new Set(activeFaultIds);
   const rows: LaneItem[][] = [[]];
   for (const event of events) {
