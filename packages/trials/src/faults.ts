@@ -3,12 +3,13 @@
 import type {
   LinkEffect,
   LinkFaultDescriptor,
+  MachineEffect,
   NodeFaultDescriptor,
 } from './fault-kinds/descriptor.js';
 import type { FaultParameter, ParameterValues } from './fault-kinds/parameters.js';
 import { faultDescriptors } from './fault-kinds/registry.js';
 
-export { formatPercent, parameterTypes } from './fault-kinds/parameters.js';
+export { formatPercent, parameterTypes, toParameterSchema } from './fault-kinds/parameters.js';
 export type { FaultParameter, ParameterValues };
 
 /**
@@ -36,10 +37,7 @@ type FieldsOf<Descriptor> =
       ? { readonly links: readonly DirectedLink[] } & Values
       : unknown;
 
-/**
- * A fault that a user may request. `clock` and `disk` faults are always rejected with an
- * explanation, because nodes share the host's clock and disk.
- */
+/** A fault that a user may request. Earlier releases named the node of `clock` and `disk` in `on`. */
 export type FaultSpec = Fault | { readonly kind: 'clock' | 'disk'; readonly on: string };
 
 export type FaultKind = FaultSpec['kind'];
@@ -57,6 +55,10 @@ export type FaultRecord = {
   readonly since: string;
   /** When the fault heals by itself (ISO 8601), or null if it lasts until it is healed. */
   readonly until: string | null;
+  /** For a power loss, what happened to the writes that each node had not synced. */
+  readonly losses?: readonly ({ readonly node: string } & Readonly<
+    Record<'keptWrites' | 'tornWrites' | 'lostWrites', number>
+  >)[];
 };
 
 export const faultKinds = Object.keys(faultDescriptors) as readonly Fault['kind'][];
@@ -114,8 +116,9 @@ export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.fla
 );
 
 export const checkFaultKinds: readonly CheckFaultKind[] = [
-  ...nodeFaultKinds,
+  ...nodeFaultKinds.filter((kind) => !needsMachineControl(kind)),
   ...checkLinkFaultKinds,
+  ...nodeFaultKinds.filter(needsMachineControl),
 ];
 
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
@@ -178,20 +181,47 @@ export function getLinkEffect(spec: Fault): LinkEffect | undefined {
   return 'links' in spec ? linkFaults[spec.kind].linkRule?.(getParameterValues(spec)) : undefined;
 }
 
+/** Returns what the fault adds to the rule of its nodes' disks and clocks, if anything. */
+export function getMachineEffect(spec: Fault): MachineEffect | undefined {
+  return 'node' in spec
+    ? findNodeDescriptor(spec.kind)?.machineRule?.(getParameterValues(spec))
+    : undefined;
+}
+
+/** Whether the kind acts inside Corral's own programs on a node. */
+export function needsMachineControl(kind: string): boolean {
+  const descriptor = findNodeDescriptor(kind);
+  return descriptor?.machineRule !== undefined || descriptor?.losesUnsyncedData === true;
+}
+
+/** Returns undefined for an unknown kind, which a newer daemon may report. */
+function findNodeDescriptor(kind: string): NodeFaultDescriptor<ParameterValues> | undefined {
+  return isNodeKind(kind) ? nodeFaults[kind] : undefined;
+}
+
+/** Whether the fault may keep the member on `node` from serving its clients. */
+export function impairsNode(spec: Fault, node: string): boolean {
+  return (
+    'node' in spec &&
+    findNodeDescriptor(spec.kind)?.keepsServing !== true &&
+    getAffectedNodes(spec).includes(node)
+  );
+}
+
 /** Whether the fault keeps `node` from running: killed, paused or stopped. */
 export function takesDown(spec: Fault, node: string): boolean {
-  return 'node' in spec && getAffectedNodes(spec).includes(node);
+  return impairsNode(spec, node) && getMachineEffect(spec) === undefined;
 }
 
 /** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
 export function getUnsupportedReason(
   spec: FaultSpec,
   runtime: 'process' | 'docker',
+  store: 'corral' | 'etcd' = 'corral',
 ): string | undefined {
+  if (store === 'etcd' && needsMachineControl(spec.kind))
+    return "it acts inside Corral's own programs, and with --store etcd the members run a real etcd";
   const isProcess = runtime === 'process';
-  if ('on' in spec) {
-    return `${isProcess ? 'process nodes' : 'container nodes'} share the ${spec.kind} of this machine`;
-  }
   return isProcess && !isClusterKind(spec.kind)
     ? getDescriptor(spec.kind).notOnProcesses
     : undefined;

@@ -7,12 +7,12 @@ import {
   isLinkKind,
   isNodeKind,
   listParameters,
+  toParameterSchema,
 } from './faults.js';
 import type {
   DirectedLink,
   Fault,
   FaultParameter,
-  FaultSpec,
   LinkFaultKind,
   NodeFaultKind,
   ParameterValues,
@@ -21,11 +21,10 @@ import type {
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Throws `ClusterError` E_CONFIG, naming the field that is missing or invalid. */
-export function parseFault(value: unknown): FaultSpec {
+export function parseFault(value: unknown): Fault {
   const fields = isRecord(value) ? value : {};
   const { kind } = fields;
   if (isClusterKind(kind)) return { kind };
-  if (kind === 'clock' || kind === 'disk') return { kind, on: parseNodeName(fields, 'on') };
   if (!isNodeKind(kind) && !isLinkKind(kind))
     throw createInvalidError('kind', `one of ${faultKinds.join(' ')}`, kind);
   const values = parseValues(kind, fields);
@@ -59,7 +58,7 @@ function parseLinks(fields: Fields): readonly DirectedLink[] {
 }
 
 function parseNodeList(fields: Fields): string {
-  const list = parseNodeName(fields, 'node');
+  const list = parseNodeName({ node: fields['on'], ...fields }, 'node');
   if (!list.split(',').includes('')) return list;
   throw createInvalidError('node', 'a node name, or several separated by commas', list);
 }
@@ -71,11 +70,17 @@ function parseNodeName(fields: Fields, name: string): string {
   return value;
 }
 
-function parseValue(name: string, parameter: FaultParameter, value: unknown): number {
-  const { max = Number.MAX_VALUE } = parameter;
-  if (typeof value === 'number' && value >= 0 && value <= max) return value;
-  const range = max === Number.MAX_VALUE ? 'of 0 or more' : `from 0 to ${max}`;
-  throw createInvalidError(name, `a number ${range}`, value);
+function parseValue(name: string, parameter: FaultParameter, value: unknown): number | boolean {
+  const { type, minimum = 0, maximum = Number.MAX_VALUE } = toParameterSchema(parameter);
+  if (type === 'boolean') {
+    if (typeof value === 'boolean') return value;
+    throw createInvalidError(name, 'true or false', value);
+  }
+  const isInRange = typeof value === 'number' && value >= minimum && value <= maximum;
+  if (isInRange && (type === 'number' || Number.isSafeInteger(value))) return value;
+  const range =
+    maximum === Number.MAX_VALUE ? `of ${minimum} or more` : `from ${minimum} to ${maximum}`;
+  throw createInvalidError(name, `a ${type === 'integer' ? 'whole ' : ''}number ${range}`, value);
 }
 
 function createInvalidError(name: string, expected: string, value: unknown): ClusterError {

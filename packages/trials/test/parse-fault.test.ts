@@ -12,7 +12,11 @@ describe('parseFault', () => {
     { kind: 'slow', links, delayMs: 80, jitterMs: 0 },
     { kind: 'slow', links, delayMs: 0, jitterMs: 0, bytesPerSecond: 1000 },
     { kind: 'drop', links, lossRatio: 0.3 },
-    { kind: 'clock', on: 'n1' },
+    { kind: 'kill', node: 'n1,n2' },
+    { kind: 'clock', node: 'n1', offsetMs: -3_600_000 },
+    { kind: 'disk', node: 'n1', delayMs: 10, full: true },
+    { kind: 'power-loss', node: 'all' },
+    { kind: 'power-loss', node: 'n1', seed: 0 },
   ])('accepts %j unchanged', (fault) => {
     expect(parseFault(JSON.parse(JSON.stringify(fault)))).toEqual(fault);
   });
@@ -25,6 +29,13 @@ describe('parseFault', () => {
     ['kill', /"kind" must be one of .*, but got nothing/],
     [{ kind: 'fire' }, /"kind" must be one of .*, but got "fire"/],
     [{ kind: 'kill' }, '"node" must be a node name, but got nothing'],
+    [{ kind: 'kill', node: 'n1,' }, 'several separated by commas'],
+    [{ kind: 'clock', on: 'n1' }, /"offsetMs" must be a number from -\d+ to \d+, but got nothing/],
+    [{ kind: 'clock', node: 'n1', offsetMs: 0 }, 'clock needs "offsetMs"'],
+    [{ kind: 'disk', node: 'n1', full: false }, 'disk needs "delayMs"'],
+    [{ kind: 'disk', node: 'n1', full: 'yes' }, '"full" must be true or false'],
+    [{ kind: 'disk', node: 'n1', full: true, error: true }, 'but not both'],
+    [{ kind: 'power-loss', node: 'n1', seed: 0.5 }, '"seed" must be a whole number'],
     [{ kind: 'cut', links: [] }, /"links" must be .*, but got \[\]/],
     [{ kind: 'cut', links: [{ from: 'n1' }] }, '"to" must be a node name'],
     [{ kind: 'cut', links: [{ from: 'client', to: 'client' }] }, 'links with two different ends'],

@@ -1,6 +1,6 @@
 // Long-running scenarios: a soak test, and a linearizability check of one million operations.
 import type { Workload } from '@corral/cluster';
-import { generateRandomFaults, checkFaultKinds, runFaultCycle } from '@corral/cluster/check';
+import { generateRandomFaults, runFaultCycle } from '@corral/cluster/check';
 import type { PlannedFault, FaultOutcome } from '@corral/cluster/check';
 import { systemClock } from '@corral/kit';
 import { bootTestCluster, destroyTestCluster } from '../../../support/test-cluster.js';
@@ -11,8 +11,8 @@ import type { Scenario } from './scenario.js';
 import { trackResourceGrowth } from './resource-growth.js';
 
 const minuteMs = 60_000;
-/** The fault kinds that both runtimes support on any kernel. */
-const faultKinds = checkFaultKinds.filter((kind) => kind !== 'slow' && kind !== 'drop');
+/** The fault kinds that both runtimes support on any kernel, and with any store. */
+const faultKinds = ['kill', 'pause', 'stop', 'partition', 'one-way', 'refuse', 'reset'] as const;
 const soakMinutes = 60;
 /** Requests per second, across all clients. It is low so that the host stays usable. */
 const soakRate = 100;

@@ -16,7 +16,9 @@ import {
   clientEndpoint,
   linkFaults,
   linksBetween,
+  needsMachineControl,
   nodeFaults,
+  getParameterValues,
   getUnsupportedReason,
 } from '@corral/trials/faults';
 import type {
@@ -75,13 +77,35 @@ export async function injectNodeFault(
   }
   const nodes = await cluster.resolveAll(target);
   const spec = parseFault({ kind, node: nodes.map(({ name }) => name).join(','), ...values });
-  const leader = nodes.find(({ raft }) => raft?.role === 'leader');
+  if (flags.check === true && needsMachineControl(kind)) await cluster.checkFault(spec);
+  const descriptor = nodeFaults[kind];
+  const names = nodes.map(formatNodeWithRole).join(', ');
+  // Only a fault that takes a node down is certain to cause an election.
+  const lostNodes = descriptor.action === undefined ? [] : nodes;
+  const leader = lostNodes.find(({ raft }) => raft?.role === 'leader');
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject(spec, options),
-    description: `${nodeFaults[kind].past} ${nodes.map(formatNodeWithRole).join(', ')}`,
-    lostNode: (leader ?? nodes[0])?.name,
+    description(record) {
+      // The daemon may have chosen a seed.
+      const actual =
+        record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
+      const text = descriptor.formatInjection?.(names, actual) ?? `${descriptor.past} ${names}`;
+      return `${text}${formatLosses(record)}`;
+    },
+    lostNode: (leader ?? lostNodes[0])?.name,
     losesLeader: leader !== undefined,
   });
+}
+
+function formatLosses(record: FaultRecord | undefined): string {
+  if (record?.losses === undefined) return '';
+  const texts = record.losses
+    .filter(({ keptWrites, tornWrites, lostWrites }) => keptWrites + tornWrites + lostWrites > 0)
+    .map(
+      (loss) =>
+        `${loss.node} lost ${loss.lostWrites}, tore ${loss.tornWrites} and kept ${loss.keptWrites}`,
+    );
+  return ` · unsynced writes: ${texts.join('; ') || 'none'}`;
 }
 
 function formatNodeWithRole({ name, role, raft }: NodeStatus): string {
@@ -101,17 +125,6 @@ function readHealAfterMs(text: string | undefined): number {
   throw new UsageError(
     `--for ${text}: the duration must be greater than zero; omit --for to keep the fault until you heal it`,
   );
-}
-
-/** No runtime can simulate clock or disk faults, so the cluster rejects the request and explains why. */
-export async function injectHostFault(
-  kind: 'clock' | 'disk',
-  target: string,
-  flags: FaultFlags,
-  context: Context,
-): Promise<void> {
-  const cluster = await openRunningCluster(flags, context);
-  await cluster.inject({ kind, on: target });
 }
 
 export async function partition(
@@ -275,22 +288,21 @@ async function injectAndReport(
   cluster: Cluster,
   flags: FaultFlags,
   context: Context,
-  fault: Injection & { readonly description: string; readonly losesLeader?: boolean },
+  fault: Injection & {
+    readonly description: string | ((record: FaultRecord | undefined) => string);
+    readonly losesLeader?: boolean;
+  },
 ): Promise<void> {
   if (isValidateOnly(flags)) return;
   const startedAt = performance.now();
-  const { status, healedNote } = await injectAndSettle(cluster, flags, context, fault);
+  const { status, record, healedNote } = await injectAndSettle(cluster, flags, context, fault);
+  const description =
+    typeof fault.description === 'string' ? fault.description : fault.description(record);
   const leaderNote =
     fault.losesLeader === true && flags.wait !== false
       ? describeNewLeader(status, startedAt, fault.lostNode)
       : '';
-  await reportAction(
-    cluster,
-    status,
-    `${fault.description}${leaderNote}${healedNote}`,
-    flags,
-    context,
-  );
+  await reportAction(cluster, status, `${description}${leaderNote}${healedNote}`, flags, context);
 }
 
 /** `healedNote` is non-empty if the fault expired while the cluster was settling. */
@@ -299,11 +311,16 @@ async function injectAndSettle(
   flags: FaultFlags,
   context: Context,
   { inject, lostNode }: Injection,
-): Promise<{ readonly status: ClusterStatus; readonly healedNote: string }> {
+): Promise<{
+  readonly status: ClusterStatus;
+  readonly record: FaultRecord | undefined;
+  readonly healedNote: string;
+}> {
   const forMs = readHealAfterMs(flags.for);
   let healedNote = '';
+  let record: FaultRecord | undefined;
   const status = await withSettlingProgress(flags, context, async () => {
-    const record = await inject({ forMs });
+    record = await inject({ forMs });
     if (flags.wait === false) return cluster.status();
     const until = record?.until ?? null;
     const remainingMs =
@@ -317,7 +334,7 @@ async function injectAndSettle(
     if (isHealed) healedNote = ` · already healed automatically (--for ${flags.for ?? ''})`;
     return settledStatus;
   });
-  return { status, healedNote };
+  return { status, record, healedNote };
 }
 
 /** Shows a spinner, because verifying a fault and waiting for an election take seconds. */

@@ -33,6 +33,10 @@ Targets:
   as n1,n2, or all, and hit those nodes together. "kill" and "stop" also accept discovery, the
   discovery service.
 
+Disks, power and clocks:
+  These faults apply to Corral's own programs on a node, so they are not available with --store
+  etcd. Disk and clock faults last until they are healed, even if the node restarts.
+
 Links:
   FROM:TO is the traffic from one node to another, in that direction. FROM without :TO is the
   traffic from that node to all nodes. Either end can be client, which stands for the applications
@@ -50,7 +54,6 @@ Container nodes:
   addNodeFaults(fault, context);
   addPartitions(fault, context);
   addLinkFaults(fault, context);
-  addUnsupportedFaults(fault, context);
   addHealAndList(fault, context);
 }
 
@@ -104,19 +107,6 @@ function addLinkFaults(fault: Command, context: Context): void {
   }
 }
 
-/**
- * The hidden `clock` and `disk` commands exist only to explain why these faults are unsupported:
- * all nodes share the host's clock and disk.
- */
-function addUnsupportedFaults(fault: Command, context: Context): void {
-  for (const kind of ['clock', 'disk'] as const) {
-    addTimedFaultOptions(fault.command(kind, { hidden: true }).argument('<target>')).action(
-      async (target: string, flags: FaultFlags) =>
-        (await load()).injectHostFault(kind, target, flags, context),
-    );
-  }
-}
-
 function addHealAndList(fault: Command, context: Context): void {
   addFaultOptions(
     fault
@@ -139,7 +129,7 @@ function addHealAndList(fault: Command, context: Context): void {
 
 function addParameterOptions(command: Command, kind: NodeFaultKind | LinkFaultKind): Command {
   for (const [, { flag, value, help, usual }] of listParameters(kind))
-    command.option(`--${flag} <${value}>`, help, usual);
+    command.option(value === 'switch' ? `--${flag}` : `--${flag} <${value}>`, help, usual);
   return command;
 }
 

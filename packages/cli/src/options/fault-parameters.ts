@@ -19,9 +19,10 @@ export function readFaultParameters(
   for (const [name, parameter] of listParameters(kind)) {
     const text = flags[parameter.flag];
     if (parameter.isOptional !== true) defaults[name] = 0;
-    if (typeof text !== 'string') continue;
+    if (text === true) values[name] = true;
+    if (typeof text !== 'string' || parameter.value === 'switch') continue;
     texts[name] = text;
-    values[name] = parseValue(parameter, text);
+    values[name] = parseValue(parameter, parameterTypes[parameter.value], text);
   }
   const descriptor = getDescriptor(kind);
   const problem = descriptor.findProblem?.(
@@ -32,8 +33,13 @@ export function readFaultParameters(
   return { values: { ...defaults, ...values }, texts };
 }
 
-function parseValue({ flag, value: type }: FaultParameter, text: string): number {
-  const value = parameterTypes[type].parse(text);
-  if (value !== undefined) return value;
-  throw new UsageError(`--${flag} ${text}: expected ${parameterTypes[type].expected}`);
+function parseValue(
+  { flag, max = Infinity }: FaultParameter,
+  type: (typeof parameterTypes)[keyof typeof parameterTypes],
+  text: string,
+): number {
+  const value = type.parse(text);
+  if (value === undefined) throw new UsageError(`--${flag} ${text}: expected ${type.expected}`);
+  if (Math.abs(value) <= max) return value;
+  throw new UsageError(`--${flag} ${text}: the maximum is ${type.format(max)}`);
 }

@@ -24,7 +24,7 @@ import type {
   QuorumView,
   FleetUnit,
 } from '@corral/cluster';
-import { getClusterFaultTexts } from '@corral/trials/faults';
+import { getClusterFaultTexts, listAmounts } from '@corral/trials/faults';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';
@@ -78,9 +78,12 @@ export function renderNodes(status: ClusterStatus, context: Context, wide = fals
   return `${nodeTable(nodeRows(status, wide), context, wide)}\n`;
 }
 
-/** For example "n2" or "n1:n2 n2:n1". */
+/** For example "n2", "n2 (full)" or "n1:n2 n2:n1". */
 export function formatFaultTarget({ spec }: FaultRecord): string {
-  if ('node' in spec) return spec.node;
+  if ('node' in spec) {
+    const amounts = listAmounts(spec);
+    return amounts.length === 0 ? spec.node : `${spec.node} (${amounts.join(', ')})`;
+  }
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).where;
   return spec.links.map(({ from, to }) => `${from}:${to}`).join(' ');
 }

@@ -424,23 +424,26 @@ describe('injecting and healing faults', () => {
     expect(JSON.parse(remaining.stdout)).toEqual([faults[1]]);
   });
 
-  it.each([
-    ['drop', 'n1:n2', /fault drop is not available here: .* TCP hides packet loss/],
-    ['clock', 'n1', /fault clock is not available here: process nodes share the clock/],
-    ['disk', 'n1', /fault disk is not available here: process nodes share the disk/],
-  ])('explains why process nodes do not support the `%s` fault', async (kind, target, message) => {
-    const { code, stderr } = await corral('fault', kind, target);
+  it('explains why process nodes do not support the `drop` fault', async () => {
+    const { code, stderr } = await corral('fault', 'drop', 'n1:n2');
 
     expect(code).toBe(5);
     expect(stderr).toMatch(/E_FAULT_UNAVAILABLE \(5\)/);
-    expect(stderr).toMatch(message);
+    expect(stderr).toMatch(/fault drop is not available here: .* TCP hides packet loss/);
   });
 
-  it('lists only faults that some runtime supports in the help', async () => {
-    const { stdout } = await corral('fault', '--help');
+  it.each([
+    ['clock n1', 'clock needs --offset'],
+    ['clock n1 --offset -1', '--offset -1: expected a duration with an optional sign'],
+    ['clock n1 --offset -999999h', 'the maximum is 87600h'],
+    ['disk n1', 'disk needs --delay'],
+    ['disk n1 --full --error', 'either --full or --error'],
+    ['power-loss n1 --seed x', '--seed x: expected a whole number'],
+  ])('rejects the parameters of `%s`', async (command, message) => {
+    const { code, stderr } = await corral('fault', ...command.split(' '));
 
-    expect(stdout).toContain('\n  drop ');
-    expect(stdout).not.toMatch(/clock|disk/);
+    expect(code).toBe(2);
+    expect(stderr).toContain(message);
   });
 
   it('rejects invalid nodes, links and durations with a hint', async () => {

@@ -4,8 +4,8 @@ import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { Timeline, ClusterWaiter, Workload } from '@corral/trials';
-import { clientEndpoint } from '@corral/trials/faults';
+import { Timeline, ClusterWaiter, Workload, parseFault } from '@corral/trials';
+import { clientEndpoint, needsMachineControl } from '@corral/trials/faults';
 import type { FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
 import {
   ClusterError,
@@ -450,7 +450,13 @@ export class Cluster extends FaultShorthands {
     // call, so call it first to fail with an error instead.
     if (spec.kind === 'no-leader') await this.#daemon.call('events', {});
     const resolvedSpec = await this.#resolveNodeNames(spec);
-    await this.#requireDaemonSupport(resolvedSpec);
+    // An old daemon rejects these faults with a misleading error. It also lacks the `checkFault`
+    // call, and the error for that says what to do.
+    if (
+      'node' in resolvedSpec &&
+      (resolvedSpec.node.includes(',') || needsMachineControl(spec.kind))
+    )
+      await this.checkFault(resolvedSpec);
     const record = await this.#daemon.call('inject', {
       spec: resolvedSpec,
       forMs: options.forMs ?? 0,
@@ -459,15 +465,13 @@ export class Cluster extends FaultShorthands {
     return record;
   }
 
-  /**
-   * An old daemon misreads a list as one node's name. It also lacks the `checkFault` call, and the
-   * error for that explains what to do.
-   */
-  async #requireDaemonSupport(spec: FaultSpec): Promise<void> {
-    if ('node' in spec && spec.node.includes(',')) await this.#daemon.call('checkFault', { spec });
+  /** Throws the error that `inject` would throw for a node fault before it changes anything. */
+  async checkFault(spec: FaultSpec): Promise<void> {
+    await this.#daemon.call('checkFault', { spec: await this.#resolveNodeNames(spec) });
   }
 
   async #resolveNodeNames(spec: FaultSpec): Promise<FaultSpec> {
+    if ('on' in spec) return this.#resolveNodeNames(parseFault(spec));
     if ('node' in spec) return { ...spec, node: (await this.#namesOf(spec.node)).join(',') };
     if (!('links' in spec)) return spec;
     const links = spec.links.map(async ({ from, to }) => ({

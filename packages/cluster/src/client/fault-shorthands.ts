@@ -34,6 +34,40 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'pause', node: toList(node) }, options);
   }
 
+  /** Kills a node, and drops or tears its unsynced writes, as chosen by `seed`. */
+  powerLoss(
+    node: Targets,
+    options: FaultOptions & { readonly seed?: number } = {},
+  ): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'power-loss', node: toList(node), seed: options.seed }, options);
+  }
+
+  /** Makes each sync on a node take `delayMs`. */
+  slowDisk(
+    node: Targets,
+    options: FaultOptions & { readonly delayMs: number },
+  ): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'disk', node: toList(node), delayMs: options.delayMs }, options);
+  }
+
+  /** Fails a node's writes with ENOSPC. */
+  fillDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'disk', node: toList(node), full: true }, options);
+  }
+
+  /** Fails a node's writes with EIO. */
+  failDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'disk', node: toList(node), error: true }, options);
+  }
+
+  /** Adds `offsetMs`, which may be negative, to a node's wall clock. */
+  shiftClock(
+    node: Targets,
+    options: FaultOptions & { readonly offsetMs: number },
+  ): Promise<FaultRecord | undefined> {
+    return this.inject({ kind: 'clock', node: toList(node), offsetMs: options.offsetMs }, options);
+  }
+
   /**
    * Cuts all links between two nodes or groups of nodes. With `oneWay`, cuts only the direction
    * from `a` to `b`. In this and the other link faults, the name `client` stands for the

@@ -2,6 +2,12 @@
 import type { DirectedLink } from '@corral/trials';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { healthyMachineRule } from '../../src/model/runtime/machine-faults.js';
+import type {
+  MachineFaultControl,
+  MachineRule,
+  PowerLossResult,
+} from '../../src/model/runtime/machine-faults.js';
 import { cleanStop, healthyLinkRule } from '../../src/model/runtime/runtime.js';
 import type {
   DiscoveryHandle,
@@ -22,12 +28,33 @@ import type {
 } from '../../src/model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
 
+export class MemoryMachine implements MachineFaultControl {
+  rule = healthyMachineRule;
+  unsupportedReason: string | undefined;
+  readonly seeds: number[] = [];
+
+  findUnsupportedReason(): Promise<string | undefined> {
+    return Promise.resolve(this.unsupportedReason);
+  }
+
+  setRule(rule: MachineRule): Promise<void> {
+    this.rule = rule;
+    return Promise.resolve();
+  }
+
+  loseUnsyncedData(seed: number): Promise<PowerLossResult> {
+    this.seeds.push(seed);
+    return Promise.resolve({ keptWrites: 0, tornWrites: 0, lostWrites: 1 });
+  }
+}
+
 export class MemoryNode implements NodeHandle {
   readonly cluster = 'memory';
   readonly plan: NodePlan;
   readonly clientUrls: string[] = [];
   readonly peerUrls: readonly string[] = [];
   readonly doorUrls: readonly string[] = [];
+  readonly machine = new MemoryMachine();
   state: NodeState = 'stopped';
   startError: Error | undefined;
   /** Units that are slow to stop. If there are any, `stop` blocks until the test calls `finishStop`. */
@@ -129,7 +156,8 @@ export class MemoryNode implements NodeHandle {
     const codePath = join(this.devDir, 'etcd2.mjs');
     this.code = existsSync(codePath) ? readFileSync(codePath, 'utf8') : undefined;
     this.pid += 1;
-    const isBroken = this.code?.includes('process.exit(1)') === true;
+    const isBroken =
+      this.code?.includes('process.exit(1)') === true || this.machine.rule.diskError === 'EIO';
     const message = /console\.error\('(.*)'\)/.exec(this.code ?? '')?.[1];
     if (message !== undefined) this.#log.push(message);
     this.#storeState = isBroken ? 'failed' : 'active';

@@ -4,6 +4,7 @@ import { supportedRequestFaultKinds } from '@corral/cluster';
 import {
   linkFaultKinds,
   listParameters,
+  toParameterSchema,
   nodeFaultKinds,
   clusterFaultKinds,
 } from '@corral/trials/faults';
@@ -46,9 +47,9 @@ function faultSchema(
   name: NodeFaultKind | LinkFaultKind,
   target: Readonly<Record<string, Schema>>,
 ): Schema {
-  const parameters = listParameters(name).map(([field, { isOptional, max }]): [string, Schema] => [
-    isOptional === true ? `${field}?` : field,
-    max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max },
+  const parameters = listParameters(name).map(([field, parameter]): [string, Schema] => [
+    parameter.isOptional === true ? `${field}?` : field,
+    toParameterSchema(parameter),
   ]);
   return objectSchema({ kind: kind(name), ...target, ...Object.fromEntries(parameters) });
 }
@@ -124,6 +125,11 @@ export const schemas: Readonly<Record<string, Schema>> = {
         problem: { enum: ['full', 'read-only', 'stalled', 'failed'] },
         path: string,
         'mount?': string,
+        'fault?': {
+          ...integer,
+          description: 'The ID of the injected fault that causes the problem.',
+        },
+        'remedy?': string,
       }),
       description: 'Why the member cannot save writes. While it is set, `state` is not `healthy`.',
     },
@@ -184,6 +190,17 @@ export const schemas: Readonly<Record<string, Schema>> = {
     spec: ref('FaultSpec'),
     since: time,
     until: orNull(time),
+    'losses?': {
+      ...list(
+        objectSchema({
+          node: string,
+          keptWrites: integer,
+          tornWrites: integer,
+          lostWrites: integer,
+        }),
+      ),
+      description: 'What a power loss did to the unsynced writes of each node.',
+    },
   }),
   FaultOrder: objectSchema({
     spec: ref('FaultSpec'),

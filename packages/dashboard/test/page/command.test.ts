@@ -11,6 +11,15 @@ import type { UserAction } from '../../src/page/actions/user-action.js';
 const link = { from: 'n1', to: 'n3' };
 const cases: readonly (readonly [UserAction, string])[] = [
   [{ kind: 'fault', spec: { kind: 'kill', node: 'n2' } }, 'fault kill n2'],
+  [{ kind: 'fault', spec: { kind: 'disk', node: 'n2', full: true } }, 'fault disk n2 --full'],
+  [
+    { kind: 'fault', spec: { kind: 'clock', node: 'n1', offsetMs: -3_600_000 } },
+    'fault clock n1 --offset -1h',
+  ],
+  [
+    { kind: 'fault', spec: { kind: 'power-loss', node: 'n1', seed: 0 } },
+    'fault power-loss n1 --seed 0',
+  ],
   [
     { kind: 'fault', spec: { kind: 'pause', node: 'n2' }, forMs: 1_500 },
     'fault pause n2 --for 1500ms',

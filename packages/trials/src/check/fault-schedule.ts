@@ -1,7 +1,7 @@
 // Generates a check's faults from a seed. The same seed gives the same sequence of faults. Targets
 // are chosen by role (leader or follower), and mapped to node names only when a fault is injected.
 import type { Prng } from '@corral/kit';
-import { getDescriptor, isNodeKind, linksBetween } from '../faults.js';
+import { getDescriptor, isNodeKind, linksBetween, needsMachineControl } from '../faults.js';
 import type { CheckFaultKind, Fault, FaultSpec, DirectedLink } from '../faults.js';
 
 export { checkFaultKinds, checkLinkFaultKinds } from '../faults.js';
@@ -18,7 +18,7 @@ export type PlannedFault = {
   readonly restMs: number;
   readonly holdMs: number;
   /**
-   * A number from 0 to 1 that sets the fault's parameter: the amount of delay or packet loss, or
+   * A number from 0 to 1 that sets the fault's parameters, such as the amount of delay, or
    * the direction of a one-way cut.
    */
   readonly degree: number;
@@ -99,7 +99,9 @@ export function toFaultSpecs(
   }
   const values = getDescriptor(kind).chooseValues?.(degree);
   if (!isNodeKind(kind)) return [{ kind, links, ...values } as Fault];
-  return targetNames.map((node) => ({ kind, node, ...values }) as Fault);
+  // Daemons that lack the newer kinds also lack lists, so the other kinds hit one node at a time.
+  const lists = needsMachineControl(kind) ? [targetNames.join(',')] : targetNames;
+  return lists.map((node) => ({ kind, node, ...values }) as Fault);
 }
 
 type Partition = readonly [targets: readonly string[], others: readonly string[]];

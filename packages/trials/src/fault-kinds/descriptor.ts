@@ -33,6 +33,22 @@ export type NodeFaultDescriptor<P = unknown> = Descriptor<P> & {
   readonly action?: 'kill' | 'pause' | 'stop';
   /** Whether the target `discovery` stops the discovery service. */
   readonly acceptsDiscovery?: true;
+  /** Whether unsynced writes are lost after `action`, as chosen by the parameter `seed`. */
+  readonly losesUnsyncedData?: true;
+  /** Set if the node's member stays available. */
+  readonly keepsServing?: true;
+  /** What a fault without an `action` adds to the rule of the node's disk and clock. */
+  machineRule?(values: P): MachineEffect;
+  /** A sentence about the injection. Default: "n2 was killed", from `past`. */
+  formatInjection?(nodes: string, values: P): string;
+  /** A sentence about the healing. Default: "n2 is back". */
+  formatHealing?(nodes: string): string;
+};
+
+export type MachineEffect = {
+  readonly syncDelayMs?: number;
+  readonly diskError?: 'ENOSPC' | 'EIO' | undefined;
+  readonly clockOffsetMs?: number;
 };
 
 export type LinkFaultDescriptor<P = unknown> = Descriptor<P> & {

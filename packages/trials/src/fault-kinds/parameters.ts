@@ -4,17 +4,18 @@ import { parseDuration } from '@corral/kit/page';
 export type FaultParameter = {
   /** Without the leading dashes. */
   readonly flag: string;
-  /** The format of the flag's value. See `parameterTypes`. */
-  readonly value: keyof typeof parameterTypes;
+  /** The format of the flag's value. See `parameterTypes`. A `switch` has no value, and is a boolean in JSON. */
+  readonly value: keyof typeof parameterTypes | 'switch';
   readonly help: string;
   /** The flag's default value, in command-line syntax. */
   readonly usual?: string;
   /** Whether the JSON may omit the field. Otherwise, an omitted flag means 0. */
   readonly isOptional?: true;
+  /** The largest absolute value. */
   readonly max?: number;
 };
 
-export type ParameterValues = Readonly<Record<string, number | undefined>>;
+export type ParameterValues = Readonly<Record<string, number | boolean | undefined>>;
 
 type ParameterType = {
   /** Completes "expected ...". */
@@ -30,6 +31,20 @@ export const parameterTypes = {
     expected: 'a duration such as 250ms, 5s or 2m',
     parse: parseDuration,
     format: (ms) => `${ms}ms`,
+  },
+  /** A duration that may be negative. */
+  offset: {
+    expected: 'a duration with an optional sign, such as 30s or -1h',
+    parse(text) {
+      const ms = parseDuration(text.replace(/^[+-]/, ''));
+      return ms !== undefined && text.startsWith('-') ? -ms : ms;
+    },
+    format: (ms) => formatDuration(ms, ''),
+  },
+  number: {
+    expected: 'a whole number',
+    parse: (text) => (/^\d{1,15}$/.test(text) ? Number(text) : undefined),
+    format: String,
   },
   /** In bytes per second. The syntax is that of tc. */
   rate: {
@@ -51,6 +66,32 @@ export const parameterTypes = {
     format: formatPercent,
   },
 } satisfies Record<string, ParameterType>;
+
+/** Returns the JSON Schema of a parameter's field. */
+export function toParameterSchema({ value: type, max }: FaultParameter): {
+  readonly type: 'boolean' | 'integer' | 'number';
+  readonly minimum?: number;
+  readonly maximum?: number;
+} {
+  if (type === 'switch') return { type: 'boolean' };
+  const minimum = type === 'offset' ? -(max ?? Number.MAX_VALUE) : 0;
+  return {
+    type: type === 'number' ? 'integer' : 'number',
+    minimum,
+    ...(max === undefined ? {} : { maximum: max }),
+  };
+}
+
+/** Uses the largest unit that gives a whole number. `separator` precedes the unit. */
+export function formatDuration(ms: number, separator: string): string {
+  const units = [
+    [3_600_000, 'h'],
+    [60_000, separator === '' ? 'm' : 'min'],
+    [1_000, 's'],
+  ] as const;
+  const [size, unit] = units.find(([candidate]) => ms % candidate === 0) ?? [1, 'ms'];
+  return `${ms / size}${separator}${unit}`;
+}
 
 export function formatPercent(ratio: number): string {
   return `${Number((ratio * 100).toFixed(2))}%`;

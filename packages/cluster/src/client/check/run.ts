@@ -10,7 +10,13 @@ import {
 } from '@corral/trials/check';
 import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/trials/check';
 import { parseFault } from '@corral/trials';
-import { isLinkKind, linkFaults } from '@corral/trials/faults';
+import {
+  isLinkKind,
+  isNodeKind,
+  linkFaults,
+  needsMachineControl,
+  nodeFaults,
+} from '@corral/trials/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
@@ -70,7 +76,14 @@ async function preflight(
   }
   const central = votersOf(status.nodes).length;
   const names = status.nodes.filter(({ removed }) => !removed).map(({ name }) => name);
-  for (const kind of options.faults) await checkFaultSupported(cluster, kind, names);
+  const node = votersOf(status.nodes)
+    .map(({ name }) => name)
+    .join(',');
+  for (const kind of options.faults) {
+    if (isNodeKind(kind) && needsMachineControl(kind))
+      await cluster.checkFault(parseFault({ kind, node, ...nodeFaults[kind].chooseValues?.(0) }));
+    else await checkFaultSupported(cluster, kind, names);
+  }
   checkSize(options, { central, tolerates: status.tolerates, name: cluster.name });
   const faultyNodesMax = options.loseQuorum === true ? central : Math.max(1, status.tolerates);
   return { central, faultyNodesMax };
@@ -124,6 +137,7 @@ function checkSize(
 }
 
 function makesNodeUnavailable(kind: CheckFaultKind): boolean {
+  if (isNodeKind(kind)) return nodeFaults[kind].keepsServing !== true;
   return !isLinkKind(kind) || linkFaults[kind].blocks === true;
 }
 

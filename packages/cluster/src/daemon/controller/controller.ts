@@ -30,7 +30,8 @@ import {
   requirePossibleQuorum,
   withRepairRemedy,
 } from './node-damage.js';
-import { withDiskWatch } from './node-disks.js';
+import { findDiskFault, hasWorkingDisk, waitUnlessDiskFails, withDiskWatch } from './node-disks.js';
+import type { DiskFault } from './node-disks.js';
 import { StatusCollector } from './status-collector.js';
 import { checkNewWorker } from './new-member.js';
 import { RequestFaultTracker } from './request-faults.js';
@@ -131,6 +132,7 @@ export class Controller {
       getTimings: () => this.#timings,
       listWarnings: (name) => this.#warnings.get(name) ?? [],
       listFaults: (name) => this.faults.listLabels(name),
+      findDiskFault: (name) => this.#findDiskFault(name),
     });
     runtime.watchPowerActions?.((name) => this.#countAction(name));
     runtime.watchStores?.((node) => this.#recordObservation(node));
@@ -143,6 +145,9 @@ export class Controller {
       start: async (name) => {
         await this.#startUnlessRemoved(name, () => this.#start(name));
       },
+      store: options.plan.etcd === undefined ? 'corral' : 'etcd',
+      hasRecovered: async (name) => hasWorkingDisk(await this.status({ units: false }), name),
+      chooseSeed: () => options.prng.below(2 ** 31),
       listMemberLinks: () => listMemberLinks(this.#plan),
       recordEvent: options.recordEvent,
     });
@@ -235,6 +240,10 @@ export class Controller {
       );
     const getHandle = (name: string): NodeHandle => this.#getHandle(name);
     return withDiskWatch({ nodes, getHandle, clock: this.#options.clock, signal }, work);
+  }
+
+  #findDiskFault(name: string): DiskFault | undefined {
+    return findDiskFault(this.faults.list(), name, this.#plan.name);
   }
 
   /** The log covers a removal while no daemon was watching, when the other members may not be up yet. */
@@ -343,6 +352,8 @@ export class Controller {
   ): Promise<void> {
     this.faults.close();
     const handles = [...this.#handles.values()];
+    if (!options.remove)
+      await Promise.all(handles.map(({ plan }) => this.faults.releaseMachine(plan.name)));
     if (options.orderly) await this.#stopAll(warn);
     const { runtime } = this.#options;
     const runtimeKillsNodes = options.remove && runtime.canRemoveRunningNodes === true;
@@ -386,8 +397,8 @@ export class Controller {
   }
 
   /**
-   * Starts, stops, restarts or reboots a node. This ends any fault on the node itself, but not
-   * faults on its links. Throws ClusterError.
+   * Starts, stops, restarts or reboots a node. This ends a fault that keeps the node down, but not
+   * faults on its disk, clock or links. Throws ClusterError.
    */
   async act(name: string, action: NodeAction, warn?: Warn): Promise<void> {
     const run = (): Promise<void> => this.#act(name, action, warn);
@@ -613,6 +624,7 @@ export class Controller {
   async #start(name: string, signal: AbortSignal = new AbortController().signal): Promise<void> {
     this.#countAction(name);
     await this.#reloadCloudConfig(name);
+    await this.faults.prepareStart(name);
     await this.#waitForBoot(name, this.#getHandle(name).start(), 'start', signal);
   }
 
@@ -630,7 +642,9 @@ export class Controller {
           throw await explainTimeout(error, [this.#getHandle(name)]);
         },
       );
-    await this.#watchDisks(signal, wait, name);
+    const hasDiskError = (): boolean => this.#findDiskFault(name)?.isError === true;
+    const ready = this.#watchDisks(signal, wait, name);
+    await waitUnlessDiskFails(ready, { handle: this.#getHandle(name), hasDiskError, clock });
   }
 
   #countAction(name: string): void {
@@ -676,6 +690,7 @@ export class Controller {
     }
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
+    await this.faults.releaseMachine(name);
     // Stop gracefully, so that the node's units can still report their shutdown to the remaining
     // cluster.
     await this.#stopNode(handle, warn);

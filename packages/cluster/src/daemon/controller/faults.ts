@@ -3,27 +3,36 @@
 // other.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
+import { parseFault } from '@corral/trials';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
 import {
   blockedLinks,
   getAffectedNodes,
   getLinkEffect,
+  getMachineEffect,
+  getParameterValues,
   getUnsupportedReason,
+  needsMachineControl,
   linkFaults,
   nodeFaults,
   takesDown,
 } from '@corral/trials/faults';
 import type { NodeFault } from '@corral/trials/faults';
 import type { RecordEvent } from '../../model/events/events.js';
-import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import { MachineFaults, listMachineFaults } from './machine-faults.js';
+import type { MachineFaultsOptions } from './machine-faults.js';
 
 /** `at` is the wall time at which the fault's injection was recorded in the event log. */
 type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
 
 export type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
+  readonly store: 'corral' | 'etcd';
+  readonly hasRecovered: MachineFaultsOptions['hasRecovered'];
+  /** Returns the seed for a power loss that has none. */
+  readonly chooseSeed: () => number;
   /** Throws ClusterError E_UNKNOWN_NODE. */
   readonly getHandle: (node: string) => NodeHandle;
   /** Starts a node, subject to the boot timeout. */
@@ -39,10 +48,12 @@ export class FaultManager {
   readonly #options: FaultManagerOptions;
   readonly #active = new Map<number, ActiveFault>();
   readonly #injecting = new Set<Fault>();
+  readonly #machines: MachineFaults;
   #lastId = 0;
 
   constructor(options: FaultManagerOptions) {
     this.#options = options;
+    this.#machines = new MachineFaults({ ...options, listFaults: () => this.list() });
   }
 
   list(): readonly FaultRecord[] {
@@ -69,11 +80,20 @@ export class FaultManager {
    * Validates a fault for all its targets, so that it hits all of them or none. Throws ClusterError
    * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
-  async check(spec: FaultSpec): Promise<Fault> {
-    checkFaultSupported(spec, this.#options.runtime.kind);
+  async check(request: FaultSpec): Promise<Fault> {
+    const spec = 'on' in request ? parseFault(request) : request;
+    const { runtime, store } = this.#options;
+    rejectIfUnsupported(spec, getUnsupportedReason(spec, runtime.kind, store));
     const handles = getAffectedNodes(spec).map((node) => this.#options.getHandle(node));
     if ('node' in spec && nodeFaults[spec.kind].action === 'pause' && handles.length > 1)
       await Promise.all(handles.map((handle) => requireRunning(handle, spec)));
+    if (needsMachineControl(spec.kind)) {
+      const reasons = await Promise.all(handles.map(findMachineProblem));
+      rejectIfUnsupported(
+        spec,
+        reasons.find((reason) => reason !== undefined),
+      );
+    }
     return spec;
   }
 
@@ -94,7 +114,8 @@ export class FaultManager {
       this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
     }
-    if ('node' in spec) return this.#takeDown(spec, at, forMs);
+    if ('node' in spec && getMachineEffect(spec) === undefined)
+      return this.#takeDown(spec, at, forMs);
     if (spec.kind === 'discovery') {
       await runtime.discovery.stop();
       return this.#healAfter(this.#register(spec, at), forMs, clock.now());
@@ -134,7 +155,7 @@ export class FaultManager {
   }
 
   async healAll(): Promise<void> {
-    await Promise.all([...this.#active.keys()].map((id) => this.heal(id)));
+    await Promise.all(this.list().map(({ id }) => this.heal(id)));
   }
 
   /** Heals the faults on a node and on its links. */
@@ -161,6 +182,24 @@ export class FaultManager {
   forgetNode(node: string, replacedAt?: number): void {
     for (const { id, spec } of this.list())
       if (takesDown(spec, node)) this.#removeNodes(id, [node], replacedAt);
+  }
+
+  /** Ends a node's disk and clock faults before it shuts down for good, so that it can save its state. */
+  async releaseMachine(node: string): Promise<void> {
+    const faults = listMachineFaults(this.list(), node);
+    if (faults.length === 0) return;
+    for (const { id } of faults) this.#removeNodes(id, [node]);
+    await this.#machines.update(node).catch((error: unknown) => {
+      this.#options.logger.error('cannot end the disk and clock faults', {
+        node,
+        error: errorMessage(error),
+      });
+    });
+  }
+
+  /** See `MachineFaults.prepareStart`. */
+  prepareStart(node: string): Promise<void> {
+    return this.#machines.prepareStart(node);
   }
 
   /** Drops the links of a removed node from all faults. */
@@ -204,9 +243,11 @@ export class FaultManager {
   }
 
   /** If the action fails on some nodes, the fault is still registered for the others, so that they can be healed. */
-  async #takeDown(spec: NodeFault, at: number, forMs: number): Promise<FaultRecord> {
-    const { getHandle, clock } = this.#options;
-    const { action = 'kill' } = nodeFaults[spec.kind];
+  async #takeDown(request: NodeFault, at: number, forMs: number): Promise<FaultRecord> {
+    const { getHandle, chooseSeed, clock } = this.#options;
+    const { action = 'kill', losesUnsyncedData } = nodeFaults[request.kind];
+    const seed = losesUnsyncedData && Number(getParameterValues(request)['seed'] ?? chooseSeed());
+    const spec = seed === undefined ? request : { ...request, seed };
     // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
     this.#injecting.add(spec);
     const { succeeded, errors } = await runOnNodes(getAffectedNodes(spec), (node) =>
@@ -215,11 +256,16 @@ export class FaultManager {
     this.#injecting.delete(spec);
     if (succeeded.length === 0) throw errors[0];
     for (const node of succeeded) this.forgetNode(node, at);
-    const record = this.#healAfter(
-      this.#register(withNodes(spec, succeeded), at),
-      forMs,
-      clock.now(),
-    );
+    let record = this.#register(withNodes(spec, succeeded), at);
+    try {
+      if (seed !== undefined) {
+        record = { ...record, losses: await this.#machines.loseUnsyncedData(succeeded, seed) };
+        const fault = this.#active.get(record.id);
+        if (fault !== undefined) fault.record = { ...record, spec: fault.record.spec };
+      }
+    } finally {
+      record = this.#healAfter(record, forMs, clock.now());
+    }
     if (errors.length > 0) throw errors[0];
     return record;
   }
@@ -227,8 +273,15 @@ export class FaultManager {
   /** Starts the nodes together, because each member waits for a quorum. */
   async #healNodes(record: FaultRecord, spec: NodeFault, nodes: readonly string[]): Promise<void> {
     this.#removeNodes(record.id, nodes);
-    const { failed, errors } = await runOnNodes(nodes, (node) => this.#options.start(node));
-    if (failed.length === 0) return;
+    const isMachineFault = getMachineEffect(spec) !== undefined;
+    const { failed, errors } = await runOnNodes(nodes, (node) =>
+      isMachineFault ? this.#machines.update(node) : this.#options.start(node),
+    );
+    if (failed.length === 0) {
+      // A member that was paused may have exited on a disk error that is already healed.
+      await Promise.all(nodes.map((node) => this.#machines.recover(node)));
+      return;
+    }
     const remaining = this.#active.get(record.id)?.record.spec;
     const remainingNodes = remaining === undefined ? [] : getAffectedNodes(remaining);
     this.#reactivate(record, withNodes(spec, [...remainingNodes, ...failed]));
@@ -263,6 +316,10 @@ export class FaultManager {
   }
 
   async #apply(spec: Fault): Promise<void> {
+    if ('node' in spec) {
+      await Promise.all(getAffectedNodes(spec).map((node) => this.#machines.update(node)));
+      return;
+    }
     const links = this.#affectedLinks(spec);
     await this.#applyLinks(links);
     if (!('links' in spec) || linkFaults[spec.kind].resetsConnections !== true) return;
@@ -322,9 +379,13 @@ export class FaultManager {
   }
 }
 
+async function findMachineProblem({ machine, plan }: NodeHandle): Promise<string | undefined> {
+  if (machine === undefined) return `the runtime cannot reach the disk and clock of ${plan.name}`;
+  return machine.findUnsupportedReason();
+}
+
 /** Throws ClusterError E_FAULT_UNAVAILABLE. */
-function checkFaultSupported(spec: FaultSpec, runtime: RuntimeKind): asserts spec is Fault {
-  const reason = getUnsupportedReason(spec, runtime);
+function rejectIfUnsupported(spec: Fault, reason: string | undefined): void {
   if (reason === undefined) return;
   const message = `fault ${spec.kind} is not available here: ${reason}`;
   throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });

@@ -1,7 +1,8 @@
 // Finds the problems of the nodes' disks, and turns a start that fails or hangs because of one into
 // an error that names the disk.
 import { ClusterError, errorMessage } from '@corral/kit';
-import type { Clock } from '@corral/kit';
+import type { Clock, Remedy } from '@corral/kit';
+import type { FaultRecord } from '@corral/trials';
 import { resolveInRoot } from '@corral/units';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
@@ -9,10 +10,24 @@ import { checkDisk, findMountPoint, mayBeDiskError } from '../../model/status/di
 import { reportDisks } from '../../model/status/disks.js';
 import type { NodeDisk } from '../../model/status/disks.js';
 import type { MemberView } from '../../model/status/member-poller.js';
-import type { DiskProblem, NodeStatus } from '../../model/status/status.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import { isCentral } from '../../model/status/status.js';
+import type { ClusterStatus, DiskProblem, NodeStatus } from '../../model/status/status.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
+import { combineMachineRule } from './machine-faults.js';
 
 type Problem = DiskProblem['problem'];
+
+/** The effect of the faults that were injected into a node's disk. */
+export type DiskFault = Required<Pick<DiskProblem, 'fault' | 'remedy'>> & {
+  /** Undefined for a delay that the member copes with. */
+  readonly problem: Problem | undefined;
+  readonly isError: boolean;
+};
+
+/** A member reports its disk as stalled when a save takes this long. */
+const stallMs = 3_000;
+const diskErrorPollMs = 250;
 
 /** The messages of Node, of Go, and of C programs such as systemd, which capitalize them. */
 const logPatterns: readonly (readonly [Problem, RegExp])[] = [
@@ -35,14 +50,87 @@ export async function findDiskProblem(
   handle: NodeHandle,
   root: string | null,
   view: MemberView,
+  injected?: DiskFault,
 ): Promise<DiskProblem | undefined> {
   const problem = checkNodeDirs(handle.plan, root);
   if (problem !== undefined) return problem;
+  // An idle member has not noticed the fault yet, but cannot save the next write.
+  const injectedProblem = injected?.problem ?? (view.disk === 'stalled' ? view.disk : undefined);
+  if (injected !== undefined && injectedProblem !== undefined) {
+    const { path } = locate(injectedProblem, handle.plan, root);
+    return { problem: injectedProblem, path, fault: injected.fault, remedy: injected.remedy };
+  }
   if (view.disk !== undefined) return locate(view.disk, handle.plan, root);
   // A member exits on an I/O error, so only its log tells.
   const hasExited = root !== null && view.raft === null && view.slowToAnswer !== true;
   const hasFailed = hasExited && (await findLoggedProblem(handle)) === 'failed';
   return hasFailed ? locate('failed', handle.plan, root) : undefined;
+}
+
+export function findDiskFault(
+  faults: readonly FaultRecord[],
+  node: string,
+  cluster: string,
+): DiskFault | undefined {
+  const diskFaults = faults.filter((fault) => {
+    const { diskError, syncDelayMs } = combineMachineRule([fault], node);
+    return diskError !== undefined || syncDelayMs > 0;
+  });
+  const { diskError, syncDelayMs } = combineMachineRule(diskFaults, node);
+  const cause = diskFaults.find(
+    (fault) => combineMachineRule([fault], node).diskError === diskError,
+  );
+  if (cause === undefined) return undefined;
+  const remedy: Remedy = `corral fault heal ${diskFaults.length === 1 ? cause.id : node}${nameFlag(cluster)}`;
+  const errorProblem = diskError && ({ ENOSPC: 'full', EIO: 'failed' } as const)[diskError];
+  const problem = errorProblem ?? (syncDelayMs >= stallMs ? 'stalled' : undefined);
+  return { fault: cause.id, remedy, problem, isError: diskError !== undefined };
+}
+
+/** Whether the node's member responds, and has no disk problem apart from active faults. */
+export function hasWorkingDisk({ nodes }: ClusterStatus, name: string): boolean {
+  const node = nodes.find((candidate) => candidate.name === name);
+  if (
+    node === undefined ||
+    !isCentral(node) ||
+    node.removed === true ||
+    node.clientUrls.length === 0
+  )
+    return true;
+  return node.raft !== null && (node.disk === undefined || node.disk.fault !== undefined);
+}
+
+/**
+ * Waits for `booted`, but only until the node runs and its member has hit an injected disk error.
+ * The member cannot come up before that fault is healed, and the node's start has not failed.
+ */
+export async function waitUnlessDiskFails(
+  booted: Promise<void>,
+  options: {
+    readonly handle: NodeHandle;
+    readonly hasDiskError: () => boolean;
+    readonly clock: Clock;
+  },
+): Promise<void> {
+  const { handle, hasDiskError, clock } = options;
+  const isRunningWithError = async (): Promise<boolean> =>
+    hasDiskError() && (await handle.inspect({ units: false })).state === 'running';
+  let resolveBlocked: () => void = () => undefined;
+  const blocked = new Promise<void>((resolve) => (resolveBlocked = resolve));
+  const check = async (): Promise<void> => {
+    if ((await isRunningWithError()) && (await findLoggedProblem(handle)) !== undefined)
+      resolveBlocked();
+  };
+  const timer = clock.every(diskErrorPollMs, () => void check().catch(() => undefined), {
+    background: true,
+  });
+  try {
+    await Promise.race([booted, blocked]);
+  } catch (error) {
+    if (!(await isRunningWithError())) throw error;
+  } finally {
+    timer.cancel();
+  }
 }
 
 export type DiskWatchOptions = {
@@ -55,7 +143,8 @@ export type DiskWatchOptions = {
 
 /**
  * Runs `work`, and aborts it if a disk stays full or read-only, because a member would wait for
- * space until the boot times out. Throws ClusterError E_DISK_LOW or E_FOLDER_UNFIT if the work was
+ * space until the boot times out. Injected faults are exempt.
+ * Throws ClusterError E_DISK_LOW or E_FOLDER_UNFIT if the work was
  * aborted, or failed while a disk had a problem.
  */
 export async function withDiskWatch<T>(
@@ -67,7 +156,8 @@ export async function withDiskWatch<T>(
   let wasBlocked = false;
   const check = async (): Promise<void> => {
     const blocked = (await nodes()).filter(
-      ({ disk }) => disk?.problem === 'full' || disk?.problem === 'read-only',
+      ({ disk }) =>
+        disk?.fault === undefined && (disk?.problem === 'full' || disk?.problem === 'read-only'),
     );
     if (wasBlocked && blocked.length > 0) giveUp.abort(diskError(blocked));
     wasBlocked = blocked.length > 0;

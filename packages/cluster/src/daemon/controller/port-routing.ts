@@ -1,6 +1,6 @@
 // Chooses the member that a connection to a `--port` is forwarded to. Does no I/O.
 import type { FaultRecord } from '@corral/trials';
-import { takesDown } from '@corral/trials/faults';
+import { impairsNode } from '@corral/trials/faults';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { urlsForClients } from '../../model/status/targets.js';
 import { isCentral } from '../../model/status/status.js';
@@ -27,7 +27,7 @@ export function rankEndpoints(
 const nodeFaultPenalty = 1_000_000;
 
 function faultPenalty({ spec }: FaultRecord, name: string): number {
-  if ('node' in spec) return takesDown(spec, name) ? nodeFaultPenalty : 0;
+  if ('node' in spec) return impairsNode(spec, name) ? nodeFaultPenalty : 0;
   if (!('links' in spec)) return 0;
   return spec.links.filter(({ from, to }) => from === name || to === name).length;
 }

@@ -18,6 +18,7 @@ import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import type { DamageTracker } from './node-damage.js';
 import { findDiskProblem } from './node-disks.js';
+import type { DiskFault } from './node-disks.js';
 import { ProblemFinder } from './problem-finder.js';
 import type { Observation } from './problem-finder.js';
 
@@ -33,6 +34,7 @@ export type StatusCollectorOptions = {
   readonly listWarnings: (node: string) => readonly string[];
   /** Returns the labels of the faults that affect the node. */
   readonly listFaults: (node: string) => readonly string[];
+  readonly findDiskFault: (node: string) => DiskFault | undefined;
 };
 
 type Inspect = (handle: NodeHandle) => Promise<NodeInfo>;
@@ -154,9 +156,13 @@ export class StatusCollector {
     const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
     const warnings = [...this.#options.listWarnings(plan.name), ...(info.warnings ?? [])];
     const isRunningMember = isCentral(plan) && info.state === 'running';
-    const disk = isRunningMember ? await findDiskProblem(handle, info.root, view) : undefined;
-    const damage =
-      disk === undefined ? await this.#options.damage.find(handle, info, view) : undefined;
+    const fault = this.#options.findDiskFault(plan.name);
+    const disk = isRunningMember
+      ? await findDiskProblem(handle, info.root, view, fault)
+      : undefined;
+    // An injected disk error explains a failed start, also on a worker or a node that is down.
+    const mayBeDamaged = disk === undefined && fault?.isError !== true;
+    const damage = mayBeDamaged ? await this.#options.damage.find(handle, info, view) : undefined;
     return {
       name: plan.name,
       role: plan.role,

@@ -2,6 +2,7 @@
 import {
   describeEffect,
   getAffectedNodes,
+  getParameterValues,
   linkFaults,
   nodeFaults,
   getPartitionSides,
@@ -29,8 +30,11 @@ export function formatFaultLabel(spec: Fault): string {
 
 /** Returns a past-tense sentence without a final period, such as "n2 was killed". */
 export function describeInjection(spec: Fault): string {
-  if ('node' in spec)
-    return `${withWasOrWere(getAffectedNodes(spec))} ${nodeFaults[spec.kind].past}`;
+  if ('node' in spec) {
+    const [names, descriptor] = [getAffectedNodes(spec), nodeFaults[spec.kind]];
+    const text = descriptor.formatInjection?.(formatList(names), getParameterValues(spec));
+    return text ?? `${withWasOrWere(names)} ${descriptor.past}`;
+  }
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).story;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   if (spec.kind === 'cut' && isMutual)
@@ -42,7 +46,8 @@ export function describeInjection(spec: Fault): string {
 export function describeHealing(spec: Fault): string {
   if ('node' in spec) {
     const names = getAffectedNodes(spec);
-    return `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} back`;
+    const text = nodeFaults[spec.kind].formatHealing?.(formatList(names));
+    return text ?? `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} back`;
   }
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).healed;
   return `${describeLink(spec)} is healed`;

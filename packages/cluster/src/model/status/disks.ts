@@ -9,7 +9,7 @@ export type NodeDisk = Pick<NodeStatus, 'name' | 'disk'>;
 export type DiskReport = {
   /** For example "the disk of n1 n2 is full". */
   readonly summary: string;
-  /** The mount point of a full disk, or else the member's directory. */
+  /** The injected fault, the mount point of a full disk, or else the member's directory. */
   readonly location: string;
   readonly remedy: Remedy;
 };
@@ -45,7 +45,8 @@ export function describeWriteProblems(
   return [...reportDisks(status.nodes).map(({ summary }) => summary), ...describeAlarms(status)];
 }
 
-export function diskRemedy({ problem, mount }: DiskProblem): Remedy {
+export function diskRemedy({ problem, mount, remedy }: DiskProblem): Remedy {
+  if (remedy !== undefined) return remedy;
   switch (problem) {
     case 'full':
       return mount === undefined
@@ -62,6 +63,7 @@ export function diskRemedy({ problem, mount }: DiskProblem): Remedy {
   }
 }
 
-function locate({ problem, path, mount }: DiskProblem): string {
+function locate({ problem, path, mount, fault }: DiskProblem): string {
+  if (fault !== undefined) return `injected by fault #${fault}`;
   return problem === 'full' ? (mount ?? path) : path;
 }

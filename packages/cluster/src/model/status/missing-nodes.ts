@@ -263,6 +263,9 @@ function explainNode(
     };
   }
   if (node.raft === null && node.slowToAnswer !== true) {
+    const { fault, remedy } = node.disk ?? {};
+    if (remedy !== undefined)
+      return { why: `is running, but disk fault #${fault ?? ''} keeps its store down`, remedy };
     // systemd may forget a unit that has stopped.
     const store = node.units.find(({ name }) => name === storeUnit);
     const isForgotten = store === undefined && node.container !== null && node.units.length > 0;

@@ -15,6 +15,10 @@ export type DiskProblem = {
   readonly path: string;
   /** The mount point of the disk on the host. Omitted for a container node. */
   readonly mount?: string;
+  /** The ID of the injected fault that causes the problem. The host's disk is then not involved. */
+  readonly fault?: number;
+  /** The command that heals `fault`. */
+  readonly remedy?: Remedy;
 };
 
 /** Why a stack service on a running node does not do its job. */

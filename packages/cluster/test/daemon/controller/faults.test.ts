@@ -38,6 +38,9 @@ async function createFixture(): Promise<{
   const start = (name: string): Promise<void> => getNode(name).start();
   const faults = new FaultManager({
     runtime,
+    store: 'corral',
+    hasRecovered: () => Promise.resolve(true),
+    chooseSeed: () => 1,
     clock,
     logger: log,
     getHandle: getNode,
@@ -207,9 +210,11 @@ describe('FaultManager', () => {
     await expect(faults.inject({ kind: 'cut', links }, 0)).rejects.toMatchObject({
       code: 'E_UNKNOWN_NODE',
     });
-    await expect(faults.inject({ kind: 'clock', on: 'n1' }, 0)).rejects.toMatchObject({
+    await expect(
+      faults.inject({ kind: 'drop', links: [{ from: 'n1', to: 'n2' }], lossRatio: 1 }, 0),
+    ).rejects.toMatchObject({
       code: 'E_FAULT_UNAVAILABLE',
-      message: 'fault clock is not available here: process nodes share the clock of this machine',
+      details: { fault: 'drop' },
     });
     expect(faults.list()).toEqual([]);
     expect(runtime.rules.size).toBe(0);

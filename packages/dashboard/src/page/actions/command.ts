@@ -52,8 +52,9 @@ function faultParameterFlags(spec: NodeFault | LinkFault): readonly string[] {
   const values = getParameterValues(spec);
   const flags = listParameters(spec.kind).flatMap(([name, { flag, value: type }]) => {
     const value = values[name];
-    if (value === undefined) return [];
-    return [{ value, args: [`--${flag}`, parameterTypes[type].format(value)] }];
+    if (value === undefined || value === false) return [];
+    const text = type === 'switch' ? [] : [parameterTypes[type].format(Number(value))];
+    return [{ value, args: [`--${flag}`, ...text] }];
   });
   const nonZero = flags.filter(({ value }) => value !== 0);
   // The command requires at least one parameter flag, so keep the first one if all are zero.

@@ -102,6 +102,7 @@ const units: Partial<Record<FaultParameter['value'], Unit>> = {
     attributes: { min: 0, step: 'any', placeholder: 'max' },
     ratio: [1e6, 8],
   },
+  offset: { label: 's', attributes: {}, ratio: [1_000, 1] },
   percent: { label: '% of packets', attributes: { min: 0, max: 100 }, ratio: [1, 100] },
 };
 

@@ -8,6 +8,7 @@ import {
   toSentenceCase,
   formatEventTitle,
 } from '@corral/cluster/words';
+import { impairsNode } from '@corral/trials/faults';
 import { getAffectedNodes } from '@corral/trials/faults';
 import { formatDuration } from './time.js';
 
@@ -58,6 +59,7 @@ export function findCause(
 function disruptsNode(event: ClusterEvent, node: string): boolean {
   switch (event.kind) {
     case 'fault':
+      if ('node' in event.spec) return impairsNode(event.spec, node);
       // A `no-leader` fault affects any leader.
       return getAffectedNodes(event.spec).includes(node) || event.spec.kind === 'no-leader';
     case 'order':

@@ -1,7 +1,12 @@
 // Generates a vitest test that replays the user's recorded actions while a workload writes. The
 // test refers to nodes by role instead of by name, since the leader may differ between runs. Does no I/O.
 import type { ClusterStatus } from '@corral/cluster';
-import { getParameterValues, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
+import {
+  getMachineEffect,
+  getParameterValues,
+  getAffectedNodes,
+  getPartitionSides,
+} from '@corral/trials/faults';
 import type { Fault } from '@corral/trials/faults';
 import type { UserAction } from '../actions/user-action.js';
 import { NodeVariables } from './node-variables.js';
@@ -94,7 +99,7 @@ function isRecovery(action: UserAction): boolean {
 }
 
 /**
- * Whether the action takes down the same nodes on every run. Faults that only degrade a link can
+ * Whether the action takes down the same nodes on every run. Faults that only degrade a link or a node can
  * have a different outcome each time.
  */
 function hasDeterministicEffect(action: UserAction): boolean {
@@ -103,7 +108,7 @@ function hasDeterministicEffect(action: UserAction): boolean {
   if (action.kind === 'heal') return false;
   const { spec } = action;
   return (
-    'node' in spec ||
+    ('node' in spec && getMachineEffect(spec) === undefined) ||
     spec.kind === 'no-leader' ||
     (spec.kind === 'cut' && getPartitionSides(spec.links).isMutual)
   );

@@ -1,0 +1,140 @@
+// Applies disk, power and clock faults through each node's `MachineFaultControl`, and brings a member
+// back when its disk is healed.
+import { errorMessage, seededPrng } from '@corral/kit';
+import type { Clock, Logger } from '@corral/kit';
+import { getAffectedNodes, getMachineEffect } from '@corral/trials/faults';
+import type { FaultRecord } from '@corral/trials/faults';
+import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
+import type { MachineRule } from '../../model/runtime/machine-faults.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+
+export type MachineFaultsOptions = {
+  readonly getHandle: (node: string) => NodeHandle;
+  readonly listFaults: () => readonly FaultRecord[];
+  /** Whether the node's member responds, and has noticed that its disk works again. */
+  readonly hasRecovered: (node: string) => Promise<boolean>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+/** After this time, healing returns, and the status tells what is wrong with the member. */
+const recoveryTimeoutMs = 15_000;
+const pollIntervalMs = 100;
+
+export class MachineFaults {
+  readonly #options: MachineFaultsOptions;
+  /** The last change to each node's machine. A node must not start while one is in progress. */
+  readonly #changes = new Map<string, Promise<unknown>>();
+  /** The nodes whose member may still suffer from a disk fault, even if that is healed. */
+  readonly #affected = new Set<string>();
+  readonly #restarting = new Set<string>();
+
+  constructor(options: MachineFaultsOptions) {
+    this.#options = options;
+  }
+
+  /** Applies the node's active disk and clock faults. */
+  update(node: string): Promise<void> {
+    return this.#enqueue(node, async () => {
+      const rule = combineMachineRule(this.#options.listFaults(), node);
+      if (rule.diskError !== undefined || rule.syncDelayMs > 0) this.#affected.add(node);
+      await this.#options.getHandle(node).machine?.setRule(rule);
+    });
+  }
+
+  /** Call this before a node starts. Its handle may be new, and then does not know the rule. */
+  async prepareStart(node: string): Promise<void> {
+    await this.#changes.get(node);
+    if (listMachineFaults(this.#options.listFaults(), node).length > 0) await this.update(node);
+  }
+
+  /** Each node gets a seed of its own, so that members with the same log lose different writes. */
+  async loseUnsyncedData(
+    nodes: readonly string[],
+    seed: number,
+  ): Promise<NonNullable<FaultRecord['losses']>> {
+    const losses = nodes.map((node) =>
+      this.#enqueue(node, async () => {
+        const nodeSeed = seededPrng(seed)
+          .fork(node)
+          .below(2 ** 31);
+        const result = await this.#options.getHandle(node).machine?.loseUnsyncedData(nodeSeed);
+        return result === undefined ? [] : [{ node, ...result }];
+      }),
+    );
+    return (await Promise.all(losses)).flat();
+  }
+
+  /**
+   * Waits for a member whose disk was healed. A member that exited on an I/O error is restarted at
+   * once, because its unit would wait for RestartSec.
+   */
+  async recover(node: string): Promise<void> {
+    const { getHandle, listFaults, hasRecovered, clock } = this.#options;
+    const deadline = clock.now() + recoveryTimeoutMs;
+    let isRestarted = false;
+    while (this.#affected.has(node) && clock.now() < deadline) {
+      const { diskError, syncDelayMs } = combineMachineRule(listFaults(), node);
+      if (diskError !== undefined) return;
+      const { state, units } = await getHandle(node).inspect({ units: true, fresh: true });
+      if (state !== 'running') return;
+      const store = units.find(({ name }) => name === storeUnit);
+      if (store?.state === 'failed' || store?.detail === 'restarting') {
+        if (isRestarted && !this.#restarting.has(node)) return;
+        isRestarted = true;
+        this.#restartStore(node);
+      } else if ((store?.state === 'inactive' && !isRestarted) || (await hasRecovered(node))) {
+        if (syncDelayMs === 0) this.#affected.delete(node);
+        return;
+      }
+      await clock.sleep(pollIntervalMs);
+    }
+  }
+
+  /** Does not wait, because the unit may become active only when there is a quorum. */
+  #restartStore(node: string): void {
+    if (this.#restarting.has(node)) return;
+    this.#restarting.add(node);
+    const { getHandle, logger } = this.#options;
+    void getHandle(node)
+      .restartUnit(storeUnit)
+      .catch((error: unknown) => {
+        logger.error('cannot restart a member after a disk fault', {
+          node,
+          error: errorMessage(error),
+        });
+      })
+      .finally(() => this.#restarting.delete(node));
+  }
+
+  #enqueue<T>(node: string, change: () => Promise<T>): Promise<T> {
+    const result = (this.#changes.get(node) ?? Promise.resolve()).then(change);
+    this.#changes.set(
+      node,
+      result.catch(() => undefined),
+    );
+    return result;
+  }
+}
+
+export function listMachineFaults(
+  faults: readonly FaultRecord[],
+  node: string,
+): readonly FaultRecord[] {
+  return faults.filter(
+    ({ spec }) => getMachineEffect(spec) !== undefined && getAffectedNodes(spec).includes(node),
+  );
+}
+
+/** Delays and offsets add up, and an I/O error takes precedence over a full disk. */
+export function combineMachineRule(faults: readonly FaultRecord[], node: string): MachineRule {
+  return listMachineFaults(faults, node).reduce((rule, { spec }): MachineRule => {
+    const added = { ...healthyMachineRule, ...getMachineEffect(spec) };
+    return {
+      syncDelayMs: rule.syncDelayMs + added.syncDelayMs,
+      diskError: rule.diskError === 'EIO' ? 'EIO' : (added.diskError ?? rule.diskError),
+      clockOffsetMs: rule.clockOffsetMs + added.clockOffsetMs,
+    };
+  }, healthyMachineRule);
+}

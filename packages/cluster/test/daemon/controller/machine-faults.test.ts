@@ -1,0 +1,201 @@
+// Tests disk, power and clock faults through the controller, on the in-memory runtime.
+import { seededPrng, systemClock } from '@corral/kit';
+import { RecordingLog } from '@corral/kit/testing';
+import type { Fault } from '@corral/trials';
+import { describe, expect, it, vi } from 'vitest';
+import { Controller } from '../../../src/daemon/controller/controller.js';
+import type { ClusterEventData } from '../../../src/model/events/events.js';
+import type { RealEtcd } from '../../../src/model/plan/cluster-plan.js';
+import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
+import { reportDisks } from '../../../src/model/status/disks.js';
+import { explainMissing } from '../../../src/model/status/missing-nodes.js';
+import { MemoryRuntime } from '../../support/memory-runtime.js';
+import { testPlan } from '../../support/plan.js';
+
+async function createFixture(etcd?: RealEtcd) {
+  const runtime = new MemoryRuntime();
+  const events: ClusterEventData[] = [];
+  const controller = new Controller({
+    plan: testPlan({ name: 'm', central: 3, workers: 0 }, { etcd }),
+    runtime,
+    writePlan: () => undefined,
+    recordEvent: (event) => events.push(event),
+    clock: systemClock,
+    prng: seededPrng(1),
+    logger: new RecordingLog(),
+  });
+  for (const node of runtime.nodes.values()) await node.start();
+  return {
+    controller,
+    events,
+    inject: (spec: Fault) => controller.inject(spec, 0),
+    node: (name: string) => runtime.nodes.get(name)!,
+    states: () => [...runtime.nodes.values()].map(({ state }) => state).join(' '),
+  };
+}
+
+describe('disk and clock faults', () => {
+  it('combine on one node, and heal separately', async () => {
+    const { controller, inject, node } = await createFixture();
+    await inject({ kind: 'disk', node: 'n1,n2', delayMs: 10, error: true });
+    await inject({ kind: 'disk', node: 'n1', delayMs: 5, full: true });
+    await inject({ kind: 'clock', node: 'n1', offsetMs: -7 });
+    expect(node('n1').machine.rule).toEqual({
+      syncDelayMs: 15,
+      diskError: 'EIO',
+      clockOffsetMs: -7,
+    });
+
+    await controller.heal({ id: 1 });
+    expect(node('n1').machine.rule).toEqual({
+      syncDelayMs: 5,
+      diskError: 'ENOSPC',
+      clockOffsetMs: -7,
+    });
+    expect(node('n2').machine.rule).toEqual(healthyMachineRule);
+
+    await controller.heal({ node: 'n1' });
+    expect(node('n1').machine.rule).toEqual(healthyMachineRule);
+    expect(controller.faults.list()).toEqual([]);
+  });
+
+  it('last across a kill and a restart, and do not end a kill', async () => {
+    const { controller, inject, node, states } = await createFixture();
+    await inject({ kind: 'clock', node: 'n1', offsetMs: 5 });
+    await inject({ kind: 'kill', node: 'n1' });
+    await inject({ kind: 'disk', node: 'n1', delayMs: 5 });
+    await controller.heal({ id: 3 });
+    expect(controller.faults.listLabels('n1')).toEqual(['clock', 'kill']);
+    expect(states()).toBe('killed running running');
+
+    // A node whose cloud-config has changed gets a new handle, which has no rule.
+    node('n1').machine.rule = healthyMachineRule;
+    await controller.act('n1', 'restart');
+
+    expect(controller.faults.listLabels('n1')).toEqual(['clock']);
+    expect(node('n1').machine.rule.clockOffsetMs).toBe(5);
+  });
+
+  it('are healed before a killed node starts', async () => {
+    const { controller, inject, node } = await createFixture();
+    await inject({ kind: 'kill', node: 'n1' });
+    await inject({ kind: 'disk', node: 'n1', error: true });
+    const restartUnit = vi.spyOn(node('n1'), 'restartUnit');
+    const { machine } = node('n1');
+    const setRule = machine.setRule.bind(machine);
+    machine.setRule = (rule) => new Promise(setImmediate).then(() => setRule(rule));
+
+    await controller.heal({});
+
+    expect((await node('n1').inspect()).pid).not.toBeNull();
+    expect(restartUnit).not.toHaveBeenCalled();
+  });
+
+  it('restart only a member that exited when they are healed', async () => {
+    const { controller, inject, node } = await createFixture();
+    await inject({ kind: 'disk', node: 'n1,n2', error: true });
+    await controller.act('n1', 'restart');
+    expect((await node('n1').inspect()).pid).toBeNull();
+    const { pid } = node('n2');
+
+    await controller.heal({});
+
+    expect((await node('n1').inspect()).pid).not.toBeNull();
+    expect(node('n2').pid).toBe(pid);
+  });
+
+  it('do not fail the start of a node whose member waits for space', async () => {
+    const { controller, inject, node } = await createFixture();
+    await inject({ kind: 'disk', node: 'n1', full: true });
+    vi.spyOn(node('n1'), 'lastLogLines').mockResolvedValue(['ENOSPC: no space left on device']);
+    let finishStart = (): void => undefined;
+    vi.spyOn(node('n1'), 'start').mockReturnValue(
+      new Promise((resolve) => (finishStart = resolve)),
+    );
+
+    await expect(controller.act('n1', 'start')).resolves.toBeUndefined();
+    finishStart();
+  });
+
+  it('are named in the status, with healing as the remedy', async () => {
+    const { controller, inject } = await createFixture();
+    await inject({ kind: 'disk', node: 'n1', error: true });
+    await inject({ kind: 'disk', node: 'n2', full: true });
+    await inject({ kind: 'disk', node: 'n3', delayMs: 10 });
+    await controller.act('n1', 'restart');
+
+    const status = await controller.status();
+
+    expect(reportDisks(status.nodes).map(({ location, remedy }) => [location, remedy])).toEqual([
+      ['injected by fault #1', 'corral fault heal 1 -n m'],
+      ['injected by fault #2', 'corral fault heal 2 -n m'],
+    ]);
+    const { missing } = explainMissing({ status, faults: controller.faults.list(), wallTime: 0 });
+    expect(missing[0]).toMatchObject({ node: 'n1', remedy: 'corral fault heal 1 -n m' });
+  });
+
+  it('end when the cluster stops', async () => {
+    const { controller, inject, node } = await createFixture();
+    await inject({ kind: 'disk', node: 'n1', full: true });
+
+    await controller.shutdown({ orderly: true, remove: false });
+
+    expect(node('n1').machine.rule).toEqual(healthyMachineRule);
+  });
+});
+
+describe('a power loss', () => {
+  it('touches no disk before all nodes are dead', async () => {
+    const { inject, node, states } = await createFixture();
+    const kill = node('n3').kill.bind(node('n3'));
+    node('n3').kill = () => new Promise(setImmediate).then(kill);
+    const loseData = node('n1').machine.loseUnsyncedData.bind(node('n1').machine);
+    let statesAtLoss = '';
+    node('n1').machine.loseUnsyncedData = (seed) => {
+      statesAtLoss = states();
+      return loseData(seed);
+    };
+
+    const record = await inject({ kind: 'power-loss', node: 'n1,n2,n3' });
+
+    expect(statesAtLoss).toBe('killed killed killed');
+    expect(record?.losses?.map(({ node: name }) => name)).toEqual(['n1', 'n2', 'n3']);
+  });
+
+  it('records the seed that repeats it', async () => {
+    const { controller, inject, events, node } = await createFixture();
+    await inject({ kind: 'power-loss', node: 'n1,n2' });
+    await controller.heal({});
+    const [event] = events;
+    if (event?.kind !== 'fault') throw new Error('no fault was recorded');
+
+    await inject(event.spec);
+
+    const [first, second] = node('n1').machine.seeds;
+    expect(second).toBe(first);
+    expect(node('n2').machine.seeds[0]).not.toBe(first);
+  });
+
+  it('can be healed after it failed to change a disk', async () => {
+    const { controller, inject, node, states } = await createFixture();
+    node('n1').machine.loseUnsyncedData = () => Promise.reject(new Error('no records'));
+
+    await expect(inject({ kind: 'power-loss', node: 'n1' })).rejects.toThrow('no records');
+    await controller.heal({});
+
+    expect(states()).toBe('running running running');
+  });
+
+  it.each([
+    ['--store etcd', { file: '/usr/bin/etcd', version: '3.4.23' }],
+    ['an older release started n2', undefined],
+  ])('kills nothing if it is unavailable: %s', async (reason, etcd) => {
+    const { controller, inject, node, states } = await createFixture(etcd);
+    if (etcd === undefined) node('n2').machine.unsupportedReason = reason;
+
+    await expect(inject({ kind: 'power-loss', node: 'n1,n2' })).rejects.toThrow(reason);
+
+    expect(states()).toBe('running running running');
+    expect(controller.faults.list()).toEqual([]);
+  });
+});

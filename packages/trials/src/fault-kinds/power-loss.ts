@@ -1,0 +1,25 @@
+// A crash of a node that also loses what its programs had not synced to disk.
+import type { NodeFaultDescriptor } from './descriptor.js';
+
+/** The daemon chooses a missing seed, and records it in the fault. */
+export const powerLoss: NodeFaultDescriptor<{ readonly seed?: number | undefined }> = {
+  target: 'node',
+  help: 'kill a node, and drop or tear the writes that it had not synced to disk',
+  past: 'powered off',
+  parameters: {
+    seed: {
+      flag: 'seed',
+      value: 'number',
+      help: 'seed that chooses which unsynced writes are lost (default: random)',
+      isOptional: true,
+    },
+  },
+  buttons: [{ label: 'Cut power', values: {} }],
+  action: 'kill',
+  losesUnsyncedData: true,
+  chooseValues: (degree) => ({ seed: Math.floor(degree * 2 ** 31) }),
+  listAmounts: ({ seed }) => (seed === undefined ? [] : [`seed ${seed}`]),
+  formatLabel: () => 'lost power',
+  formatInjection: (nodes, { seed }) =>
+    `${nodes} lost power${seed === undefined ? '' : `, seed ${seed}`}`,
+};
