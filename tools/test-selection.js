@@ -30,6 +30,7 @@ export const packagesByTestFile = {
   'e2e/tests/scenarios/imported-data.test.ts': ['cluster'],
   'e2e/tests/scenarios/cli-image.test.ts': ['images'],
   'e2e/tests/scenarios/client-faults.test.ts': ['cluster'],
+  'e2e/tests/scenarios/machine-faults.test.ts': ['cluster', 'kv-raft'],
   'e2e/tests/scenarios/cloud-configs.test.ts': ['cluster'],
   'e2e/tests/scenarios/dashboard.test.ts': ['dashboard'],
   'e2e/tests/scenarios/flannel.test.ts': ['flannel', 'images'],

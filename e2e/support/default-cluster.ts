@@ -43,10 +43,13 @@ export class DefaultCluster implements AsyncDisposable {
     this.#runtime = runtime;
   }
 
-  static async up(runtime: RuntimeKind = 'process'): Promise<DefaultCluster> {
+  static async up(
+    runtime: RuntimeKind = 'process',
+    ...flags: readonly string[]
+  ): Promise<DefaultCluster> {
     const cluster = new DefaultCluster(runtime);
     try {
-      const endpoints = /^ {2}store +(\S+)$/m.exec(await cluster.corral('up'))?.[1];
+      const endpoints = /^ {2}store +(\S+)$/m.exec(await cluster.corral('up', ...flags))?.[1];
       if (endpoints === undefined) throw new Error('corral up printed no addresses');
       cluster.urls = endpoints.split(',');
       return cluster;
