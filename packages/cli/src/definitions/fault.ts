@@ -59,10 +59,10 @@ Container nodes:
 
 function addNodeFaults(fault: Command, context: Context): void {
   for (const kind of nodeFaultKinds) {
-    const command = fault.command(kind).description(nodeFaults[kind].help).argument('<target>');
+    const command = fault.command(kind).description(nodeFaults[kind].help).argument('<targets...>');
     addTimedFaultOptions(addParameterOptions(command, kind)).action(
-      async (target: string, flags: FaultFlags) =>
-        (await load()).injectNodeFault(kind, target, flags, context),
+      async (targets: readonly string[], flags: FaultFlags) =>
+        (await load()).injectNodeFault(kind, targets.join(','), flags, context),
     );
   }
 }
@@ -112,10 +112,10 @@ function addHealAndList(fault: Command, context: Context): void {
     fault
       .command('heal')
       .description('heal faults; killed nodes restart and paused nodes resume')
-      .argument('[target]', 'a node, a list of nodes, or a fault ID from "corral fault ls"')
+      .argument('[targets...]', 'nodes, or a fault ID from "corral fault ls"')
       .option('--all', 'heal all faults'),
-  ).action(async (target: string | undefined, flags: FaultFlags) =>
-    (await load()).heal(target, flags, context),
+  ).action(async (targets: readonly string[], flags: FaultFlags) =>
+    (await load()).heal(targets.length === 0 ? undefined : targets.join(','), flags, context),
   );
   const list = addListCommand(fault, 'list the active faults').argument(
     '[name]',

@@ -262,6 +262,7 @@ describe('readPlannedFault', () => {
   it.each([
     ['kill leader @2s', ['kill', 'leader'], 2_000],
     ['pause leader --for 5s', ['pause', 'leader', '--for', '5s'], undefined],
+    ['clock n1 n2 --offset -1h @1s', ['clock', 'n1', 'n2', '--offset', '-1h'], 1_000],
     ['partition n1 / n2,n3 @ 250ms', ['partition', 'n1', '/', 'n2,n3'], 250],
   ])('parses "%s"', (text, args, atMs) => expect(readPlannedFault(text)).toEqual({ args, atMs }));
 });

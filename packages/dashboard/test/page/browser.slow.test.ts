@@ -120,6 +120,15 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     expect(await page.locator('.broken title').textContent()).toBe('n2 → n3: cut');
   });
 
+  it('injects a node fault with the parameter from its input', async () => {
+    await node('n2').click();
+    await page.getByLabel('s', { exact: true }).fill('-90');
+    await button('Shift clock').click();
+
+    await page.getByText('corral fault clock n2 --offset -90s -n fake').first().waitFor();
+    expect(await page.getByLabel('s', { exact: true }).inputValue()).toBe('-90');
+  });
+
   it('injects faults on client links when the cluster has client proxies', async () => {
     expect(await node('client').count()).toBe(0);
     const { nodes } = await source.status();

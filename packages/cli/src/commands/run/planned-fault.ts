@@ -2,7 +2,7 @@
 // plus a time, as in `kill leader @2s`.
 import { parseDuration, shellQuote } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { linkFaultKinds, nodeFaultKinds } from '@corral/trials/faults';
+import { isNodeKind, linkFaultKinds, nodeFaultKinds } from '@corral/trials/faults';
 import { UsageError } from '../../render/error.js';
 
 export type PlannedFault = {
@@ -31,12 +31,9 @@ export function readPlannedFault(text: string): PlannedFault {
       `--fault '${text}': unknown fault. Use one of ${plannableFaults.join(', ')}, for example 'kill leader @2s'`,
     );
   }
-  const [, , extra] = args;
-  if (
-    nodeFaultKinds.some((nodeKind) => nodeKind === kind) &&
-    extra !== undefined &&
-    !extra.startsWith('-')
-  ) {
+  const firstFlag = args.findIndex((arg) => arg.startsWith('-'));
+  const extra = args.slice(2, firstFlag < 0 ? undefined : firstFlag).find((arg) => /^\d/.test(arg));
+  if (isNodeKind(kind) && extra !== undefined) {
     throw new UsageError(
       `--fault '${text}': unexpected argument ${extra}; a time must start with @, such as @2s`,
     );
