@@ -8,6 +8,7 @@ import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { findElections, findOutageStart, parseElectionLog } from './elections.js';
+import { createHostTimeConverter } from './node-time.js';
 import { EventLog, toEventUpdates } from './event-log.js';
 import { eventEndTime, sortByTime } from '../../model/events/event-times.js';
 import type {
@@ -229,9 +230,14 @@ export class ClusterMonitor {
     const logs = await Promise.all(
       central
         .filter(({ state }) => state === 'running')
-        .map(async ({ name }) =>
-          parseElectionLog(name, await this.#source.logLines(name, logLinesMax), resolveName),
-        ),
+        .map(async ({ name }) => {
+          const lines = await this.#source.logLines(name, logLinesMax);
+          const toHostTime = createHostTimeConverter(name, this.log.all, this.#clock.wallTime());
+          return parseElectionLog(name, lines, resolveName).map((step) => ({
+            ...step,
+            at: toHostTime(step.at),
+          }));
+        }),
     );
     const names = central.map(({ name }) => name);
     for (const election of findElections(logs.flat(), this.#lastElection)) {

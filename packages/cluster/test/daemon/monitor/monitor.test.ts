@@ -48,11 +48,11 @@ class Fixture {
     },
   });
 
-  elect(leader: string): void {
+  elect(leader: string, clockOffsetMs = 0): void {
     this.leader = leader;
     this.term += 1;
     const fields = { msg: 'leader elected', term: this.term, leader, role: 'leader' };
-    const time = new Date(this.clock.wallTime()).toISOString();
+    const time = new Date(this.clock.wallTime() + clockOffsetMs).toISOString();
     this.logs.set(leader, [...(this.logs.get(leader) ?? []), JSON.stringify({ time, ...fields })]);
   }
 
@@ -316,3 +316,29 @@ describe('cluster monitor', () => {
     expect(nodeEvents).toEqual(['n3 stopped']);
   });
 });
+
+it.each([3_600_000, -3_600_000])(
+  'dates elections by the host while a clock is off by %d ms',
+  async (offsetMs) => {
+    const fixture = new Fixture();
+    const { clock, monitor } = fixture;
+    const spec = { kind: 'clock', node: 'n2', offsetMs } as const;
+    const times: number[] = [];
+    const elect = async (leader: string, clockOffsetMs: number): Promise<void> => {
+      await clock.advance(1_000);
+      times.push(clock.wallTime());
+      fixture.elect(leader, clockOffsetMs);
+      await clock.advance(1_000);
+    };
+
+    await elect('n2', 0);
+    monitor.record({ kind: 'fault', fault: 1, spec });
+    await elect('n2', offsetMs);
+    await elect('n1', 0);
+    monitor.record({ kind: 'healed', fault: 1, spec });
+    await elect('n2', 0);
+
+    const { events } = await monitor.history(0, true);
+    expect(events.filter(({ kind }) => kind === 'election').map(({ at }) => at)).toEqual(times);
+  },
+);

@@ -1,0 +1,41 @@
+// Converts the times in a node's log to the host's clock, by undoing clock faults. Does no I/O.
+import { getAffectedNodes, getMachineEffect } from '@corral/trials/faults';
+import type { ClusterEvent } from '../../model/events/events.js';
+
+/** A time during which the node's clock had one offset. It lasts until the next period. */
+type Period = { readonly from: number; readonly offsetMs: number };
+
+/**
+ * A line may be older than the fault, or the fault may be healed by now, so the returned function
+ * applies the offset that puts the line closest to that offset's period. Ties go to the latest.
+ */
+export function createHostTimeConverter(
+  node: string,
+  events: readonly ClusterEvent[],
+  now: number,
+): (nodeTime: number) => number {
+  const periods = listPeriods(node, events);
+  return (nodeTime) =>
+    periods
+      .map(({ from, offsetMs }, i) => {
+        const time = nodeTime - offsetMs;
+        return { time, distance: Math.max(0, from - time, time - (periods[i + 1]?.from ?? now)) };
+      })
+      .reduce((best, candidate) => (candidate.distance <= best.distance ? candidate : best)).time;
+}
+
+function listPeriods(node: string, events: readonly ClusterEvent[]): readonly Period[] {
+  const periods = [{ from: -Infinity, offsetMs: 0 }];
+  const offsetsByFault = new Map<number | null, number>();
+  for (const event of events) {
+    if (event.kind !== 'fault' && event.kind !== 'healed') continue;
+    const offsetMs = getMachineEffect(event.spec)?.clockOffsetMs;
+    if (offsetMs === undefined || !getAffectedNodes(event.spec).includes(node)) continue;
+    offsetsByFault.set(event.fault, event.kind === 'fault' ? offsetMs : 0);
+    periods.push({
+      from: event.at,
+      offsetMs: [...offsetsByFault.values()].reduce((a, b) => a + b),
+    });
+  }
+  return periods;
+}
