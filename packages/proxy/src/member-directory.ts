@@ -109,10 +109,12 @@ export class MemberDirectory {
    */
   async #fetchCluster(): Promise<RemoteCluster | undefined> {
     const knownUrls = this.#peerUrls;
+    // The cluster ID is no secret, so a cluster that uses TLS is never looked for without it.
+    const configuredUrls = knownUrls.every((url) => url.startsWith('https:'))
+      ? this.#configuredPeerUrls.map(toHttps)
+      : this.#configuredPeerUrls;
     const fallbackUrls =
-      this.#clusterId === undefined
-        ? []
-        : [...knownUrls.map((url) => url.replace(/^http:/, 'https:')), ...this.#configuredPeerUrls];
+      this.#clusterId === undefined ? [] : [...knownUrls.map(toHttps), ...configuredUrls];
     let otherCluster: RemoteCluster | undefined;
     const cluster = await fetchMembers([...knownUrls, ...fallbackUrls], {
       ...this.#options,
@@ -232,4 +234,8 @@ export class MemberDirectory {
       void this.refresh().finally(() => this.#schedule());
     });
   }
+}
+
+function toHttps(url: string): string {
+  return url.replace(/^http:/, 'https:');
 }

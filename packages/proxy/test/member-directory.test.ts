@@ -247,6 +247,21 @@ describe('a stale member list', () => {
     expect(readFileSync(file, 'utf8')).toContain(savedPeer.url);
   });
 
+  it('does not lead from https peers back to configured http peers', async () => {
+    const plainPeer = await startPeerOf('aa');
+    const saved = JSON.stringify({
+      PeerURLs: [(await connectionRefusedUrl()).replace('http:', 'https:')],
+    });
+    const dataDir = createDataDirWith(saved);
+    writeFileSync(join(dataDir, 'proxy', 'cluster-id'), 'aa');
+    const { directory, endpoints, file } = createFixture({ dataDir, peerUrls: [plainPeer.url] });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual([]);
+    expect(readFileSync(file, 'utf8')).toBe(saved);
+  });
+
   it('leads to a restored cluster at the saved addresses after a restart', async () => {
     const { dataDir, cluster } = await createUsedDataDir();
     cluster.id = 'bb';
