@@ -115,20 +115,23 @@ export class MemberDirectory {
       : this.#configuredPeerUrls;
     const fallbackUrls =
       this.#clusterId === undefined ? [] : [...knownUrls.map(toHttps), ...configuredUrls];
-    let otherCluster: RemoteCluster | undefined;
+    let other: { readonly cluster: RemoteCluster; readonly peerUrl: string } | undefined;
     const cluster = await fetchMembers([...knownUrls, ...fallbackUrls], {
       ...this.#options,
       signal: this.#closing.signal,
       accept: (candidate, peerUrl) => {
         if (candidate.clusterId === (this.#clusterId ?? candidate.clusterId)) return true;
-        if (knownUrls.includes(peerUrl) && !this.#hasJoined) otherCluster ??= candidate;
+        if (knownUrls.includes(peerUrl) && !this.#hasJoined)
+          other ??= { cluster: candidate, peerUrl };
         else this.#reportOtherCluster(peerUrl, candidate.clusterId);
         return false;
       },
     });
     // Restoring a backup changes the cluster ID. As with etcd, restarting the proxy makes it follow
     // the restored cluster at the saved addresses.
-    return cluster ?? (this.#hasJoined ? undefined : otherCluster);
+    if (cluster === undefined && !this.#hasJoined) return other?.cluster;
+    if (other !== undefined) this.#reportOtherCluster(other.peerUrl, other.cluster.clusterId);
+    return cluster;
   }
 
   #reportOtherCluster(peerUrl: string, clusterId: string): void {

@@ -273,6 +273,20 @@ describe('a stale member list', () => {
     expect(readFileSync(join(dataDir, 'proxy', 'cluster-id'), 'utf8')).toBe('bb');
   });
 
+  it('logs a restored cluster that it ignores because an old member still responds', async () => {
+    const [restored, old] = [await startPeerOf('bb'), await startPeerOf('aa')];
+    const dataDir = createDataDirWith(JSON.stringify({ PeerURLs: [restored.url, old.url] }));
+    writeFileSync(join(dataDir, 'proxy', 'cluster-id'), 'aa');
+    const { directory, endpoints, log } = createFixture({ dataDir });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual(['http://new-aa']);
+    expect(log.lines.filter(({ level }) => level === 'error')).toMatchObject([
+      { fields: { peer: restored.url, was: 'aa', is: 'bb' } },
+    ]);
+  });
+
   it('leads to peers that have moved to https at the same addresses', async () => {
     const { dataDir, savedPeer } = await createUsedDataDir();
     await savedPeer.stop();
