@@ -4,7 +4,13 @@ import { resolve } from 'node:path';
 import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { readCloudConfig } from '../plan/cloud-config.js';
-import { cloudConfigOption, listSlots, nodesSharingFile, slotOf } from '../plan/node-slots.js';
+import {
+  cloudConfigOption,
+  findRoleCloudConfig,
+  listSlots,
+  nodesSharingFile,
+  slotOf,
+} from '../plan/node-slots.js';
 import { addNodesCommand, addNodeWithFileCommand, nameFlag } from '../status/missing-nodes.js';
 import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
 import { withCloudConfig } from './reload.js';
@@ -162,29 +168,37 @@ function compareCloudConfig(
   const { file: name, text } = requested ?? builtInCloudConfig(role, plan);
   // Compare built-in files by name, because another version of Corral may have written a different
   // text.
-  const isSame = ({ cloudConfig }: NodePlan): boolean =>
+  const isSame = (cloudConfig: CloudConfigFile): boolean =>
     cloudConfig.text === text ||
     (spec.cloudConfigs[role] === undefined && cloudConfig.file === name);
-  const differingNodes = nodesSharingFile(plan.nodes, role).filter(
-    (node) => spec.cloudConfigs[slotOf(node)] === undefined && !isSame(node),
+  if (spec.kept?.includes(role) === true) return [];
+  const isSamePath = ({ path }: CloudConfigFile): boolean =>
+    path !== undefined && path === requested?.path;
+  const describeReplacement = ({ file }: CloudConfigFile): Difference => ({
+    text: `${role} cloud-config: ${file} -> ${name}`,
+    ...(requested === undefined
+      ? {}
+      : {
+          remedy: `corral stop ${spec.name} && corral up ${spec.name} ${formatCloudConfigFlag(spec, role, requested)}`,
+        }),
+  });
+  const sharingNodes = nodesSharingFile(plan.nodes, role);
+  if (sharingNodes.length === 0) {
+    // The file is only for nodes that are added later. `node add` rereads it, so an edit is no
+    // difference. Without a stored file, it uses the cluster's preset.
+    const stored = findRoleCloudConfig(plan, role);
+    if (requested === undefined || (stored ?? spec.cloudConfigs[role]) === undefined) return [];
+    const current = stored ?? builtInCloudConfig(role, plan);
+    return isSame(current) || isSamePath(current) ? [] : [describeReplacement(current)];
+  }
+  const differingNodes = sharingNodes.filter(
+    (node) => spec.cloudConfigs[slotOf(node)] === undefined && !isSame(node.cloudConfig),
   );
   const [first] = differingNodes;
-  if (first === undefined || spec.kept?.includes(role) === true) return [];
-  const { file, path } = first.cloudConfig;
-  if (path !== undefined && path === requested?.path) {
-    const names = differingNodes.map(({ name }) => name);
-    return [describeChangedFile(first, names, plan)];
-  }
-  return [
-    {
-      text: `${role} cloud-config: ${file} -> ${name}`,
-      ...(requested === undefined
-        ? {}
-        : {
-            remedy: `corral stop ${spec.name} && corral up ${spec.name} ${formatCloudConfigFlag(spec, role, requested)}`,
-          }),
-    },
-  ];
+  if (first === undefined) return [];
+  if (!isSamePath(first.cloudConfig)) return [describeReplacement(first.cloudConfig)];
+  const names = differingNodes.map(({ name }) => name);
+  return [describeChangedFile(first, names, plan)];
 }
 
 function formatCloudConfigFlag(

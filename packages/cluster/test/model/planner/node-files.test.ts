@@ -154,6 +154,26 @@ describe('an existing cluster', () => {
     expect(listDifferences(spec({}), plan)).toEqual([]);
   });
 
+  it.each([0, 1])("reports and stores a role's file that none of %i workers uses", (workers) => {
+    const booted = boot(workers === 0 ? {} : { w1: back }, { workers }).plan;
+    const request = (worker: CloudConfigFile): ClusterSpec => createSpec({ worker }, { workers });
+    const stored = withCloudConfigs(booted, request(front)).plan;
+
+    expect(listDifferences(request(front), booted)).toEqual([
+      expect.stringMatching(/^worker cloud-config: .+ -> front.yaml$/),
+    ]);
+    expect(clusterExistsError(request(front), booted, true).remedies[0]).toBe(
+      'corral stop x && corral up x --cloud-config worker=front.yaml',
+    );
+    expect(listDifferences(request(front), booted, false)).toEqual([]);
+    expect(stored.roleCloudConfigs?.worker).toEqual(front);
+    expect(listDifferences(request(front), stored)).toEqual([]);
+    expect(listDifferences(request(file('front', '# edited')), stored)).toEqual([]);
+    expect(listDifferences(request(other), stored)).toEqual([
+      'worker cloud-config: front.yaml -> other.yaml',
+    ]);
+  });
+
   it("keeps a node's own file when its role gets another", () => {
     const changed = withCloudConfigs(plan, spec({ worker: other })).plan;
 
