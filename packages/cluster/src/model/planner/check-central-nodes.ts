@@ -3,10 +3,15 @@
 import { ClusterError } from '@corral/kit';
 import { locateSetting } from '../plan/cloud-config.js';
 import { cloudConfigOption } from '../plan/node-slots.js';
+import { storeVariables } from '../store-settings/store-settings.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
 import { centralNodes } from './plan.js';
-import type { ClusterPlan } from '../plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { listsOnlyItself } from '../store-settings/store-plan.js';
+
+const srvVariable = 'ETCD_DISCOVERY_SRV';
+const tokenVariable = 'ETCD_INITIAL_CLUSTER_TOKEN';
+const defaultToken = 'etcd-cluster';
 
 /** Throws ClusterError E_CLOUD_CONFIG, with the location in the file. */
 export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
@@ -60,4 +65,35 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
       },
     );
   }
+  const [first, ...others] = central;
+  if (first === undefined) return;
+  for (const node of others) {
+    if ((first.ownCloudConfig ?? node.ownCloudConfig) !== undefined) checkSameCluster(first, node);
+  }
+}
+
+/** Compares the planned settings, because the planner replaces some that the files disagree on. */
+function checkSameCluster(first: NodePlan, node: NodePlan): void {
+  const consequence = `so ${first.name} and ${node.name} would not form one cluster`;
+  const usesSrv = (member: NodePlan): boolean => storeVariables(member)?.has(srvVariable) === true;
+  if (usesSrv(first) !== usesSrv(node)) {
+    const [withSrv, withoutSrv] = usesSrv(first) ? [first, node] : [node, first];
+    throw new ClusterError(
+      'E_CLOUD_CONFIG',
+      `${locateSetting(withSrv, srvVariable)} uses discovery-srv, but ${withoutSrv.cloudConfig.file} does not, ${consequence}`,
+      { remedies: ['set discovery-srv in the files of all central nodes, or in none'] },
+    );
+  }
+  // With discovery, etcd uses the discovery URL as the token.
+  if (storeVariables(first)?.has('ETCD_DISCOVERY') === true) return;
+  const [firstToken, token] = [first, node].map(
+    (member) => storeVariables(member)?.get(tokenVariable) ?? defaultToken,
+  );
+  if (token === firstToken) return;
+  throw new ClusterError(
+    'E_CLOUD_CONFIG',
+    `${locateSetting(node, tokenVariable)} has initial-cluster-token "${token}", but ` +
+      `${locateSetting(first, tokenVariable)} has "${firstToken}", ${consequence}`,
+    { remedies: ['set the same initial-cluster-token in the files of all central nodes'] },
+  );
 }

@@ -120,6 +120,27 @@ describe('a new cluster', () => {
     expect(() => checkCentralNodes(plan)).toThrow('so core-a would form a separate cluster');
   });
 
+  it('rejects members whose cluster tokens differ, unless discovery replaces them', () => {
+    const withToken = (name: string, token: string): CloudConfigFile =>
+      member(name, `initial-cluster: "${staticList}", initial-cluster-token: ${token}`);
+    const check = (files: Files) => () => checkCentralNodes(boot(files).plan);
+
+    expect(check({ ...machines, n3: withToken('c', 'blue') })).toThrow(
+      'c.yaml:3 has initial-cluster-token "blue", but a.yaml:3 has "etcd-cluster"',
+    );
+    expect(check({ ...machines, n3: withToken('c', 'etcd-cluster') })).not.toThrow();
+    expect(check({ n1: withToken('a', 'red'), n2: withToken('b', 'blue') })).not.toThrow();
+  });
+
+  it('rejects members of which only some use discovery-srv, unless it is redirected', () => {
+    const files = { ...machines, n1: member('a', 'discovery-srv: example.test') };
+
+    expect(() => checkCentralNodes(boot(files, { outsideEtcd: 'keep' }).plan)).toThrow(
+      'a.yaml:3 uses discovery-srv, but b.yaml does not',
+    );
+    expect(() => checkCentralNodes(boot(files).plan)).not.toThrow();
+  });
+
   it("allows a hostname in a role's file only if one node uses the file", () => {
     const worker = file('named', 'hostname: web');
 
