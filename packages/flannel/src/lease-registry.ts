@@ -34,13 +34,19 @@ export class LeaseRegistry {
   }
 
   /** Resolves to undefined if no configuration has been written yet. */
-  async readConfig(signal?: AbortSignal): Promise<string | undefined> {
+  async readConfig(): Promise<string | undefined> {
     try {
-      return (await this.#etcd.keys.get(this.configKey, { quorum: true, signal })).node.value ?? '';
+      return (await this.#etcd.keys.get(this.configKey, { quorum: true })).node.value ?? '';
     } catch (error) {
       if (isEtcdError(error, keyNotFound)) return undefined;
       throw error;
     }
+  }
+
+  /** Rejects if etcd cannot be read. Reads without a quorum, so that repeated calls add no Raft traffic. */
+  async probe(signal?: AbortSignal): Promise<void> {
+    const read = this.#etcd.keys.get(this.configKey, { quorum: false, signal });
+    await ignoreErrorCodes([keyNotFound], read);
   }
 
   /** Returns all leases and the store index of the read. A watch that starts at the next index misses nothing. */

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LeaseRegistry, leaseTtlSeconds } from '../src/lease-registry.js';
 import { parseSubnet } from '../src/subnet.js';
 import { TestNetwork, withInterceptor, useStore } from './support/network.js';
@@ -189,4 +189,14 @@ describe('a node with the same address as another', () => {
       expect(Object.keys(await network.values())).toHaveLength(1);
     });
   });
+});
+
+it('probes etcd without a quorum read, even if there is no configuration', async () => {
+  const registry = new LeaseRegistry({ etcd: store(), prefix: '/unconfigured' });
+  const get = vi.spyOn(store().keys, 'get');
+  onTestFinished(() => get.mockRestore());
+
+  await registry.probe();
+
+  expect(get.mock.calls).toEqual([[registry.configKey, { quorum: false }]]);
 });

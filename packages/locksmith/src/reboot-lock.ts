@@ -106,6 +106,11 @@ export class RebootLock {
     };
   }
 
+  /** Rejects as `status` does. Reads without a quorum, so that repeated calls add no Raft traffic. */
+  async probe(options: CallOptions = {}): Promise<void> {
+    await this.#read({ ...options, quorum: false });
+  }
+
   /**
    * Acquires a slot for machine `id`, and records the human-readable `reason`. If the machine
    * already holds a slot and `options.releasedBy` is set, the named program becomes responsible for
@@ -192,9 +197,9 @@ export class RebootLock {
     throw new LocksmithError('E_LOCK_RACES', message);
   }
 
-  async #read(options: CallOptions): Promise<LockSnapshot> {
+  async #read(options: CallOptions & { readonly quorum?: boolean }): Promise<LockSnapshot> {
     const response = await this.#etcd.keys
-      .get(this.#key, { ...options, quorum: true })
+      .get(this.#key, { quorum: true, ...options })
       .catch((error: unknown) => {
         if (isEtcdError(error, 100)) return undefined;
         throw error;

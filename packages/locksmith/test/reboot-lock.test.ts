@@ -3,7 +3,7 @@
 import { ClientError, EtcdClient } from '@corral/etcd-client';
 import { seededPrng, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RebootLock } from '../src/index.js';
 import type { RebootLockOptions } from '../src/index.js';
 import { lockRoot, lockKey, useCluster } from './support/cluster.js';
@@ -264,4 +264,17 @@ it('never has more than 3 holders when 50 machines compete for 3 slots', async (
     if (node.modifiedIndex >= finalState.node.modifiedIndex) break;
   }
   expect(changes).toBeGreaterThanOrEqual(6);
+});
+
+it('probes the lock without a quorum read, and still rejects an invalid value', async () => {
+  const { keys } = cluster().client;
+  await keys.set(lockKey, 'nonsense');
+  // Waits until the member that serves the probe has applied the write.
+  await keys.get(lockKey, { quorum: true });
+  const get = vi.spyOn(keys, 'get');
+  onTestFinished(() => get.mockRestore());
+
+  await expect(createLock().probe()).rejects.toMatchObject({ code: 'E_LOCK_VALUE' });
+
+  expect(get.mock.calls).toEqual([[lockKey, { quorum: false }]]);
 });

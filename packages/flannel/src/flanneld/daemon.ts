@@ -88,7 +88,7 @@ export async function startFlanneld(
   };
   // The lease is only reread once a minute.
   const probe =
-    onProblem && startEtcdProbe(clock, (abort) => registry.readConfig(abort), reportAs('etcd'));
+    onProblem && startEtcdProbe(clock, (abort) => registry.probe(abort), reportAs('etcd'));
   const leaseManager = new LeaseManager({
     ...options,
     onProblem: reportAs('lease'),

@@ -83,7 +83,7 @@ async function startDaemon({ strategy, window, options }: Settings, io: Io): Pro
     const machineId = io.machineId() ?? '';
     if (lock && machineId === '') throw new Error('Failed to set up lock: Cannot read machine-id');
     if (lock && io.onProblem)
-      probe = startEtcdProbe(clock, (abort) => lock.status({ signal: abort }), io.onProblem);
+      probe = startEtcdProbe(clock, (abort) => lock.probe({ signal: abort }), io.onProblem);
     const onStateChange = coordinator.setState.bind(coordinator);
     await runDaemon(
       { window, lock, machineId, updates, machine, clock, logger, onStateChange },
