@@ -6,6 +6,8 @@ import type { Clock, Logger, ProblemListener } from '@corral/kit';
 import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Machine } from '../model/snapshot.js';
 
+class DuplicateIdError extends Error {}
+
 export type HeartbeatSenderOptions = {
   readonly presence: Pick<AgentRegistry, 'announce' | 'renew' | 'leave'>;
   /** Returns the machine's current description. Its address may change. */
@@ -40,7 +42,9 @@ export class HeartbeatSender {
   constructor(options: HeartbeatSenderOptions) {
     this.#options = options;
     const { clock, ttlMs, logger, onProblem = () => undefined } = options;
-    const tracker = new EtcdProblemTracker(clock, onProblem);
+    const tracker = new EtcdProblemTracker(clock, onProblem, (error) =>
+      error instanceof DuplicateIdError ? 'cannot register this machine: ' : undefined,
+    );
     this.#heartbeatTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
@@ -80,7 +84,7 @@ export class HeartbeatSender {
     if (this.aliveSinceMs !== undefined) {
       await presence.renew(machine());
     } else if (!(await presence.announce(machine()))) {
-      throw new Error(`another machine has the same machine ID, ${machine().id}`);
+      throw new DuplicateIdError(`another machine has the same machine ID, ${machine().id}`);
     }
     const wasAlive = this.aliveSinceMs !== undefined;
     this.#lastHeartbeatMs = startMs;

@@ -20,6 +20,9 @@ const probeRetryMs = 1_000;
 /** Receives the service's problem whenever it changes, and an empty string after a recovery. */
 export type ProblemListener = (text: string) => void;
 
+/** Returns the start of the problem text for an error that is the service's own, and not etcd's. */
+type OwnErrorPrefix = (error: unknown) => string | undefined;
+
 export function isProblemStatus(text: string): boolean {
   return /^(cannot|waiting for) /.test(text);
 }
@@ -28,12 +31,14 @@ export function isProblemStatus(text: string): boolean {
 export class EtcdProblemTracker {
   readonly #clock: Clock;
   readonly #onProblem: ProblemListener;
+  readonly #prefixFor: OwnErrorPrefix | undefined;
   #failingSinceMs: number | undefined;
   #problem = '';
 
-  constructor(clock: Clock, onProblem: ProblemListener) {
+  constructor(clock: Clock, onProblem: ProblemListener, prefixFor?: OwnErrorPrefix) {
     this.#clock = clock;
     this.#onProblem = onProblem;
+    this.#prefixFor = prefixFor;
   }
 
   /** Settles as `request` does. */
@@ -44,7 +49,7 @@ export class EtcdProblemTracker {
     } catch (error) {
       this.#failingSinceMs ??= startMs;
       if (this.#clock.now() - this.#failingSinceMs >= failingMsMin)
-        this.#report(`${etcdProblemPrefix}${errorMessage(error)}`);
+        this.#report(`${this.#prefixFor?.(error) ?? etcdProblemPrefix}${errorMessage(error)}`);
       throw error;
     }
     this.#failingSinceMs = undefined;
@@ -62,11 +67,13 @@ export function startEtcdProbe(
   clock: Clock,
   request: (signal: AbortSignal) => Promise<unknown>,
   onProblem: ProblemListener,
+  prefixFor?: OwnErrorPrefix,
 ): { close(): Promise<void> } {
   const closing = new AbortController();
-  const tracker = new EtcdProblemTracker(clock, (text) => {
+  const report: ProblemListener = (text) => {
     if (!closing.signal.aborted) onProblem(text);
-  });
+  };
+  const tracker = new EtcdProblemTracker(clock, report, prefixFor);
   const task = new PeriodicTask({
     clock,
     periodMs: probeIntervalMs,

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { isProblemStatus, startEtcdProbe } from '../../src/machine/service-status.js';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 
-function startProbe() {
+function startProbe(prefixFor?: () => string) {
   const clock = new ManualClock();
   const etcd = { isUp: false };
   const reports: string[] = [];
   const request = () => (etcd.isUp ? Promise.resolve() : Promise.reject(new Error('refused')));
-  const probe = startEtcdProbe(clock, request, (text) => reports.push(text));
+  const probe = startEtcdProbe(clock, request, (text) => reports.push(text), prefixFor);
   return { clock, etcd, reports, probe };
 }
 
@@ -32,4 +32,13 @@ it('does not report a failure that is as short as an election', async () => {
   await probe.close();
 
   expect(reports).toEqual([]);
+});
+
+it('does not blame etcd for an error that the service describes itself', async () => {
+  const { clock, reports, probe } = startProbe(() => 'cannot use the lock: ');
+
+  await clock.advance(10_000);
+  await probe.close();
+
+  expect(reports).toEqual(['cannot use the lock: refused']);
 });

@@ -5,6 +5,7 @@ import { TlsFilesError, errorMessage, startEtcdProbe, withoutPassword } from '@c
 import type { Logger, ProblemListener } from '@corral/kit';
 import { connect, describeConnectionError } from '../connect.js';
 import type { ConnectDependencies } from '../connect.js';
+import { LocksmithError } from '../errors.js';
 import { RebootLock } from '../reboot-lock.js';
 import type { RebootLockOptions } from '../reboot-lock.js';
 import { currentOrNextPeriod } from '../windows.js';
@@ -82,8 +83,14 @@ async function startDaemon({ strategy, window, options }: Settings, io: Io): Pro
     const lock = useLock ? candidateLock : undefined;
     const machineId = io.machineId() ?? '';
     if (lock && machineId === '') throw new Error('Failed to set up lock: Cannot read machine-id');
-    if (lock && io.onProblem)
-      probe = startEtcdProbe(clock, (abort) => lock.probe({ signal: abort }), io.onProblem);
+    if (lock && io.onProblem) {
+      probe = startEtcdProbe(
+        clock,
+        (abort) => lock.probe({ signal: abort }),
+        io.onProblem,
+        (error) => (error instanceof LocksmithError ? 'cannot use the reboot lock: ' : undefined),
+      );
+    }
     const onStateChange = coordinator.setState.bind(coordinator);
     await runDaemon(
       { window, lock, machineId, updates, machine, clock, logger, onStateChange },

@@ -1,0 +1,32 @@
+import { ClientError } from '@corral/etcd-client';
+import { silentLogger } from '@corral/kit';
+import { ManualClock } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { HeartbeatSender } from '../../src/agent/heartbeat-sender.js';
+import type { Machine } from '../../src/model/snapshot.js';
+
+it.each([
+  ['cannot use etcd: down', () => Promise.reject(new ClientError('E_NO_ENDPOINT', 'down'))],
+  [
+    'cannot register this machine: another machine has the same machine ID, m1',
+    () => Promise.resolve(false),
+  ],
+])('reports "%s"', async (expected, announce) => {
+  const clock = new ManualClock();
+  const problems: string[] = [];
+  const sender = new HeartbeatSender({
+    presence: { announce, renew: () => Promise.resolve(), leave: () => Promise.resolve() },
+    machine: () => ({ id: 'm1' }) as Machine,
+    ttlMs: 30_000,
+    clock,
+    logger: silentLogger,
+    onBeat: () => undefined,
+    onAlive: () => undefined,
+    onProblem: (text) => problems.push(text),
+  });
+
+  await clock.advance(30_000);
+  await sender.close();
+
+  expect(problems).toEqual([expected]);
+});
