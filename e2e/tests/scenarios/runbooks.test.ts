@@ -170,7 +170,9 @@ async function expectClusterToWork(
 
   // The isolated member still has its own data, but misses a write that the others accept.
   await cluster.corral('fault', 'isolate', changed);
-  await cluster.corral('etcdctl', ...v2Flags, 'set', '/new', 'value');
+  // A client that may choose any member could send the write to the isolated one.
+  const other = members.find((name) => name !== changed) ?? '';
+  await cluster.corral(...etcdctlOn(other, 'set', '/new', 'value'));
   const localKeys = await cluster.corral(...etcdctlOn(changed, 'ls'));
   expect(localKeys).toContain('/old');
   expect(localKeys).not.toContain('/new');
