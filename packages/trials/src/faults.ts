@@ -115,9 +115,14 @@ export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.fla
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
 
+/** The kinds that work with any store. Programs pass this list with a seed, so it must not change. */
 export const checkFaultKinds: readonly CheckFaultKind[] = [
   ...nodeFaultKinds.filter((kind) => !needsMachineControl(kind)),
   ...checkLinkFaultKinds,
+];
+
+export const allCheckFaultKinds: readonly CheckFaultKind[] = [
+  ...checkFaultKinds,
   ...nodeFaultKinds.filter(needsMachineControl),
 ];
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { toFaultSpecs } from '../src/check/fault-schedule.js';
 import {
-  checkFaultKinds,
+  allCheckFaultKinds,
   faultKinds,
   getUnsupportedReason,
   parameterTypes,
@@ -42,7 +42,7 @@ it('the table in the docs lists every kind, and where it works', () => {
   );
 });
 
-it.each(checkFaultKinds)('a check chooses valid parameters for %s', (kind) => {
+it.each(allCheckFaultKinds)('a check chooses valid parameters for %s', (kind) => {
   const names = ['n1', 'n2', 'n3'];
   for (const degree of [0, 0.25, 0.5, 0.7, 0.999]) {
     const fault = { kind, victims: [0, 1], restMs: 0, holdMs: 0, degree };

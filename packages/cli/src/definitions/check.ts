@@ -1,5 +1,5 @@
 // Defines `corral check`. The implementation is in commands/check/.
-import { checkFaultKinds } from '@corral/trials/faults';
+import { allCheckFaultKinds } from '@corral/trials/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check/target.js';
@@ -82,7 +82,7 @@ function addWorkloadOptions(run: Command): Command {
     )
     .option(
       '--faults <list>',
-      `comma-separated faults: ${checkFaultKinds.join(', ')}; or none (default: kill,partition,pause)`,
+      `comma-separated faults: ${allCheckFaultKinds.join(', ')}; or none (default: kill,partition,pause)`,
     )
     .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
     .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')

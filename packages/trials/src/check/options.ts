@@ -2,7 +2,7 @@
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
-import { checkFaultKinds } from './fault-schedule.js';
+import { allCheckFaultKinds } from '../faults.js';
 import type { CheckFaultKind } from './fault-schedule.js';
 import type { WorkloadName } from './workloads.js';
 
@@ -54,7 +54,7 @@ export function validateCheckOptions({
         'operations per check: use a shorter time or a lower rate',
     );
   }
-  const unknownKind = faults.find((kind) => !checkFaultKinds.includes(kind));
+  const unknownKind = faults.find((kind) => !allCheckFaultKinds.includes(kind));
   if (unknownKind === undefined) return;
-  fail(`unknown fault "${unknownKind}"; expected one of: ${checkFaultKinds.join(' ')}`);
+  fail(`unknown fault "${unknownKind}"; expected one of: ${allCheckFaultKinds.join(' ')}`);
 }

@@ -9,7 +9,6 @@ import {
   identifyCodeUnderTest,
   requireFreshBuild,
   runCheck,
-  checkFaultKinds,
   durationForAllKindsMs,
   writeLogs,
 } from '@corral/cluster/check';
@@ -31,6 +30,7 @@ import {
 import { resolveRuntime } from '../../options/runtime.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
+import { allCheckFaultKinds } from '@corral/trials/faults';
 
 type FaultCheckParams = CheckParams & {
   readonly faults: readonly CheckFaultKind[];
@@ -167,5 +167,5 @@ function readFaults(text: string): readonly CheckFaultKind[] {
   if (text === 'none') return [];
   // Accept "cut", the name that `corral status` uses for a partition.
   const names = text.split(',').map((name) => (name === 'cut' ? 'partition' : name));
-  return [...new Set(names)].map((name) => readChoice('--faults', name, checkFaultKinds));
+  return [...new Set(names)].map((name) => readChoice('--faults', name, allCheckFaultKinds));
 }
