@@ -60,6 +60,7 @@ describe.each(await detectRuntimes())('faults on %s nodes', { timeout: 240_000 }
   it('a slow disk on the leader causes a failover', async () => {
     const output = await fault('disk leader --delay 3s');
     const [, leader] = /the disk of (n\d) \(leader/.exec(output) ?? [];
+    expect(leader, output).toBeDefined();
     const follower = leader === 'n1' ? 'n2' : 'n1';
 
     await expect
@@ -111,7 +112,7 @@ describe.each(await detectRuntimes())('faults on %s nodes', { timeout: 240_000 }
     },
   );
 
-  it('a power loss hits unsynced writes, and keeps the acknowledged ones', async () => {
+  it('a power loss reports its seed, and keeps the acknowledged writes', async () => {
     await expectWrite('n1', 'durable');
     await fault('disk all --delay 1h');
     expect(await put('n1', 'unsynced')).toBeUndefined();

@@ -267,7 +267,8 @@ async function resolveHealTarget(
   cluster: Cluster,
   target: string | undefined,
 ): Promise<Parameters<Cluster['heal']>[0]> {
-  if (target === undefined) return undefined;
+  const isNodeName = cluster.plan.nodes.some(({ name }) => name === target);
+  if (target === undefined || (target === 'all' && !isNodeName)) return undefined;
   const id = /^#?(\d+)$/.exec(target)?.[1];
   if (target === clientEndpoint) return { node: target };
   if (id === undefined)

@@ -642,9 +642,9 @@ export class Controller {
           throw await explainTimeout(error, [this.#getHandle(name)]);
         },
       );
-    const hasDiskError = (): boolean => this.#findDiskFault(name)?.isError === true;
+    const findFault = (): DiskFault | undefined => this.#findDiskFault(name);
     const ready = this.#watchDisks(signal, wait, name);
-    await waitUnlessDiskFails(ready, { handle: this.#getHandle(name), hasDiskError, clock });
+    await waitUnlessDiskFails(ready, { handle: this.#getHandle(name), findFault, clock });
   }
 
   #countAction(name: string): void {

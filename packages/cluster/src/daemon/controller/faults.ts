@@ -250,16 +250,20 @@ export class FaultManager {
     const spec = seed === undefined ? request : { ...request, seed };
     // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
     this.#injecting.add(spec);
-    const { succeeded, errors } = await runOnNodes(getAffectedNodes(spec), (node) =>
-      getHandle(node)[action](),
-    );
+    const nodes = getAffectedNodes(spec);
+    const actions = runOnNodes(nodes, (node) => getHandle(node)[action]());
+    // Queue this now, so that no node can start between its kill and the loss of its data.
+    const killed = actions.then(({ succeeded }) => succeeded);
+    const losses =
+      seed === undefined ? undefined : this.#machines.loseUnsyncedData(nodes, seed, killed);
+    const { succeeded, errors } = await actions;
     this.#injecting.delete(spec);
     if (succeeded.length === 0) throw errors[0];
     for (const node of succeeded) this.forgetNode(node, at);
     let record = this.#register(withNodes(spec, succeeded), at);
     try {
-      if (seed !== undefined) {
-        record = { ...record, losses: await this.#machines.loseUnsyncedData(succeeded, seed) };
+      if (losses !== undefined) {
+        record = { ...record, losses: await losses };
         const fault = this.#active.get(record.id);
         if (fault !== undefined) fault.record = { ...record, spec: fault.record.spec };
       }

@@ -49,13 +49,18 @@ export class MachineFaults {
     if (listMachineFaults(this.#options.listFaults(), node).length > 0) await this.update(node);
   }
 
-  /** Each node gets a seed of its own, so that members with the same log lose different writes. */
+  /**
+   * Waits for `killed`, and skips the `nodes` that it does not list. Each node gets a seed of its own, so that members
+   * with the same log lose different writes.
+   */
   async loseUnsyncedData(
     nodes: readonly string[],
     seed: number,
+    killed: Promise<readonly string[]>,
   ): Promise<NonNullable<FaultRecord['losses']>> {
     const losses = nodes.map((node) =>
       this.#enqueue(node, async () => {
+        if (!(await killed).includes(node)) return [];
         const nodeSeed = seededPrng(seed)
           .fork(node)
           .below(2 ** 31);

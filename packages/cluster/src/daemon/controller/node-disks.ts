@@ -87,37 +87,35 @@ export function findDiskFault(
   return { fault: cause.id, remedy, problem, isError: diskError !== undefined };
 }
 
-/** Whether the node's member responds, and has no disk problem apart from active faults. */
+/** Whether the node's member responds and has no disk problem apart from active faults, or its proxy has started. */
 export function hasWorkingDisk({ nodes }: ClusterStatus, name: string): boolean {
   const node = nodes.find((candidate) => candidate.name === name);
-  if (
-    node === undefined ||
-    !isCentral(node) ||
-    node.removed === true ||
-    node.clientUrls.length === 0
-  )
-    return true;
+  if (node === undefined || node.removed === true || node.clientUrls.length === 0) return true;
+  if (!isCentral(node)) return node.damage === undefined;
   return node.raft !== null && (node.disk === undefined || node.disk.fault !== undefined);
 }
 
 /**
- * Waits for `booted`, but only until the node runs and its member has hit an injected disk error.
- * The member cannot come up before that fault is healed, and the node's start has not failed.
+ * Waits for `booted`, but only until the node runs and its member has hit an injected disk error or stall.
+ * The member may not come up before that fault is healed, and the node's start has not failed.
  */
 export async function waitUnlessDiskFails(
   booted: Promise<void>,
   options: {
     readonly handle: NodeHandle;
-    readonly hasDiskError: () => boolean;
+    readonly findFault: () => DiskFault | undefined;
     readonly clock: Clock;
   },
 ): Promise<void> {
-  const { handle, hasDiskError, clock } = options;
+  const { handle, findFault, clock } = options;
+  const isRunning = async (): Promise<boolean> =>
+    (await handle.inspect({ units: false })).state === 'running';
   const isRunningWithError = async (): Promise<boolean> =>
-    hasDiskError() && (await handle.inspect({ units: false })).state === 'running';
+    findFault()?.isError === true && (await isRunning());
   let resolveBlocked: () => void = () => undefined;
   const blocked = new Promise<void>((resolve) => (resolveBlocked = resolve));
   const check = async (): Promise<void> => {
+    if (findFault()?.problem === 'stalled' && (await isRunning())) resolveBlocked();
     if ((await isRunningWithError()) && (await findLoggedProblem(handle)) !== undefined)
       resolveBlocked();
   };

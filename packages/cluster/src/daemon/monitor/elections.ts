@@ -163,7 +163,10 @@ export function findOutageStart(
     return time > lastWinAt && time <= (noticedAt ?? at);
   });
   const healedIds = earlierEvents.flatMap((event) =>
-    event.kind === 'healed' ? [event.fault] : [],
+    event.kind === 'healed' &&
+    (event.isPartial !== true || takesDown(event.spec, previousLeader ?? ''))
+      ? [event.fault]
+      : [],
   );
   const fault = earlierEvents.find(
     (event) =>

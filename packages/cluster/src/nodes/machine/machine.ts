@@ -1,6 +1,7 @@
 // The part of `MachineFaultControl` that all runtimes share: which nodes support the faults, and how
 // a rule is confirmed.
 import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { basename } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -98,6 +99,8 @@ export abstract class Machine implements MachineFaultControl {
     await clock.sleep(ruleAgeMaxMs + 1);
     const deadline = clock.now() + confirmationTimeoutMs;
     while (!(await this.isConfirmed(id))) {
+      // A fault that could not be confirmed must still be healable.
+      if (clock.now() > deadline && isDeepStrictEqual(rule, healthyMachineRule)) return;
       if (clock.now() > deadline)
         throw new Error(`${storeUnit} did not confirm them in ${confirmationTimeoutMs / 1000} s`);
       await clock.sleep(pollIntervalMs);
@@ -108,7 +111,8 @@ export abstract class Machine implements MachineFaultControl {
     const { name } = this.#options.node;
     return new ClusterError('E_FAILED', `${action} ${name}: ${errorMessage(cause)}`, {
       cause,
-      details: { node: name },
+      // The key `node` would mark a failed start.
+      details: { machine: name },
     });
   }
 }

@@ -162,6 +162,28 @@ describe('a power loss', () => {
     expect(record?.losses?.map(({ node: name }) => name)).toEqual(['n1', 'n2', 'n3']);
   });
 
+  it('lets no node start between its kill and the loss of its data', async () => {
+    const { controller, inject, node } = await createFixture();
+    const kill = node('n3').kill.bind(node('n3'));
+    let starting = Promise.resolve();
+    node('n3').kill = async () => {
+      starting = controller.act('n1', 'start');
+      await new Promise(setImmediate);
+      await kill();
+    };
+    const loseData = node('n1').machine.loseUnsyncedData.bind(node('n1').machine);
+    let stateAtLoss = '';
+    node('n1').machine.loseUnsyncedData = (seed) => {
+      stateAtLoss = node('n1').state;
+      return loseData(seed);
+    };
+
+    await inject({ kind: 'power-loss', node: 'n1,n3' });
+    await starting;
+
+    expect(stateAtLoss).toBe('killed');
+  });
+
   it('records the seed that repeats it', async () => {
     const { controller, inject, events, node } = await createFixture();
     await inject({ kind: 'power-loss', node: 'n1,n2' });
@@ -198,4 +220,16 @@ describe('a power loss', () => {
     expect(states()).toBe('running running running');
     expect(controller.faults.list()).toEqual([]);
   });
+});
+
+it('does not wait for a node to become ready while its disk is stalled', async () => {
+  const { controller, inject, node } = await createFixture();
+  await inject({ kind: 'disk', node: 'n1', delayMs: 3_600_000 });
+  await controller.act('n1', 'stop');
+  const start = node('n1').start.bind(node('n1'));
+  node('n1').start = () => start().then(() => new Promise(() => undefined));
+
+  await controller.act('n1', 'start');
+
+  expect(node('n1').state).toBe('running');
 });
