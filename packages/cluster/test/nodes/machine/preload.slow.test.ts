@@ -240,6 +240,28 @@ describe('a power loss', () => {
     expect(texts).toContainEqual(expect.stringMatching(/^[NEW]+\.+$/));
   });
 
+  it.each([
+    ['grows the file', '', 'O_RDWR', 0, 5, /^ACKED/],
+    ['fills a hole', '', 'O_RDWR', 5, 0, /^.{5}ACKED$/],
+    ['appends', '', 'O_APPEND', null, null, /ACKED/],
+    ['continues at the file offset', '', 'O_RDWR', null, null, /ACKED/],
+    ['replaces the same bytes', '.....', 'O_RDWR', 0, 0, /^(ACKED|later)$/],
+  ])(
+    'keeps a completed O_DSYNC write while a concurrent one %s',
+    async (_name, text, flag, first, second, expected) => {
+      // The busy thread pool holds back both writes until both have been submitted.
+      const script = `import { pbkdf2 } from 'node:crypto';
+        const fd = openSync('f', constants.O_RDWR | constants.${flag} | constants.O_DSYNC);
+        for (let i = 0; i < 4; i += 1) pbkdf2('', '', 20_000, 64, 'sha512', () => {});
+        fs.write(fd, 'ACKED', ${first}, die);
+        fs.write(fd, 'later', ${second}, () => {});`;
+      const options = { seedCount: 2, rule: { syncDelayMs: 50 } };
+
+      for (const { f } of await collectOutcomes({ f: text }, script, options))
+        expect(f).toMatch(expected);
+    },
+  );
+
   it('follows a file that was renamed, with its directory, after the write', async () => {
     const script = `fs.mkdirSync('d'); writeFileSync('d/f', 'NEW'); fs.renameSync('d/f', 'd/g');
       fs.renameSync('d', 'e'); sync('e'); sync('.');`;

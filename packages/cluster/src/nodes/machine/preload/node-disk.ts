@@ -32,6 +32,10 @@ type OpenFile = {
   offset: number;
 };
 
+type Range = readonly [from: number, to: number];
+type WriteInFlight = { readonly inode: string; readonly extent: Range };
+
+const wholeFile: Range = [0, Infinity];
 const { O_APPEND, O_CREAT, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
 /** These directories of a node hold logs, or are not on its disk. */
 const excludedDirs = ['/dev', '/proc', '/run', '/sys', '/var/log'];
@@ -49,6 +53,7 @@ export class NodeDisk {
   readonly #files = new Map<number, OpenFile>();
   /** The removals in progress. Some versions of Node implement `rm` with other functions of node:fs. */
   readonly #removedPaths = new Set<string>();
+  readonly #writesInFlight = new Set<WriteInFlight>();
   #suspendedUntil = -Infinity;
 
   constructor(location: DiskLocation, getRule: () => MachineRule, now: () => number) {
@@ -101,13 +106,19 @@ export class NodeDisk {
     const onSuccess = (written: unknown): void => {
       if (position === undefined) file.offset += written as number;
     };
-    if (isDurable && this.syncDelayMs === 0 && !this.#log.isTracked(inode)) return { onSuccess };
-    const onEnd = this.#changeData(file, (size) => {
-      if ((flags & O_APPEND) !== 0) return [size, size + length];
-      if (position !== undefined) return [position, position + length];
+    const isAppend = (flags & O_APPEND) !== 0;
+    // Concurrent writes without a position can land in any order.
+    const extent: Range =
+      isAppend || position === undefined ? wholeFile : [position, position + length];
+    if (isDurable && this.syncDelayMs === 0 && !this.#log.isTracked(inode))
+      return { onSuccess, onEnd: this.#startWrite({ inode, extent }) };
+    const toRange = (size: number): Range => {
+      if (isAppend) return [size, size + length];
+      if (position !== undefined) return extent;
       // Reads may have moved the file offset as far as the end of the file.
       return [offset, ((flags & O_RDWR) === 0 ? offset : Math.max(offset, size)) + length];
-    });
+    };
+    const onEnd = this.#changeData(file, toRange, { extent });
     return { onSuccess, onEnd, onSynced: isDurable ? this.#prepareSync(inode) : undefined };
   }
 
@@ -130,7 +141,7 @@ export class NodeDisk {
     const onSuccess = (): void => {
       creation?.onSuccess?.(undefined);
       const copy = this.#findFile(target);
-      if (copy !== undefined) this.#changeData(copy, (size) => [0, size], true)?.();
+      if (copy !== undefined) this.#changeData(copy, (size) => [0, size], { isNew: true })();
     };
     return creation && { onSuccess, onEnd: creation.onEnd };
   }
@@ -252,21 +263,37 @@ export class NodeDisk {
     return () => this.#record(() => this.#log.markDurable(inode, lastSequence));
   }
 
-  /** Returns the function that ends the change. With `isNew`, the file was empty before. */
+  /** Returns the function that ends the write. */
+  #startWrite(write: WriteInFlight): () => void {
+    this.#writesInFlight.add(write);
+    return () => void this.#writesInFlight.delete(write);
+  }
+
+  /**
+   * Returns the function that ends the change. With `isNew`, the file was empty before. `extent`
+   * holds all bytes that the change may touch.
+   */
   #changeData(
     file: Pick<OpenFile, 'inode' | 'path'>,
-    toRange: (size: number) => readonly [number, number],
-    isNew = false,
-  ): (() => void) | undefined {
+    toRange: (size: number) => Range,
+    { isNew = false, extent = wholeFile } = {},
+  ): () => void {
     const { inode } = file;
-    return this.#record(() => {
+    // Undoing this change must not undo an earlier write that has yet to land. So such writes count
+    // toward the size, and a change that may overlap one of them gets no record.
+    const pending = [...this.#writesInFlight].filter((write) => write.inode === inode);
+    const mayOverlap = pending.some(({ extent: [from, to] }) => from < extent[1] && extent[0] < to);
+    const pendingEnd = mayOverlap ? 0 : Math.max(0, ...pending.map((write) => write.extent[1]));
+    const endWrite = this.#startWrite({ inode, extent });
+    const endChange = this.#record(() => {
       this.#log.startChange(inode, file.path);
       const stats = statEntry(file.path);
-      const [position, end] = toRange(Number(stats?.size ?? 0));
-      const sizeBefore = isNew ? 0 : Number(stats?.size ?? 0);
+      const size = Math.max(Number(stats?.size ?? 0), pendingEnd);
+      const [position, end] = toRange(size);
+      const sizeBefore = isNew ? 0 : size;
       const replacedBytes = Math.max(0, Math.min(end, sizeBefore) - position);
       if (String(stats?.ino) !== inode || replacedBytes > undoLimits.bytes) this.#log.forget(inode);
-      else if (end > position) {
+      else if (end > position && !mayOverlap) {
         this.#log.add({
           change: { kind: 'data', position, length: end - position, sizeBefore },
           owners: [inode],
@@ -276,6 +303,10 @@ export class NodeDisk {
       }
       return () => this.#record(() => this.#log.endChange(inode, [file.path]));
     });
+    return () => {
+      endWrite();
+      endChange?.();
+    };
   }
 
   /**
