@@ -17,7 +17,7 @@ export const healthyMachineRule: MachineRule = {
   clockOffsetMs: 0,
 };
 
-/** What a power loss did to the writes that had not been synced. */
+/** What a power loss did to the writes that had not been synced. Changes to directories are not counted. */
 export type PowerLossResult = {
   readonly keptWrites: number;
   readonly tornWrites: number;

@@ -95,6 +95,7 @@ it(
       lastSnapshot: list('snap', '.snap').toSorted().at(-1),
     };
     console.log(`${roundCount} power losses: ${JSON.stringify(summary)}`);
+    // Only writes of data count, so this fails if no power loss hit a write in flight.
     expect(summary.lostWrites + summary.tornWrites).toBeGreaterThan(0);
     expect(summary.segmentRolls).toBeGreaterThan(0);
     expect(summary.lastSnapshot).toBeDefined();

@@ -262,6 +262,15 @@ describe('a power loss', () => {
     },
   );
 
+  it('counts only writes of data, and not changes to directories', async () => {
+    const disk = await createDisk();
+    disk.run(`writeFileSync('f.tmp', 'NEW', { flush: true }); fs.renameSync('f.tmp', 'f');`);
+
+    const result = await disk.machine.loseUnsyncedData(1);
+
+    expect(result).toEqual({ keptWrites: 0, tornWrites: 0, lostWrites: 0 });
+  });
+
   it('follows a file that was renamed, with its directory, after the write', async () => {
     const script = `fs.mkdirSync('d'); writeFileSync('d/f', 'NEW'); fs.renameSync('d/f', 'd/g');
       fs.renameSync('d', 'e'); sync('e'); sync('.');`;

@@ -29,7 +29,7 @@ type Range = readonly [from: number, to: number];
 
 const sectorBytes = 512;
 
-/** No process may be using the files. A change to a directory counts as one write. */
+/** No process may be using the files. The result does not count changes to directories. */
 export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng): PowerLossResult {
   const log = new UndoLog(undoDir);
   log.recover();
@@ -52,10 +52,8 @@ export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng)
   }
   // File systems persist directory changes in order, so only the latest ones can be lost.
   const keptCount = prng.below(entries.length + 1);
-  for (const [index, entry] of [...entries.entries()].reverse()) {
-    const isLost = index >= keptCount && undoEntry(entry, log.keptPath(entry.sequence), root);
-    outcomes.push(isLost ? 'lostWrites' : 'keptWrites');
-  }
+  for (const entry of entries.slice(keptCount).toReversed())
+    undoEntry(entry, log.keptPath(entry.sequence), root);
   log.clear();
   const result = { keptWrites: 0, tornWrites: 0, lostWrites: 0 };
   for (const outcome of outcomes) result[outcome] += 1;
@@ -115,25 +113,24 @@ function chooseLoss(count: number, prng: Prng): (index: number, range: Range) =>
   };
 }
 
-/** Returns false if the directory does not show the change, for example because the process died before it. */
-function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root: string): boolean {
+/** Does nothing if the directory does not show the change, for example because the process died before it. */
+function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root: string): void {
   const isInOwner = (path: string | undefined): boolean =>
     path === undefined ||
     (isConfined(path, root) && owners.includes(String(statEntry(dirname(path))?.ino)));
-  if (!isInOwner(from) || !isInOwner(to)) return false;
-  if (from !== undefined && statEntry(from) !== undefined) return false;
+  if (!isInOwner(from) || !isInOwner(to)) return;
+  if (from !== undefined && statEntry(from) !== undefined) return;
   const hasKept = statEntry(kept) !== undefined;
   if (to === undefined) {
     if (from !== undefined && hasKept) renameSync(kept, from);
-    return hasKept;
+    return;
   }
   const stats = statEntry(to);
-  if (stats === undefined || String(stats.ino) !== subjects[0]) return false;
+  if (stats === undefined || String(stats.ino) !== subjects[0]) return;
   if (from !== undefined) renameSync(to, from);
   else if (!stats.isDirectory()) unlinkSync(to);
   // What is left in a directory was synced, or belongs to another program.
-  else if (readdirSync(to).length > 0) return false;
+  else if (readdirSync(to).length > 0) return;
   else rmdirSync(to);
   if (hasKept) renameSync(kept, to);
-  return true;
 }
