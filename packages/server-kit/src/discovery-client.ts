@@ -6,7 +6,7 @@
 // - A member that was killed while waiting resumes waiting after a restart.
 // - After each change, the members are listed again to count them.
 // - A member that registers after the cluster is full removes its key.
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -140,9 +140,7 @@ class DiscoveryClient {
     const { stateFile, url, dataDir } = this.#options;
     const savedState = await readFile(stateFile, 'utf8').catch(() => '');
     const state = JSON.stringify({ url, id, value });
-    await mkdir(dirname(stateFile), { recursive: true, mode: 0o700 });
-    await writeFile(`${stateFile}.tmp`, state, { mode: 0o600 });
-    await rename(`${stateFile}.tmp`, stateFile);
+    await saveState(stateFile, state);
     const response = await this.#sendWithRetry({
       method: 'PUT',
       url: this.#url(`/${id}?prevExist=false`),
@@ -272,6 +270,27 @@ class DiscoveryClient {
         'but failed to bootstrap the cluster. please generate a new discovery token and try to ' +
         'bootstrap again.',
     );
+  }
+}
+
+/** The state must survive a power loss, or the member would not recognize its own registration. */
+async function saveState(path: string, state: string): Promise<void> {
+  const dir = dirname(path);
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  await writeFile(`${path}.tmp`, state, { mode: 0o600 });
+  await syncPath(`${path}.tmp`);
+  await rename(`${path}.tmp`, path);
+  await syncPath(dir);
+  // The data directory may be new too.
+  await syncPath(dirname(dir));
+}
+
+async function syncPath(path: string): Promise<void> {
+  const handle = await open(path, 'r');
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
   }
 }
 

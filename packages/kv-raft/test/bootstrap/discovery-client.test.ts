@@ -1,8 +1,10 @@
 // Tests the discovery client: the requests that it sends, their order, and how it handles each
 // response.
-import { readFile } from 'node:fs/promises';
+import { fstatSync, statSync } from 'node:fs';
+import { open, readFile } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { poll, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import {
@@ -63,6 +65,34 @@ function fakeToken(size: string, ...registrations: readonly Registration[]) {
 const otherMember: Registration = ['1', 'n0=http://127.0.0.1:1'];
 
 describe('discovery requests', () => {
+  it('syncs the state file and its directories before it registers', async () => {
+    await using directory = await temporaryDirectory();
+    const paths = ['data/discovery.json', 'data', '.'].map((name) => join(directory.path, name));
+    const handle = await open(directory.path);
+    await handle.close();
+    const syncedInodes: number[] = [];
+    const spy = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'sync');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(function (this: FileHandle) {
+      syncedInodes.push(fstatSync(this.fd).ino);
+      return Promise.resolve();
+    });
+    const registrations: Registration[] = [];
+    let syncedPaths: readonly string[] = [];
+    await using service = await startFakeHttp((request) => {
+      const key = /^PUT \/T\/(\w+)/.exec(request)?.[1];
+      if (key !== undefined) {
+        syncedPaths = paths.filter((path) => syncedInodes.includes(statSync(path).ino));
+        registrations.push([key, 'n1=http://127.0.0.1:9']);
+      }
+      return fakeToken('1', ...registrations)(request) ?? { body: '{}' };
+    });
+
+    await joinDiscovery(discoveryOptions(`${service.url}/T`, join(directory.path, 'data')));
+
+    expect(syncedPaths).toEqual(paths);
+  });
+
   it('sends the same requests as etcd, in the same order', async () => {
     await using directory = await temporaryDirectory();
     const registrations: Registration[] = [];
