@@ -284,6 +284,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     return this.#host.isDiskStalled ? 'stalled' : undefined;
   }
 
+  /** Whether an overdue save blocks the Raft loop, and with it the election timer. */
+  get isBlocked(): boolean {
+    return this.#host.isBlocked;
+  }
+
   get isCatchingUp(): boolean {
     return this.#host.isCatchingUp;
   }

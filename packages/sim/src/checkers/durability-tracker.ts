@@ -29,10 +29,6 @@ export class DurabilityTracker implements DurableLog {
   #snapshotIndex = 0;
   #inFlight: SaveBatch[] = [];
 
-  get isSaving(): boolean {
-    return this.#inFlight.length > 0;
-  }
-
   reset({ hardState, entries, snapshot }: RecoveredState): void {
     this.hardState = hardState;
     this.#terms = [];

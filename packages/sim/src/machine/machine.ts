@@ -182,10 +182,6 @@ export class Machine {
     return this.serving ? this.server?.backend : undefined;
   }
 
-  get isSaving(): boolean {
-    return this.#durability.isSaving;
-  }
-
   get isLeader(): boolean {
     return this.core?.role === 'leader' && this.process?.paused === false;
   }

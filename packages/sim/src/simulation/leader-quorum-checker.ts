@@ -23,12 +23,12 @@ export class LeaderQuorumChecker {
     this.#lastCheckAt = loop.now;
     for (const machine of machines) {
       // In the `etcd` failover mode, a leader's timers stop while a save is overdue.
-      const mayBeBlocked = options.failover === 'etcd' && machine.isSaving;
+      const isBlocked = machine.server?.isBlocked === true;
       // Skip a stopping leader, which transfers leadership and no longer receives messages.
       if (
         !machine.isLeader ||
         machine.stopping ||
-        mayBeBlocked ||
+        isBlocked ||
         this.#hasHeardFromMajority(machine, windowStart)
       ) {
         this.#isolatedSince.delete(machine);

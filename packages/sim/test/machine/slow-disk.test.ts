@@ -1,6 +1,7 @@
 // Tests a leader whose syncs are slow, with the real WAL on a simulated disk.
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { profile } from '../../src/options/profiles.js';
+import { LeaderQuorumChecker } from '../../src/simulation/leader-quorum-checker.js';
 import { Simulation } from '../../src/simulation/simulation.js';
 
 async function startWithLeader(failover: 'etcd' | 'quick') {
@@ -29,5 +30,25 @@ it.each([
     expect(sim.machines.filter(({ isLeader }) => isLeader).map((m) => m !== leader)).toEqual([
       isReplaced,
     ]);
+  },
+);
+
+it.each([
+  { slowMs: 300, isExempt: false },
+  { slowMs: 60_000, isExempt: true },
+])(
+  'with syncs of $slowMs ms, a leader without a majority is exempt from stepping down: $isExempt',
+  async ({ slowMs, isExempt }) => {
+    const { sim, leader } = await startWithLeader('etcd');
+    leader.disk.slowMs = slowMs;
+    await sim.loop.runUntil(4_000);
+    const verdicts = vi.spyOn(sim.verdicts, 'expect');
+    const checker = new LeaderQuorumChecker(sim);
+    leader.lastHeardAt.clear();
+
+    checker.check();
+
+    expect([leader.isLeader, leader.server?.isBlocked]).toEqual([true, isExempt]);
+    expect(verdicts).toHaveBeenCalledTimes(isExempt ? 0 : 1);
   },
 );
