@@ -294,6 +294,18 @@ describe('a power loss', () => {
     expect(disk.read()).toEqual({ 'data/f': 'NEW', 'data/added': 'new' });
   });
 
+  it.each(['run', 'dev/shm', 'var/log'])('covers data in /%s, but not a log', async (dir) => {
+    const disk = await createDisk();
+    mkdirSync(join(disk.root, dir), { recursive: true });
+    disk.write({ [`${dir}/f`]: 'old' });
+    disk.run(`writeSync(openSync('${dir}/f', 'r+'), 'NEW'); fs.appendFileSync('${dir}/out', 'x');`);
+
+    const result = await disk.machine.loseUnsyncedData(1);
+
+    expect(result).toEqual({ keptWrites: 0, tornWrites: 0, lostWrites: 1 });
+    expect(disk.read()).toEqual({ [`${dir}/f`]: 'old', [`${dir}/out`]: 'x' });
+  });
+
   it('does not follow a symlink out of the node', async () => {
     const disk = await createWrittenDisk();
     renameSync(join(disk.root, 'data'), join(disk.dir, 'outside'));

@@ -37,8 +37,10 @@ type WriteInFlight = { readonly inode: string; readonly extent: Range };
 
 const wholeFile: Range = [0, Infinity];
 const { O_APPEND, O_CREAT, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
-/** These directories of a node hold logs, or are not on its disk. */
-const excludedDirs = ['/dev', '/proc', '/run', '/sys', '/var/log'];
+/** These directories of a node hold the files of the kernel and of Corral. */
+const excludedDirs = ['/proc', '/run/corral', '/sys'];
+/** A file that is appended to is a log if it is in one of these directories, or is named `*.log`. */
+const logDirs = ['/dev', '/run', '/var/log'];
 const errorTexts = { ENOSPC: 'no space left on device', EIO: 'i/o error' };
 /** How long nothing is recorded after a failure. On a disk that is really full, the store needs the space. */
 const suspensionMs = 30_000;
@@ -73,7 +75,7 @@ export class NodeDisk {
   open(name: string, flags: number): Operation | undefined {
     if ((flags & (O_WRONLY | O_RDWR | O_CREAT)) === 0) return undefined;
     const path = this.#resolve(name, true);
-    if (path === undefined || ((flags & O_APPEND) !== 0 && path.endsWith('.log'))) return undefined;
+    if (path === undefined || ((flags & O_APPEND) !== 0 && this.#isLog(path))) return undefined;
     const stats = statEntry(path);
     if (stats !== undefined && (!stats.isFile() || (flags & O_EXCL) !== 0)) return undefined;
     this.#record(() => this.#log.refresh());
@@ -233,6 +235,10 @@ export class NodeDisk {
       : join(toRealPath(dirname(absolute)), basename(absolute));
     const isExcluded = this.#excludedDirs.some((dir) => isWithin(path, dir));
     return isWithin(path, this.#root) && !isExcluded ? path : undefined;
+  }
+
+  #isLog(path: string): boolean {
+    return path.endsWith('.log') || logDirs.some((dir) => isWithin(path, join(this.#root, dir)));
   }
 
   #findFile(name: string): Pick<OpenFile, 'inode' | 'path'> | undefined {
