@@ -43,8 +43,10 @@ export class HostMachine extends Machine {
 
   /** Call this before the node boots. The first call replaces the rule of a previous daemon. */
   install(): void {
-    if (this.#isInstalled || this.#options.plan.etcd !== undefined) return;
-    const files = { ...renderMachineFiles(this.#prepareDisk()), [ruleFileName]: this.ruleText };
+    if (this.#options.plan.etcd !== undefined) return;
+    this.#createUndoDir();
+    if (this.#isInstalled) return;
+    const files = { ...renderMachineFiles(this.#locateDisk()), [ruleFileName]: this.ruleText };
     mkdirSync(this.#dir, { recursive: true });
     for (const [name, text] of Object.entries(files)) this.#writeFile(name, text);
     this.#isInstalled = true;
@@ -72,12 +74,17 @@ export class HostMachine extends Machine {
   }
 
   protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {
-    return Promise.resolve(undoUnsyncedChanges(this.#prepareDisk(), seededPrng(seed)));
+    // After a boot, a missing directory means that nothing was recorded.
+    if (!this.#isInstalled) this.#createUndoDir();
+    return Promise.resolve(undoUnsyncedChanges(this.#locateDisk(), seededPrng(seed)));
   }
 
-  #prepareDisk(): DiskLocation {
-    const { root } = this.#options;
+  #createUndoDir(): void {
     mkdirSync(this.#undoDir, { recursive: true, mode: 0o700 });
+  }
+
+  #locateDisk(): DiskLocation {
+    const { root } = this.#options;
     const nodeDir = realpathSync(dirname(root));
     return { root: join(nodeDir, basename(root)), undoDir: join(nodeDir, basename(this.#undoDir)) };
   }

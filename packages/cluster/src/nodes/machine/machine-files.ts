@@ -10,7 +10,7 @@ export const machineScripts = {
   store: 'disk-and-clock.cjs',
   /** Preloaded by `clockPrograms`. */
   clock: 'clock.cjs',
-  /** Takes a seed, and prints a `PowerLossResult`. */
+  /** Takes a seed, and prints a `PowerLossResult` or an error message. */
   powerLoss: 'power-loss.cjs',
 };
 
@@ -29,6 +29,7 @@ export function renderMachineFiles(disk: DiskLocation): Readonly<Record<string, 
     [bundleName]: bundle,
     [machineScripts.store]: `${faults}.injectFaults(__dirname, ${location});\n`,
     [machineScripts.clock]: `${faults}.injectFaults(__dirname);\n`,
-    [machineScripts.powerLoss]: `console.log(JSON.stringify(${faults}.losePower(${location}, Number(process.argv[2]))));\n`,
+    [machineScripts.powerLoss]: `try { console.log(JSON.stringify(${faults}.losePower(${location}, Number(process.argv[2])))); }
+catch (error) { console.log(error.message); }\n`,
   };
 }

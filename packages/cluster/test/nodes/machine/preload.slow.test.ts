@@ -306,6 +306,21 @@ describe('a power loss', () => {
     expect(disk.read()).toEqual({ [`${dir}/f`]: 'old', [`${dir}/out`]: 'x' });
   });
 
+  it('fails if the writes were not being recorded', async () => {
+    const disk = await createDisk();
+    // A directory in the place of the stamp makes the recording fail.
+    disk.run(`const fd = openSync('f', 'w');
+      const stamp = '../undo/' + fs.fstatSync(fd, { bigint: true }).ino + '.stamp';
+      const { execFileSync } = await import('node:child_process');
+      execFileSync('rm', [stamp]); execFileSync('mkdir', [stamp]);
+      writeSync(fd, 'NEW');
+      execFileSync('rmdir', [stamp]);`);
+
+    await expect(disk.machine.loseUnsyncedData(1)).rejects.toThrow('were not being recorded');
+    disk.run(`writeSync(openSync('f', 'r+'), 'x');`);
+    expect(await disk.machine.loseUnsyncedData(1)).toMatchObject({ lostWrites: 1 });
+  });
+
   it('does not follow a symlink out of the node', async () => {
     const disk = await createWrittenDisk();
     renameSync(join(disk.root, 'data'), join(disk.dir, 'outside'));
@@ -361,6 +376,7 @@ describe('the undo records', () => {
     disk.run(`writeFileSync('f', 'NEW');`);
 
     expect(disk.read()).toEqual({ f: 'NEW' });
+    await expect(disk.machine.loseUnsyncedData(1)).rejects.toThrow('were not being recorded');
   });
 });
 

@@ -8,12 +8,13 @@ import {
   openSync,
   readSync,
   realpathSync,
+  unlinkSync,
 } from 'node:fs';
 import { constants as osConstants } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { MachineRule } from '../../../model/runtime/machine-faults.js';
 import type { DiskLocation } from './power-loss.js';
-import { UndoLog, isWithin, statEntry, undoLimits } from './undo-log.js';
+import { UndoLog, isWithin, statEntry, suspensionFileName, undoLimits } from './undo-log.js';
 
 /** An operation that has been started. */
 export type Operation = {
@@ -56,7 +57,9 @@ export class NodeDisk {
   /** The removals in progress. Some versions of Node implement `rm` with other functions of node:fs. */
   readonly #removedPaths = new Set<string>();
   readonly #writesInFlight = new Set<WriteInFlight>();
-  #suspendedUntil = -Infinity;
+  readonly #suspensionFile: string;
+  /** Starts as expired, to remove the file that a previous process may have left. */
+  #suspendedUntil: number | undefined = -Infinity;
 
   constructor(location: DiskLocation, getRule: () => MachineRule, now: () => number) {
     this.#root = location.root;
@@ -64,6 +67,7 @@ export class NodeDisk {
     this.#getRule = getRule;
     this.#now = now;
     this.#log = new UndoLog(location.undoDir);
+    this.#suspensionFile = join(location.undoDir, suspensionFileName);
     this.#record(() => this.#log.recover());
   }
 
@@ -103,6 +107,7 @@ export class NodeDisk {
     // Overwriting needs space too, as on a copy-on-write file system. Otherwise a full disk would
     // have no effect until the preallocated log is used up.
     this.#throwIfFaulty('write', true);
+    this.#resumeIfDue();
     const { inode, flags, offset } = file;
     const isDurable = (flags & (O_DSYNC | O_SYNC)) !== 0;
     const onSuccess = (written: unknown): void => {
@@ -225,6 +230,13 @@ export class NodeDisk {
     this.#suspendedUntil = this.#now() + suspensionMs;
     attempt(() => this.#log.refresh());
     attempt(() => this.#log.clear());
+    attempt(() => closeSync(openSync(this.#suspensionFile, 'w', 0o600)));
+  }
+
+  #resumeIfDue(): void {
+    if (this.#suspendedUntil === undefined || this.#now() < this.#suspendedUntil) return;
+    this.#suspendedUntil = undefined;
+    attempt(() => unlinkSync(this.#suspensionFile));
   }
 
   /** Returns the real path, or undefined if it is not on the node's disk. */
@@ -336,7 +348,8 @@ export class NodeDisk {
 
   /** A failure to keep records must not affect the program. Everything then counts as durable. */
   #record<T>(update: () => T): T | undefined {
-    if (this.#now() < this.#suspendedUntil) return undefined;
+    this.#resumeIfDue();
+    if (this.#suspendedUntil !== undefined) return undefined;
     try {
       return update();
     } catch {

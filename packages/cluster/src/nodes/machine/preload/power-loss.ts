@@ -1,6 +1,7 @@
 // Applies a node's undo records, to leave its files as a power loss might. The outcomes are those
 // of sim/src/disk/disk-tree.ts, except that keeping everything is rare, because a kill does that.
 import {
+  accessSync,
   closeSync,
   constants,
   fstatSync,
@@ -13,10 +14,10 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Prng } from '@corral/kit';
 import type { PowerLossResult } from '../../../model/runtime/machine-faults.js';
-import { UndoLog, isWithin, statEntry } from './undo-log.js';
+import { UndoLog, isWithin, statEntry, suspensionFileName } from './undo-log.js';
 import type { DataChange, EntryChange, UndoRecord } from './undo-log.js';
 
 /** Both paths are free of symlinks. */
@@ -31,6 +32,7 @@ const sectorBytes = 512;
 
 /** No process may be using the files. The result does not count changes to directories. */
 export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng): PowerLossResult {
+  throwIfNotRecording(undoDir);
   const log = new UndoLog(undoDir);
   log.recover();
   const writesByInode = new Map<string, DataUndo[]>();
@@ -58,6 +60,16 @@ export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng)
   const result = { keptWrites: 0, tornWrites: 0, lostWrites: 0 };
   for (const outcome of outcomes) result[outcome] += 1;
   return result;
+}
+
+function throwIfNotRecording(undoDir: string): void {
+  const message = `its writes were not being recorded, so it was only killed; make sure that ${undoDir} is writable and its disk has space`;
+  try {
+    accessSync(undoDir, constants.W_OK);
+  } catch (cause) {
+    throw new Error(message, { cause });
+  }
+  if (statEntry(join(undoDir, suspensionFileName)) !== undefined) throw new Error(message);
 }
 
 /** A node's programs can replace a directory with a symlink that leads out of the node. */

@@ -58,6 +58,8 @@ type Stamp = { readonly path: string; readonly ctimeNs?: string };
 
 /** Beyond these limits the oldest changes become durable, as if the kernel had written them back. */
 export const undoLimits = { records: 512, bytes: 256 * 1024 * 1024 };
+/** This file in the undo directory exists while changes are not being recorded. */
+export const suspensionFileName = 'suspended';
 /** If a process dies during a change, a ctime up to this much later is attributed to that change. */
 const changeDurationMaxNs = 1_000_000_000n;
 const recordPattern = /^(\d+)_(\d+)_([\d-]+)_([\d-]*)$/;
