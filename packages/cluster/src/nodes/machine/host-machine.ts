@@ -85,7 +85,7 @@ export class HostMachine extends Machine {
 
   #locateDisk(): DiskLocation {
     const { root } = this.#options;
-    const nodeDir = realpathSync(dirname(root));
+    const nodeDir = realpathSync.native(dirname(root));
     return { root: join(nodeDir, basename(root)), undoDir: join(nodeDir, basename(this.#undoDir)) };
   }
 

@@ -75,7 +75,7 @@ function throwIfNotRecording(undoDir: string): void {
 /** A node's programs can replace a directory with a symlink that leads out of the node. */
 function isConfined(path: string, root: string): boolean {
   const dir = dirname(path);
-  return isWithin(dir, root) && statEntry(dir) !== undefined && realpathSync(dir) === dir;
+  return isWithin(dir, root) && statEntry(dir) !== undefined && realpathSync.native(dir) === dir;
 }
 
 function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): readonly Outcome[] {
