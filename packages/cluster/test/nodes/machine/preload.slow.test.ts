@@ -321,6 +321,16 @@ describe('a power loss', () => {
     expect(await disk.machine.loseUnsyncedData(1)).toMatchObject({ lostWrites: 1 });
   });
 
+  it('undoes a write to a read-only file', async () => {
+    const disk = await createDisk();
+    disk.run(`writeFileSync('f', 'NEW', { mode: 0o400 }); sync('.');`);
+
+    await disk.machine.loseUnsyncedData(1);
+
+    expect(disk.read()).toEqual({ f: '' });
+    expect(statSync(join(disk.root, 'f')).mode & 0o777).toBe(0o400);
+  });
+
   it('does not follow a symlink out of the node', async () => {
     const disk = await createWrittenDisk();
     renameSync(join(disk.root, 'data'), join(disk.dir, 'outside'));

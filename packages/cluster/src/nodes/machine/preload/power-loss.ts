@@ -2,6 +2,7 @@
 // of sim/src/disk/disk-tree.ts, except that keeping everything is rare, because a kill does that.
 import {
   accessSync,
+  chmodSync,
   closeSync,
   constants,
   fstatSync,
@@ -80,7 +81,7 @@ function isConfined(path: string, root: string): boolean {
 
 function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): readonly Outcome[] {
   const listLostRanges = chooseLoss(writes.length, prng);
-  const fd = openSync(path, constants.O_WRONLY | constants.O_NOFOLLOW);
+  const fd = openForWriting(path);
   try {
     let isTailLost = true;
     return [...writes.entries()].reverse().map(([index, write]): Outcome => {
@@ -102,6 +103,19 @@ function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): read
     });
   } finally {
     closeSync(fd);
+  }
+}
+
+/** A program can write to a read-only file that it has just created. */
+function openForWriting(path: string): number {
+  const stats = statEntry(path);
+  const mode = Number(stats?.mode) & 0o7777;
+  const isReadOnly = stats?.isFile() === true && (mode & constants.S_IWUSR) === 0;
+  if (isReadOnly) chmodSync(path, mode | constants.S_IWUSR);
+  try {
+    return openSync(path, constants.O_WRONLY | constants.O_NOFOLLOW);
+  } finally {
+    if (isReadOnly) chmodSync(path, mode);
   }
 }
 
