@@ -96,7 +96,7 @@ export class Wal {
     this.#preallocator = new SegmentPreallocator({ fs, dir, segmentBytes, onSpace, onFailure });
   }
 
-  /** Whether a record is being written. Each write is also a sync. */
+  /** Whether a write waits for a sync: of a record, the version marker, or a new segment's header or name. */
   get isSyncing(): boolean {
     return this.#isSyncing;
   }
@@ -181,7 +181,7 @@ export class Wal {
   async #writeBatch(batch: SaveBatch, formatMin: number): Promise<void> {
     const format = Math.max(formatMin, ...batch.runs.map(requiredLevelForEntries));
     if (format > this.#format) {
-      await this.#spaceManager.run('wait', this.#options.beforeFormatUpgrade);
+      await this.#spaceManager.run('wait', () => this.#sync(this.#options.beforeFormatUpgrade));
       this.#format = format;
       await this.#rotateSegment('wait');
     }
@@ -222,7 +222,6 @@ export class Wal {
     const startedAt = clock.now();
     await this.#spaceManager.run(policy, () => this.#writeAtTail(bytes));
     this.#lastFsyncMs = clock.now() - startedAt;
-    this.#fsyncs += 1;
     metrics?.walFsyncs.add(this.#lastFsyncMs);
     metrics?.walBytes.add('', bytes.length);
     this.#offset += bytes.length;
@@ -233,10 +232,16 @@ export class Wal {
     if (this.#offset > this.#capacity * (3 / 4)) this.#preallocator.prepareFirst();
   }
 
-  async #writeAtTail(bytes: Uint8Array): Promise<void> {
+  #writeAtTail(bytes: Uint8Array): Promise<void> {
+    return this.#sync(() => this.#file.writeAt(bytes, this.#offset));
+  }
+
+  /** Sets `isSyncing` while `operation` runs, and counts it as one sync. */
+  async #sync(operation: () => Promise<void>): Promise<void> {
     this.#isSyncing = true;
     try {
-      await this.#file.writeAt(bytes, this.#offset);
+      await operation();
+      this.#fsyncs += 1;
     } finally {
       this.#isSyncing = false;
     }
@@ -273,7 +278,7 @@ export class Wal {
     const name = segmentName(number, firstIndex);
     const tempPath = join(dir, SegmentPreallocator.temporaryName);
     try {
-      await this.#spaceManager.run(policy, () => file.writeAt(bytes, 0));
+      await this.#spaceManager.run(policy, () => this.#sync(() => file.writeAt(bytes, 0)));
       await this.#spaceManager.run(policy, () => fs.rename(tempPath, join(dir, name)));
     } catch (error) {
       await file.close();
@@ -281,7 +286,7 @@ export class Wal {
       if (error instanceof NoSpaceError) this.#preallocator.prepareNext();
       throw error;
     }
-    await fs.syncDirectory(dir);
+    await this.#sync(() => fs.syncDirectory(dir));
     const previousFile = this.#file;
     this.#file = file;
     this.#capacity = segmentBytes;

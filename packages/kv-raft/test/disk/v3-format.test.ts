@@ -69,6 +69,20 @@ describe('the WAL format level', () => {
     expect(await readSegmentFormats(disk)).toEqual([1, 2]);
   });
 
+  it('is raised with syncs that the storage reports, so that a slow disk blocks the Raft loop', async () => {
+    const { disk, storage } = await openNewStorage();
+    const syncs: string[] = [];
+    disk.intercept = ({ kind }) => {
+      if (storage.isSyncing() && kind.startsWith('sync')) syncs.push(kind);
+    };
+
+    await save(storage, [[v3Entry(1)]], makeHardState(1));
+
+    // The version marker, the new segment's header and name, and the entry.
+    expect(syncs).toEqual(['syncDirectory', 'sync', 'syncDirectory', 'sync']);
+    expect(storage.stats.fsyncs).toBe(4);
+  });
+
   it('is raised before a snapshot with v3 data is installed', async () => {
     const { disk, storage } = await openNewStorage();
     const applier = new Applier(noopListener, { v3: new Counter() });

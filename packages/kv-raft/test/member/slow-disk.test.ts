@@ -132,6 +132,21 @@ describe('a leader with a slow disk', () => {
     expect(termOf(follower)).toBe(term);
   });
 
+  it('stays leader during a save with four syncs of 800 ms', async () => {
+    const { cluster, leader, follower, term } = await startIdleCluster();
+    const stats = { ...leader.storage.stats };
+    Object.defineProperty(leader.storage, 'stats', { value: stats });
+    leader.storage.hold();
+    void cluster.write(follower, 'key');
+
+    for (let i = 0; i < 4; i += 1) {
+      await runFor(cluster, 800);
+      stats.fsyncs += 1;
+    }
+
+    expect(termOf(follower)).toBe(term);
+  });
+
   it('stays leader if it only has to save the commit index', async () => {
     const { cluster, leader, follower, term } = await startIdleCluster();
     await cluster.waitFor(cluster.write(leader, 'key'));
@@ -274,6 +289,22 @@ describe('a busy machine', () => {
 
     expect(await cluster.waitFor(write)).toMatchObject({ ok: true });
     await runFor(cluster, 2_000);
+    expect(members.map(termOf)).toEqual([term, term, term]);
+    expect(leader.server.backend.raft.role).toBe('leader');
+  });
+
+  it('sees no election when a stalled save goes on to wait for a new segment', async () => {
+    const { cluster, leader, follower, otherFollower, term } = await startIdleCluster();
+    const members = [leader, follower, otherFollower];
+    for (const { storage } of members) storage.hold();
+    void cluster.write(follower, 'key');
+    await runFor(cluster, 3_000);
+
+    for (const { storage } of members) storage.isSyncing = () => false;
+    await runFor(cluster, 3_000);
+    for (const { storage } of members) storage.release();
+    await runFor(cluster, 2_000);
+
     expect(members.map(termOf)).toEqual([term, term, term]);
     expect(leader.server.backend.raft.role).toBe('leader');
   });

@@ -103,6 +103,7 @@ export class ScriptedHost {
           record(`write ${batch.runs.flat().length}, commit ${batch.hardState?.commit}`);
           return storage.save(batch);
         },
+        stats: storage.stats,
         readSnapshot: (meta) => storage.readSnapshot(meta),
       },
       transport: {

@@ -85,7 +85,7 @@ export const dataDirMutants: readonly Mutant[] = [
     does: 'does not sync the directory after renaming a segment',
     seenIn: 'LevelDB (ALICE)',
     file: 'kv-raft/src/disk/wal.ts',
-    from: 'await fs.syncDirectory(dir);\n    const previousFile = this.#file;',
+    from: 'await this.#sync(() => fs.syncDirectory(dir));\n    const previousFile = this.#file;',
     to: 'const previousFile = this.#file;',
     violates: /starts|survives/,
   },

@@ -69,7 +69,7 @@ export type HostApplier = Pick<
 export type RaftHostOptions = {
   readonly self: NodeId;
   readonly core: HostRaftNode;
-  readonly storage: Pick<Storage, 'save' | 'isSyncing' | 'readSnapshot'>;
+  readonly storage: Pick<Storage, 'save' | 'isSyncing' | 'stats' | 'readSnapshot'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly stats: Pick<RaftStats, 'onSend'>;
   readonly applier: HostApplier;
@@ -230,7 +230,8 @@ export class RaftHost {
       const { core, listener } = this.#options;
       this.#watchdog.tick();
       // Saving only the commit index never blocks, because etcd does not sync it.
-      const isOverdue = this.isSaving && this.#watchdog.isOverdue;
+      // Run for one tick after each sync, so that the syncs of a save do not add up to one silence.
+      const isOverdue = this.isSaving && this.#watchdog.isOverdue && !this.#watchdog.hasJustSynced;
       if (isOverdue && !this.#isBlocked) this.#isLastAppendDue = core.commit === core.lastIndex;
       this.#isBlocked = isOverdue;
       if (isOverdue) this.#ticksUntilIdleFlush = slowDiskIdleFlushTicks;

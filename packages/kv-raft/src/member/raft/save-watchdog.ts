@@ -5,8 +5,10 @@ import type { SaveBatch, Storage } from '../../disk/storage.js';
 /** Far longer than a sync on a busy disk, but shorter than etcdctl's request timeout of 5 s. */
 export const stallTimeoutMs = 3_000;
 
+type WatchedStorage = Pick<Storage, 'save' | 'isSyncing' | 'stats'>;
+
 export class SaveWatchdog implements Pick<Storage, 'save'> {
-  readonly #storage: Pick<Storage, 'save' | 'isSyncing'>;
+  readonly #storage: WatchedStorage;
   readonly #tickMs: number;
   readonly #overdueMs: number;
   #pendingSaves = 0;
@@ -15,8 +17,10 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
   /** How many consecutive ticks have found the current sync in progress. */
   #syncTicks = 0;
   #wasOverdue = false;
+  #fsyncsAtLastTick = 0;
+  #hasJustSynced = false;
 
-  constructor(storage: Pick<Storage, 'save' | 'isSyncing'>, tickMs: number, overdueMs = Infinity) {
+  constructor(storage: WatchedStorage, tickMs: number, overdueMs = Infinity) {
     this.#storage = storage;
     this.#tickMs = tickMs;
     this.#overdueMs = overdueMs;
@@ -26,10 +30,18 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
     return this.#waitedMs >= stallTimeoutMs;
   }
 
-  /** Whether the current sync has taken `overdueMs`. Waiting for disk space or a new segment does not count. */
+  /**
+   * Whether a sync of the current save has taken `overdueMs`. Waiting for disk space or a new
+   * segment does not make a save overdue.
+   */
   get isOverdue(): boolean {
     // The sync may have started just before the first tick.
     return (this.#syncTicks - 1) * this.#tickMs >= this.#overdueMs;
+  }
+
+  /** Whether a sync completed between the last two ticks. */
+  get hasJustSynced(): boolean {
+    return this.#hasJustSynced;
   }
 
   /** Whether the previous save was overdue when it completed. */
@@ -46,6 +58,12 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
 
   tick(): void {
     if (this.#pendingSaves > 0) this.#waitedMs += this.#tickMs;
+    const { fsyncs } = this.#storage.stats;
+    this.#hasJustSynced = fsyncs !== this.#fsyncsAtLastTick;
+    this.#fsyncsAtLastTick = fsyncs;
+    // A save that starts a new segment has several syncs, and stays overdue between them. Otherwise
+    // a leader would resume ticking while followers on an equally slow disk cannot reply, and step down.
+    if (this.#pendingSaves > 0 && this.isOverdue) return;
     this.#syncTicks = this.#storage.isSyncing?.() === true ? this.#syncTicks + 1 : 0;
   }
 
