@@ -309,6 +309,26 @@ describe('a busy machine', () => {
     expect(leader.server.backend.raft.role).toBe('leader');
   });
 
+  it('sees all members save the commit index at once, even if they started at different times', async () => {
+    const { cluster, leader, follower, otherFollower } = await startIdleCluster();
+    await cluster.kill(follower.id);
+    await runFor(cluster, 500);
+    const members = [leader, cluster.start(follower.id, follower.storage), otherFollower];
+    await cluster.waitFor(cluster.write(leader, 'warm-up'));
+    await runFor(cluster, 2_000);
+    await cluster.waitFor(cluster.write(leader, 'key'));
+    await runFor(cluster, tickMs);
+    for (const { storage } of members) storage.hold();
+
+    const syncingCounts = new Set<number>();
+    for (let i = 0; i < 10; i += 1) {
+      await runFor(cluster, tickMs);
+      syncingCounts.add(members.filter(({ storage }) => storage.isSyncing()).length);
+    }
+
+    expect([...syncingCounts]).toEqual([0, 3]);
+  });
+
   it('does not count the time in which the process did not run', async () => {
     const { cluster, leader } = await startIdleCluster();
     leader.storage.hold();

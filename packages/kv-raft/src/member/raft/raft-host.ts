@@ -287,6 +287,10 @@ export class RaftHost {
     if (ready.soft !== undefined) listener.onSoftState(ready.soft);
     this.#send(ready.messages);
     this.#saveQueue.add(ready);
+    // Count from the last batch, so that all members save the commit index at the same time. If only
+    // some of the slow disks were busy with it, the next write would cause an election.
+    if (ready.mustSync)
+      this.#ticksUntilIdleFlush = Math.max(this.#ticksUntilIdleFlush, idleFlushTicks);
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot);
     const change = ready.committed.findLast(({ kind }) => kind === 'membership');
     if (change !== undefined) this.#lastChangeIndex = change.index;
