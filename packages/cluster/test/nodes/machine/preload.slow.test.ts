@@ -1,5 +1,5 @@
-// Runs scripts with the preloaded module, on this Node and on those in CORRAL_TEST_NODES.
-import { spawnSync } from 'node:child_process';
+// Runs scripts with the preloaded module, on this Node and on the supported ones in CORRAL_TEST_NODES.
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   mkdirSync,
   readFileSync,
@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '@corral/kit';
+import { checkNodeVersion } from '@corral/kit/needed-node';
 import { describe, expect, it } from 'vitest';
 import { findInstallation } from '../../../src/model/installation/installation.js';
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
@@ -21,7 +22,10 @@ import { HostMachine } from '../../../src/nodes/machine/host-machine.js';
 import { undoLimits } from '../../../src/nodes/machine/preload/undo-log.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
-const otherNodes = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter(Boolean);
+const otherNodes = (process.env['CORRAL_TEST_NODES']?.match(/[^:]+/g) ?? []).filter((node) => {
+  const version = execFileSync(node, ['-p', 'process.versions.node'], { encoding: 'utf8' });
+  return checkNodeVersion(version.trim()) === undefined;
+});
 const prelude = `import fs, { closeSync, constants, fsyncSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import fsp, { open } from 'node:fs/promises';
 import { finished } from 'node:stream/promises';
