@@ -83,7 +83,8 @@ describe.each(setups)('a cluster with %s', (options) => {
     await runRemedy(started, 'n2 is damaged');
     await run('corral wait ready');
 
-    await exec('n2', wipe);
+    // A wiped member of a real etcd joins again if another member happens to start before it.
+    await exec('n2', options.includes('--store etcd') ? corruptLog : wipe);
     await exec('n3', corruptLog);
     await run('corral stop');
     const failed = await run('corral start', 7);
