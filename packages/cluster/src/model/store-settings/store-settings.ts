@@ -27,6 +27,8 @@ export type StoreSettings = {
 };
 
 const storeUnits = [storeUnit, 'etcd.service'];
+/** Every status poll needs a node's URLs, and parsing its unit is slow. */
+const variablesCache = new WeakMap<NodePlan, Variables | undefined>();
 
 /** Returns the settings from the cloud-config alone, without those that the cluster adds. */
 export function storeSettings(node: NodePlan): StoreSettings {
@@ -58,6 +60,11 @@ function findDiscoveryProblem(
  * undefined if the node does not run etcd. Empty values count as unset.
  */
 export function storeVariables(node: NodePlan): Variables | undefined {
+  if (!variablesCache.has(node)) variablesCache.set(node, mergeVariables(node));
+  return variablesCache.get(node);
+}
+
+function mergeVariables(node: NodePlan): Variables | undefined {
   const { enabledBy, variables } = storeSettings(node);
   if (enabledBy === undefined) return undefined;
   const merged = { ...Object.fromEntries(variables), ...node.store, ...node.environment };
