@@ -169,6 +169,6 @@ export type History = {
   readonly marks: readonly TimelineEvent[];
   /** Present if the clients took locks. */
   readonly holds?: readonly LockAttempt[];
-  /** Present if the clients used v3 watches. */
+  /** Present if the clients used watches. */
   readonly watchers?: readonly Watcher[];
 };

@@ -1,7 +1,7 @@
 // The interface between workloads and a store's API: the requests that clients send, and the data
 // that a member holds.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
-import type { EtcdClientOptions } from '@corral/etcd-client';
+import type { EtcdClient, EtcdClientOptions } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 
 export type OperationResult = {
@@ -36,6 +36,8 @@ export type Listing = { readonly keys: ReadonlyMap<string, KeyVersion>; readonly
 export interface StoreClient {
   /** The underlying v3 client, for leases, transactions and watches. Absent with the v2 API. */
   readonly etcd3?: Etcd3Client;
+  /** The underlying v2 client, for watches. Absent with the v3 API. */
+  readonly etcd2?: EtcdClient;
   /** Never rejects. */
   perform(key: string, action: Action): Promise<OperationResult>;
   /**

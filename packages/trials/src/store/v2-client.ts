@@ -17,15 +17,15 @@ import { hashTree } from './v2-tree.js';
 const recursiveOptions = { recursive: true, sorted: true } as const;
 
 export class V2Client implements StoreClient {
-  readonly #client: EtcdClient;
+  readonly etcd2: EtcdClient;
 
   constructor(options: StoreClientOptions) {
     // Do not retry: the history must also record requests that no member accepted.
-    this.#client = new EtcdClient({ ...options, rounds: 1 });
+    this.etcd2 = new EtcdClient({ ...options, rounds: 1 });
   }
 
   perform(key: string, action: Action): Promise<OperationResult> {
-    return toResult(action, () => send(this.#client, key, action));
+    return toResult(action, () => send(this.etcd2, key, action));
   }
 
   async enqueue(
@@ -34,7 +34,7 @@ export class V2Client implements StoreClient {
   ): Promise<OperationResult & { readonly key: string | undefined }> {
     let key: string | undefined;
     const result = await toResult({ kind: 'create', value }, async () => {
-      const response = await this.#client.keys.createInOrder(dir, value);
+      const response = await this.etcd2.keys.createInOrder(dir, value);
       ({ key } = response.node);
       return response;
     });
@@ -45,7 +45,7 @@ export class V2Client implements StoreClient {
     dir: string,
   ): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined> {
     try {
-      const { node } = await this.#client.keys.get(dir, { quorum: true, sorted: true });
+      const { node } = await this.etcd2.keys.get(dir, { quorum: true, sorted: true });
       return node.nodes[0];
     } catch {
       return undefined;
@@ -54,7 +54,7 @@ export class V2Client implements StoreClient {
 
   async list(dir: string, timeoutMs: number): Promise<Listing> {
     try {
-      const { node, etcdIndex } = await this.#client.keys.get(dir, { quorum: true, timeoutMs });
+      const { node, etcdIndex } = await this.etcd2.keys.get(dir, { quorum: true, timeoutMs });
       const keys = node.nodes
         .filter(({ dir }) => !dir)
         .map((child) => [child.key, toKeyVersion(child)]);
@@ -67,7 +67,7 @@ export class V2Client implements StoreClient {
 
   async content(dir: string): Promise<ContentDigest> {
     try {
-      const { node, etcdIndex } = await this.#client.keys.get(dir, recursiveOptions);
+      const { node, etcdIndex } = await this.etcd2.keys.get(dir, recursiveOptions);
       return { hash: hashTree(node), index: etcdIndex };
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
@@ -77,18 +77,18 @@ export class V2Client implements StoreClient {
 
   async remove(dir: string): Promise<void> {
     try {
-      await this.#client.keys.delete(dir, { recursive: true });
+      await this.etcd2.keys.delete(dir, { recursive: true });
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
     }
   }
 
   addEndpoints(urls: readonly string[]): void {
-    this.#client.addEndpoints(urls);
+    this.etcd2.addEndpoints(urls);
   }
 
   close(): void {
-    this.#client.close();
+    this.etcd2.close();
   }
 }
 

@@ -12,12 +12,15 @@ import type { WorkloadOptions } from './options.js';
 import { QueueJob } from './queue.js';
 
 /** Throws `ClusterError` E_CONFIG if the workload needs features that the v2 API lacks. */
-export function validateApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName): void {
-  const feature = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
-  if (api === 'v3' || (keys !== 'lock' && watchers === 0)) return;
-  throw new ClusterError('E_CONFIG', `${feature} the v3 API, but this workload uses ${api}`, {
-    remedies: ["use the v3 API: --api v3, or api: 'v3' in a test"],
-  });
+export function validateApi({ keys }: WorkloadOptions, api: ApiName): void {
+  if (api === 'v3' || keys !== 'lock') return;
+  throw new ClusterError(
+    'E_CONFIG',
+    `lease-based locks need the v3 API, but this workload uses ${api}`,
+    {
+      remedies: ["use the v3 API: --api v3, or api: 'v3' in a test"],
+    },
+  );
 }
 
 /** Throws `ClusterError` E_CONFIG if the mix is invalid. */

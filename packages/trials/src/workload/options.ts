@@ -14,7 +14,7 @@ export type WorkloadOptions = {
    * - `lock`: writes are guarded by lease-based locks. Requires the v3 API.
    */
   readonly keys?: WorkloadKeys;
-  /** The number of clients that watch all writes. Requires the v3 API. Default: 0. */
+  /** The number of clients that watch all writes. Default: 0. */
   readonly watchers?: number;
   /** Default: set 5, cas 2, get 3; with fresh keys: create 9, get 1. */
   readonly mix?: OperationMix;

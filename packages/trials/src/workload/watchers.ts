@@ -1,16 +1,14 @@
 // Runs watchers on everything that a workload writes. Each watcher switches to another member at
 // random times, as well as after faults. It resumes right after the last revision that it has seen.
 import type { Change, IndexCleared, Watcher } from '@corral/checker';
-import { Etcd3ApiError } from '@corral/etcd-client/v3';
-import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
+import { createChangeSource } from '../store/change-source.js';
+import type { ChangeSource } from '../store/change-source.js';
 import type { StoreApi } from '../store/store-api.js';
 
 const switchIntervalMsMax = 3_000;
 const retryDelayMs = 50;
-/** The gRPC status code for a compacted revision. */
-const outOfRangeCode = 11;
 
 export type WatcherGroupOptions = {
   readonly api: StoreApi;
@@ -122,15 +120,11 @@ class ResumingWatcher {
       const offset = round % allEndpoints.length;
       const endpoints = [...allEndpoints.slice(offset), ...allEndpoints.slice(0, offset)];
       const client = this.#options.api.connect({ endpoints });
-      if (client.etcd3 === undefined) {
-        client.close();
-        return;
-      }
+      const source = createChangeSource(client, this.#options.directory);
       try {
-        await this.#watch(client.etcd3);
+        await this.#watch(source);
       } catch (error) {
-        const isCompacted = error instanceof Etcd3ApiError && error.status === outOfRangeCode;
-        if (isCompacted) await this.#skipCompacted(client.etcd3).catch(() => undefined);
+        if (source.isHistoryGone(error)) await this.#skipAhead(source).catch(() => undefined);
         await systemClock.sleep(retryDelayMs, { signal }).catch(() => undefined);
       } finally {
         client.close();
@@ -142,20 +136,17 @@ class ResumingWatcher {
    * Watches one member for a random time, and records its events. It never stops in the middle of a
    * revision's changes.
    */
-  async #watch(etcd3: Etcd3Client): Promise<void> {
+  async #watch(source: ChangeSource): Promise<void> {
     const switchMember = new AbortController();
     const signal = AbortSignal.any([this.#stopped.signal, switchMember.signal]);
     const switchTimer = systemClock.sleep(switchIntervalMsMax * this.#prng.next(), { signal }).then(
       () => switchMember.abort(),
       () => undefined,
     );
-    const range = { prefix: `${this.#options.directory}/` };
     try {
-      const events = etcd3.watch(range, { fromRevision: this.lastRevision + 1, signal });
-      for await (const { type, kv } of events) {
-        const { modRevision: index, key, value } = kv;
-        this.#changes.push({ index, key, value: type === 'put' ? value : undefined });
-        this.lastRevision = index;
+      for await (const change of source.watch(this.lastRevision + 1, signal)) {
+        this.#changes.push(change);
+        this.lastRevision = change.index;
       }
     } finally {
       switchMember.abort();
@@ -164,17 +155,10 @@ class ResumingWatcher {
   }
 
   /** Skips ahead to the current revision after a compaction, as a client does after listing the keys again. */
-  async #skipCompacted(etcd3: Etcd3Client): Promise<void> {
-    const range = { prefix: `${this.#options.directory}/` };
-    const isKept = await etcd3.list(range, { revision: this.lastRevision + 1, limit: 1 }).then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof Etcd3ApiError) return false;
-        throw error;
-      },
-    );
-    const { revision } = await etcd3.list(range, { limit: 1 });
-    this.#cleared.push({ after: this.lastRevision, next: revision + 1, isKept });
+  async #skipAhead(source: ChangeSource): Promise<void> {
+    const { revision, isKept } = await source.describeGap(this.lastRevision + 1);
+    const gap = { after: this.lastRevision, next: revision + 1 };
+    this.#cleared.push(isKept === undefined ? gap : { ...gap, isKept });
     this.lastRevision = revision;
   }
 }
