@@ -136,6 +136,12 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
     maxWorkers: hasDocker() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
+  // The failover tests mostly wait for elections and timeouts, so a few of them run side by side.
+  project('failover', 'e2e/tests', 'failover/**/*.test.ts', {
+    maxWorkers: 2,
+    maxConcurrency: 2,
+    sequence: { groupOrder: 3 },
+  }),
   // These tests can run in parallel with the other projects. Their process clusters are small and
   // mostly idle, and they do not assert timing.
   project('e2e-process', 'e2e/tests', '{etcd,kubernetes,try}/**/*.test.ts', clusterTestOptions),

@@ -16,6 +16,14 @@ export type WaitOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
+export type MemberRoles = {
+  readonly leader: string;
+  readonly followers: readonly [string, string, ...string[]];
+};
+
+/** Members that return the same different data for this long have diverged. A shorter difference may be a change in progress. */
+const divergenceMs = 2_000;
+
 export class ClusterWaiter<View extends ClusterView> {
   readonly #fetchStatus: () => Promise<View>;
   readonly #fetchFullStatus: (() => Promise<View>) | undefined;
@@ -57,6 +65,29 @@ export class ClusterWaiter<View extends ClusterView> {
   }
 
   /**
+   * Waits until all voting members follow one leader, and returns their names. Throws `ClusterError`
+   * E_CONFIG if there are fewer than three.
+   */
+  async roles(options: WaitOptions = {}): Promise<MemberRoles> {
+    const [leader, first, second, ...others] = await this.until(
+      'all members to follow one leader',
+      ({ nodes, leader: name }) => {
+        const voters = votersOf(nodes);
+        const term = voters.find((node) => node.name === name)?.raft?.term;
+        const followers = voters.filter(
+          ({ raft }) => raft?.role === 'follower' && raft.term === term,
+        );
+        if (name === null || followers.length < voters.length - 1) return undefined;
+        return [name, ...followers.map((node) => node.name)] as const;
+      },
+      options,
+    );
+    if (first === undefined || second === undefined)
+      throw new ClusterError('E_CONFIG', 'waitFor.roles() needs at least three voting members');
+    return { leader, followers: [first, second, ...others] };
+  }
+
+  /**
    * Waits until all nodes are running, there is no fault, alarm or disk problem, the stack's services
    * work, and every voting member follows the leader.
    */
@@ -80,12 +111,17 @@ export class ClusterWaiter<View extends ClusterView> {
   ): Promise<View> {
     const api = storeApis[options.api ?? this.#api()];
     let difference: ClusterError | undefined;
+    let differentSince = 0;
     const description = 'all members to converge';
     return this.until(
       description,
       async (status) => {
         const comparison = await compareMembers(status, api);
+        const previous = difference;
         difference = typeof comparison === 'string' ? undefined : comparison;
+        if (difference?.message !== previous?.message) differentSince = systemClock.now();
+        if (difference !== undefined && systemClock.now() - differentSince >= divergenceMs)
+          throw difference;
         return comparison === undefined ? status : undefined;
       },
       options,

@@ -4,9 +4,9 @@ import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { Timeline, ClusterWaiter, Workload, parseFault } from '@corral/trials';
+import { Timeline, ClusterWaiter, RecordingClient, Workload, parseFault } from '@corral/trials';
 import { clientEndpoint, needsMachineControl } from '@corral/trials/faults';
-import type { FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
+import type { ApiName, FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
 import {
   ClusterError,
   backoff,
@@ -85,6 +85,7 @@ import { canUseQuickFailover } from '../model/store-settings/failover-setting.js
 import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
 import { formatUpCommand } from '../model/planner/up-command.js';
 import type { AddNodeOptions, Progress, UpOptions } from '../model/planner/up-options.js';
+import { listServedApis } from '../model/store-settings/v3-setting.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -658,6 +659,24 @@ export class Cluster extends FaultShorthands {
     });
     this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), workload];
     return workload;
+  }
+
+  /**
+   * Creates a client that sends single requests through chosen nodes, and records them as histories.
+   * By default, it sends each request through every API that the cluster serves.
+   */
+  recordingClient({
+    apis = listServedApis(this.plan),
+  }: { readonly apis?: readonly ApiName[] } = {}): RecordingClient {
+    return new RecordingClient({
+      apis,
+      stores: async (node) =>
+        listStoreAddresses(
+          await this.status({ units: false }),
+          node === undefined ? undefined : [node],
+        ),
+      marks: () => this.timeline.marks,
+    });
   }
 
   /**

@@ -1,33 +1,33 @@
-// Polls the cluster's status to count leader changes and to detect two leaders in one term.
-import type { Cluster, ClusterStatus } from '@corral/cluster';
+// Polls a cluster's status to count leader changes and to detect two leaders in one term.
 import { systemClock } from '@corral/kit';
-import { pollStatus } from './polling.js';
+import type { ClusterStatus } from '../model/status/status.js';
 
 const pollIntervalMs = 100;
 
 export type LeaderTerm = {
+  /** A `systemClock` time. */
   readonly observedAt: number;
   readonly node: string;
   readonly term: number;
 };
 
+type RaftStates = {
+  readonly nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'raft'>[];
+};
+
 export class LeaderTracker {
-  readonly #cluster: Cluster;
-  readonly #leadersByTerm = new Map<number, Set<string>>();
   readonly #leaderTerms: LeaderTerm[] = [];
+  readonly #stopped = new AbortController();
   #highestTerm = 0;
-  #stopPolling: (() => Promise<void>) | undefined;
+  #pollLoop: Promise<void> | undefined;
 
-  constructor(cluster: Cluster) {
-    this.#cluster = cluster;
-  }
-
-  start(): void {
-    this.#stopPolling = pollStatus(this.#cluster, pollIntervalMs, (status) => this.record(status));
+  start(fetchStatus: () => Promise<RaftStates>): void {
+    this.#pollLoop = this.#poll(fetchStatus);
   }
 
   async stop(): Promise<void> {
-    await this.#stopPolling?.();
+    this.#stopped.abort();
+    await this.#pollLoop;
   }
 
   /** Every observed combination of leader and term, oldest first. */
@@ -41,25 +41,37 @@ export class LeaderTracker {
 
   /** `since` is a `systemClock` time. */
   changesSince(since: number): number {
-    return this.#leaderTerms.filter((leaderTerm) => leaderTerm.observedAt >= since).length;
+    return this.#leaderTerms.filter(({ observedAt }) => observedAt >= since).length;
   }
 
   get termsWithMultipleLeaders(): readonly string[] {
-    return [...this.#leadersByTerm]
-      .filter(([, names]) => names.size > 1)
-      .map(([term, names]) => `term ${term}: ${[...names].join(' and ')}`);
+    return [...new Set(this.#leaderTerms.map(({ term }) => term))].flatMap((term) => {
+      const leaders = this.#leaderTerms.filter((entry) => entry.term === term);
+      return leaders.length > 1
+        ? `term ${term}: ${leaders.map(({ node }) => node).join(' and ')}`
+        : [];
+    });
   }
 
-  record(status: ClusterStatus): void {
-    for (const { name, raft } of status.nodes) {
+  record({ nodes }: RaftStates): void {
+    for (const { name, raft } of nodes) {
       if (raft === null) continue;
       this.#highestTerm = Math.max(this.#highestTerm, raft.term);
-      if (raft.role !== 'leader') continue;
-      const leaders = this.#leadersByTerm.get(raft.term) ?? new Set();
-      this.#leadersByTerm.set(raft.term, leaders);
-      if (leaders.has(name)) continue;
-      leaders.add(name);
-      this.#leaderTerms.push({ observedAt: systemClock.now(), node: name, term: raft.term });
+      const isKnown = this.#leaderTerms.some(
+        ({ node, term }) => node === name && term === raft.term,
+      );
+      if (raft.role === 'leader' && !isKnown)
+        this.#leaderTerms.push({ observedAt: systemClock.now(), node: name, term: raft.term });
+    }
+  }
+
+  async #poll(fetchStatus: () => Promise<RaftStates>): Promise<void> {
+    const { signal } = this.#stopped;
+    while (!signal.aborted) {
+      // Skip a failed query. A daemon that is busy injecting a fault will respond to a later one.
+      const status = await fetchStatus().catch(() => undefined);
+      if (status !== undefined) this.record(status);
+      await systemClock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
     }
   }
 }

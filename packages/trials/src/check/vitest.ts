@@ -52,13 +52,7 @@ function createMatcher(
 /** Saves the results, and returns the message lines that point to them. */
 function saveResults(context: MatcherContext, result: CheckResult, history: History): string {
   const { testPath = 'test', currentTestName = 'test' } = context;
-  const file = relative(process.cwd(), testPath);
-  const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
-  const dir = join('test-results', toFileName(file), toFileName(currentTestName));
-  // Replace special characters with `.`, because vitest treats the name as a regular expression,
-  // and it must be safe to quote for the shell.
-  const name = currentTestName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
-  const reproduceCommand = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
+  const { dir, reproduceCommand } = locateTestResults(testPath, currentTestName);
   const reportPath = writeResults(dir, {
     history,
     judgement: result,
@@ -66,6 +60,25 @@ function saveResults(context: MatcherContext, result: CheckResult, history: Hist
     repeat: reproduceCommand,
   });
   return `  report     ${reportPath}\n  reproduce  ${reproduceCommand}`;
+}
+
+/** Returns the directory for the results of a failed test, and the command that repeats the test. */
+export function locateTestResults(
+  testPath: string,
+  testName: string,
+): { readonly dir: string; readonly reproduceCommand: string } {
+  const file = relative(process.cwd(), testPath);
+  const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
+  const dir = join('test-results', toFileName(file), toFileName(testName));
+  // Replace special characters with `.`, because vitest treats the name as a regular expression,
+  // and it must be safe to quote for the shell.
+  const name = testName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
+  const selection = ['CORRAL_RUNTIME', 'CORRAL_STORE', 'CORRAL_API']
+    .filter((variable) => /^\w+$/.test(process.env[variable] ?? ''))
+    .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
+    .join('');
+  const reproduceCommand = `${selection}CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
+  return { dir, reproduceCommand };
 }
 
 expect.extend({

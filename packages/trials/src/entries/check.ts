@@ -16,6 +16,8 @@ export {
   durationForAllKindsMs,
 } from '../check/fault-schedule.js';
 export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
+export { shiftToZero } from '../check/histories.js';
+export { listEvidence } from '../check/evidence.js';
 export { evaluateHistory, explainFailure } from '../check/verdict.js';
 export type { CheckResult } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';

@@ -1,5 +1,6 @@
 // Determines whether a cluster serves the v3 API, and enables that API in Corral's etcd. Does no I/O.
 import type { Remedy } from '@corral/kit';
+import type { ApiName } from '@corral/trials';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { storeSettings, storeVariables } from './store-settings.js';
 
@@ -20,6 +21,12 @@ export function servesV3({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): 
   const isEnabled = (node: NodePlan): boolean =>
     /^(1|t|T|true|TRUE|True)$/.test(storeVariables(node)?.get(enableV3Variable) ?? '');
   return etcd !== undefined || nodes.every((node) => node.role === 'worker' || isEnabled(node));
+}
+
+/** The APIs that clients can rely on. A real etcd may lack v2. */
+export function listServedApis(plan: Pick<ClusterPlan, 'etcd' | 'nodes'>): readonly ApiName[] {
+  if (plan.etcd !== undefined) return ['v3'];
+  return servesV3(plan) ? ['v2', 'v3'] : ['v2'];
 }
 
 /** Returns the command that enables the v3 API without losing data. */

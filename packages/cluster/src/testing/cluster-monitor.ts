@@ -1,0 +1,193 @@
+// Observes the cluster of one failover test, and checks the invariants that every such test shares:
+// no member crashes, no term has two leaders, the cluster recovers, every response that a client
+// recorded is consistent, no acknowledged write is lost, and the members end with the same data.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { errorMessage } from '@corral/kit';
+import type { ApiName, RecordingClient, Workload, WorkloadOptions } from '@corral/trials';
+import {
+  evaluateHistory,
+  explainFailure,
+  listEvidence,
+  shiftToZero,
+  writeResults,
+} from '@corral/trials/check';
+import type { Cluster } from '../client/cluster.js';
+import { findCrashes, readMemberLogs } from '../client/member-logs.js';
+import type { Environment } from '../model/runtime/provider.js';
+import { LeaderTracker } from './leader-tracker.js';
+
+export type MonitorOptions = {
+  /** The APIs of `client`. Workloads use the last one by default. */
+  readonly apis: readonly ApiName[];
+  readonly seed: number;
+  readonly environment: Environment;
+};
+
+type History = Parameters<typeof evaluateHistory>[0];
+
+/** Enough for a restart and an election on a busy machine. The first timeout ends the checks. */
+const recoveryTimeoutMs = 40_000;
+
+export class ClusterMonitor {
+  readonly cluster: Cluster;
+  readonly client: RecordingClient;
+  readonly leaders = new LeaderTracker();
+  readonly #options: MonitorOptions;
+  readonly #workloads: Workload[] = [];
+  readonly #nodesThatMayCrash = new Set<string>();
+  readonly #initialNodes: string;
+
+  constructor(cluster: Cluster, options: MonitorOptions) {
+    this.cluster = cluster;
+    this.client = cluster.recordingClient({ apis: options.apis });
+    this.#options = options;
+    this.#initialNodes = JSON.stringify(cluster.plan.nodes);
+    this.leaders.start(() => cluster.status({ units: false }));
+  }
+
+  /** Whether another test can use the cluster after a reset. */
+  get isReusable(): boolean {
+    const hasInitialNodes = JSON.stringify(this.cluster.plan.nodes) === this.#initialNodes;
+    return hasInitialNodes && this.#nodesThatMayCrash.size === 0;
+  }
+
+  /** Starts a workload with the test's seed and API. Its history is checked after the test. */
+  async startWorkload(options: WorkloadOptions = {}): Promise<Workload> {
+    const { apis, seed } = this.#options;
+    const workload = this.cluster.workload({ api: apis.at(-1), seed, ...options });
+    this.#workloads.push(workload);
+    await workload.start();
+    return workload;
+  }
+
+  /** Declares that the test makes the etcd of these nodes exit, for example by damaging its data. */
+  allowCrash(...nodes: readonly string[]): void {
+    for (const node of nodes) this.#nodesThatMayCrash.add(node);
+  }
+
+  /**
+   * Stops the clients, and returns a description of each violated invariant. With `shouldRecover`, it
+   * first heals the cluster and reads all keys back. Without it, only what was already recorded counts.
+   */
+  async finish(shouldRecover: boolean): Promise<readonly string[]> {
+    const recoveryProblems: string[] = [];
+    let isComplete = false;
+    if (shouldRecover && (await this.#describeCrashes()).length === 0) {
+      try {
+        await this.#recover();
+        isComplete = true;
+      } catch (error) {
+        recoveryProblems.push(`the cluster did not recover: ${errorMessage(error)}`);
+      }
+    }
+    await Promise.all([
+      this.leaders.stop(),
+      this.client.halt(),
+      ...this.#workloads.map((workload) => workload.halt()),
+    ]);
+    return [
+      ...(await this.#describeCrashes()),
+      ...this.leaders.termsWithMultipleLeaders.map((text) => `two leaders in ${text}`),
+      ...[...this.#histories].flatMap(
+        ([name, history]) => describeViolation(name, history, isComplete) ?? [],
+      ),
+      ...recoveryProblems,
+    ];
+  }
+
+  /** The last requests of `client`, which usually led to a failed assertion. */
+  describeLastRequests(): readonly string[] {
+    const history = [...this.client.histories.values()].at(-1);
+    if (history === undefined || history.operations.length === 0) return [];
+    const shifted = shiftToZero(history);
+    const result = evaluateHistory(shifted);
+    return result.verdict === 'violation'
+      ? []
+      : [indentBelow('the last requests:', listEvidence(shifted, result))];
+  }
+
+  /** Saves the timelines and the members' logs in `dir`, and returns the lines that point to them. */
+  async saveResults(dir: string, reproduceCommand: string): Promise<readonly string[]> {
+    const { seed, environment } = this.#options;
+    const histories = this.#histories;
+    // Without requests, the timeline still shows the faults and the elections.
+    if (histories.size === 0)
+      histories.set('events', { operations: [], marks: this.cluster.timeline.marks });
+    const timelines = [...histories].map(([name, history]) =>
+      writeResults(join(dir, name.replaceAll(' ', '-')), {
+        history,
+        judgement: evaluateHistory(history),
+        meta: { seed },
+        repeat: reproduceCommand,
+      }),
+    );
+    const logFile = join(dir, 'members.log');
+    const lines = await readMemberLogs(this.cluster, environment);
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(logFile, lines.map(({ node, text }) => `${node} ${text}\n`).join(''));
+    return [
+      ...timelines.map((path) => `timeline   ${path}`),
+      `logs       ${logFile}`,
+      `reproduce  ${reproduceCommand}`,
+    ];
+  }
+
+  get #histories(): Map<string, History> {
+    const entries = [
+      ...[...this.client.histories].map(([api, history]) => [`${api} client`, history] as const),
+      ...this.#workloads.map(({ history }, i) => [`workload ${i + 1}`, history] as const),
+    ];
+    return new Map(
+      entries
+        .filter(([, { operations }]) => operations.length > 0)
+        .map(([name, history]) => [name, shiftToZero(history)]),
+    );
+  }
+
+  async #recover(): Promise<void> {
+    const { cluster } = this;
+    const within = recoveryTimeoutMs;
+    await cluster.heal();
+    await cluster.waitFor.healthy({ within });
+    // Damage from the last fault may only show when the cluster is used.
+    const running = this.#workloads.filter(({ isHalted }) => !isHalted);
+    await Promise.all(running.map((workload) => workload.progress(20, within)));
+    await Promise.all([
+      this.client.stop(within),
+      ...this.#workloads.map((workload) => workload.stop(within)),
+    ]);
+    for (const api of this.#options.apis)
+      this.leaders.record(await cluster.waitFor.converged({ within, api }));
+  }
+
+  async #describeCrashes(): Promise<readonly string[]> {
+    const crashes = findCrashes(await readMemberLogs(this.cluster, this.#options.environment));
+    return crashes
+      .filter(({ node }) => !this.#nodesThatMayCrash.has(node))
+      .filter(({ node }, i, all) => all.findIndex((other) => other.node === node) === i)
+      .map(({ node, exit, lastLines }) =>
+        indentBelow(`etcd on ${node} crashed (${exit}):`, lastLines),
+      );
+  }
+}
+
+/** An incomplete history lacks its final reads, so it can prove a violation but not correctness. */
+function describeViolation(
+  name: string,
+  history: History,
+  isComplete: boolean,
+): string | undefined {
+  const result = evaluateHistory(history);
+  const isUndecided = result.linearizable.kind === 'unknown' || result.unread > 0;
+  if (result.verdict !== 'violation' && !(isComplete && isUndecided)) return undefined;
+  const hasProof = result.linearizable.kind === 'violation' || result.lost.length > 0;
+  return indentBelow(
+    `${name}: ${explainFailure(result) ?? ''}`,
+    hasProof ? listEvidence(history, result) : [],
+  );
+}
+
+function indentBelow(heading: string, lines: readonly string[]): string {
+  return [heading, ...lines].join('\n    ');
+}

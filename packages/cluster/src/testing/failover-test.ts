@@ -1,0 +1,111 @@
+// `failoverTest`: vitest's `test` with a pooled cluster whose invariants are checked after the test.
+import { ClusterError, errorMessage } from '@corral/kit';
+import { apiNames } from '@corral/trials';
+import type { ApiName, WorkloadOptions } from '@corral/trials';
+import { locateTestResults, test as base } from '@corral/trials/vitest';
+import type { RunnerTask, TestContext } from 'vitest';
+import type { StoreKind } from '../model/plan/cluster-plan.js';
+import type { Environment } from '../model/runtime/provider.js';
+import { listServedApis } from '../model/store-settings/v3-setting.js';
+import { ClusterMonitor } from './cluster-monitor.js';
+import { ClusterPool } from './cluster-pool.js';
+import { bootTestCluster } from './test-cluster.js';
+import type { TestSpec } from './test-cluster.js';
+
+const defaultSpec: TestSpec = {};
+
+export function createFailoverTest(environment: Environment) {
+  return (
+    base
+      .extend('spec', defaultSpec)
+      /** The APIs that the test can use. CORRAL_API and the cluster narrow them down. */
+      .extend('apis', apiNames)
+      // oxlint-disable-next-line no-empty-pattern -- vitest reads the fixtures from this pattern
+      .extend('pool', { scope: 'file' }, ({}, { onCleanup }) => {
+        const pool = new ClusterPool((spec) => bootTestCluster(spec, environment));
+        onCleanup(() => pool.close());
+        return pool;
+      })
+      .extend(
+        'monitor',
+        async ({ pool, spec: testSpec, apis: testApis, seed, task, skip }, { onCleanup }) => {
+          const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
+          const api = readChoice(environment, 'CORRAL_API', apiNames);
+          const spec = store === undefined ? testSpec : { store, ...testSpec };
+          skip(
+            store !== undefined && spec.store !== store,
+            `this test needs the store "${spec.store}"`,
+          );
+          const isSelected = (name: ApiName): boolean =>
+            (api ?? name) === name && (spec.store !== 'etcd' || name === 'v3');
+          skip(!testApis.some(isSelected), `this test needs the ${testApis.join(' or ')} API`);
+          const cluster = await pool.acquire(spec);
+          const apis = listServedApis(cluster.plan).filter(
+            (name) => testApis.includes(name) && isSelected(name),
+          );
+          if (apis.length === 0) {
+            pool.release(spec, cluster);
+            skip(`the cluster of this test does not serve the ${api ?? testApis.join(' or ')} API`);
+          }
+          const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
+          onCleanup(async () => {
+            let isReusable = false;
+            try {
+              isReusable = (await checkInvariants(monitor, task)) && monitor.isReusable;
+            } finally {
+              if (isReusable) pool.release(spec, cluster);
+              else await cluster.down();
+            }
+          });
+          return monitor;
+        },
+      )
+      .extend('cluster', ({ monitor }) => monitor.cluster)
+      .extend('client', ({ monitor }) => monitor.client)
+      .extend(
+        'startWorkload',
+        ({ monitor }) =>
+          (options?: WorkloadOptions) =>
+            monitor.startWorkload(options),
+      )
+  );
+}
+
+/**
+ * Returns whether the test passed. If its own assertion failed, the evidence is added to that error.
+ * Otherwise a violated invariant is thrown.
+ */
+async function checkInvariants(
+  monitor: ClusterMonitor,
+  task: TestContext['task'],
+): Promise<boolean> {
+  const [testError] = task.result?.errors ?? [];
+  const isSkipped = task.result?.state === 'skip';
+  const violations = await monitor.finish(testError === undefined && !isSkipped);
+  if (testError === undefined && violations.length === 0) return !isSkipped;
+  const { dir, reproduceCommand } = locateTestResults(task.file.filepath, formatTestName(task));
+  const links = await monitor
+    .saveResults(dir, reproduceCommand)
+    .catch((error: unknown) => [`cannot save the results: ${errorMessage(error)}`]);
+  const lastRequests = testError === undefined ? [] : monitor.describeLastRequests();
+  const details = ['', ...violations, ...lastRequests, ...links].join('\n  ');
+  if (testError === undefined) throw new Error(`an invariant was violated${details}`);
+  testError.message += details;
+  return false;
+}
+
+function formatTestName({ name, suite }: Pick<RunnerTask, 'name' | 'suite'>): string {
+  return suite === undefined ? name : `${formatTestName(suite)} > ${name}`;
+}
+
+/** Throws ClusterError E_CONFIG if the variable has another value. */
+function readChoice<Choice extends string>(
+  environment: Environment,
+  variable: string,
+  choices: readonly Choice[],
+): Choice | undefined {
+  const text = environment[variable] ?? '';
+  const choice = choices.find((candidate) => candidate === text);
+  if (choice !== undefined || text === '') return choice;
+  throw new ClusterError('E_CONFIG', `${variable}=${text}: expected ${choices.join(' or ')}`);
+}

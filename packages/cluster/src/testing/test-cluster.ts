@@ -1,0 +1,49 @@
+// Boots the cluster of a test, with the runtime that the environment selects.
+import { randomBytes } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { currentUserId } from '@corral/kit';
+import { Cluster } from '../client/cluster.js';
+import { removeAbandonedClusters } from '../client/garbage-collection.js';
+import type { ClusterSpec } from '../model/plan/cluster-plan.js';
+import { inferNodeCounts } from '../model/plan/node-slots.js';
+import { presetLayouts } from '../model/plan/presets.js';
+import type { Environment } from '../model/runtime/provider.js';
+import { defaultRuntime } from '../nodes/choose-runtime.js';
+
+/**
+ * Options for a test's cluster. The default is three central nodes (or as many as the preset has)
+ * and no workers. On Linux, nodes run as processes, unless the preset or CORRAL_RUNTIME selects
+ * Docker. On macOS, they run as containers.
+ */
+export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
+
+/** The CORRAL_HOME of test clusters. All test runs of the current user share it. */
+export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
+
+/** Every test boots a cluster with the same warnings, so each warning is printed only once. */
+const printedWarnings = new Set<string>();
+
+export async function bootTestCluster(spec: TestSpec, environment: Environment): Promise<Cluster> {
+  const { central, runtime } = presetLayouts[spec.preset ?? 'plain'];
+  const hostRuntime = environment['CORRAL_RUNTIME'] === 'docker' ? 'docker' : defaultRuntime();
+  await removeAbandonedClusters(testHome);
+  return Cluster.up({
+    home: testHome,
+    environment,
+    isTemporary: true,
+    onProgress(progress) {
+      if (progress.kind !== 'warning' || printedWarnings.has(progress.text)) return;
+      printedWarnings.add(progress.text);
+      process.stderr.write(`corral: warning: ${progress.text}\n`);
+    },
+    spec: {
+      runtime: runtime ?? hostRuntime,
+      ...inferNodeCounts({ central, workers: 0 }, spec.cloudConfigs ?? {}),
+      cloudConfigs: {},
+      ignoreUnknown: false,
+      ...spec,
+      name: `test-${randomBytes(4).toString('hex')}`,
+    },
+  });
+}
