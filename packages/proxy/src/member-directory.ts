@@ -17,6 +17,8 @@ import {
 
 /** The refresh interval while no endpoint is known, or a member has not published its client URLs yet. */
 const fastRefreshMs = 100;
+/** The first of these refreshes come sooner, because a cluster that boots with the proxy is about to be ready. */
+const bootRefreshes = { count: 10, intervalMs: 20 };
 /**
  * How soon the member list is refreshed after an endpoint fails, since the membership may have
  * changed. Failures cause at most one refresh in this interval.
@@ -57,6 +59,7 @@ export class MemberDirectory {
   #reportedClusterId: string | undefined;
   #needsCaution = false;
   #timer: Timer | undefined;
+  #scheduleCount = 0;
   #hasUnpublishedMember = false;
   #isRefreshRequested = false;
   readonly #diagnosedUrls = new Set<string>();
@@ -164,7 +167,7 @@ export class MemberDirectory {
   #remember({ clusterId, members }: RemoteCluster): void {
     const { dataDir, logger } = this.#options;
     const peerUrls = [...new Set(members.flatMap((member) => member.peerUrls))].sort();
-    const hasNewPeers = peerUrls.length > 0 && peerUrls.join() !== this.#peerUrls.join();
+    const hasNewPeers = peerUrls.length > 0 && peerUrls.join() !== this.#peerUrls.toSorted().join();
     const hasNewId = clusterId !== this.#clusterId;
     this.#clusterId = clusterId;
     if (hasNewPeers) {
@@ -173,7 +176,7 @@ export class MemberDirectory {
     }
     if (!hasNewPeers && !hasNewId) return;
     try {
-      savePeerUrls(dataDir, this.#peerUrls);
+      if (hasNewPeers) savePeerUrls(dataDir, this.#peerUrls);
       saveClusterId(dataDir, clusterId);
     } catch (error) {
       // The proxy still has the members in memory, and tries to save again at the next change.
@@ -225,8 +228,11 @@ export class MemberDirectory {
   #schedule(): void {
     if (this.#closing.signal.aborted) return;
     const { endpoints, refreshIntervalMs, clock } = this.#options;
+    this.#scheduleCount += 1;
+    const fastMs =
+      this.#scheduleCount <= bootRefreshes.count ? bootRefreshes.intervalMs : fastRefreshMs;
     const delayMs = Math.min(
-      endpoints.size === 0 || this.#hasUnpublishedMember ? fastRefreshMs : Infinity,
+      endpoints.size === 0 || this.#hasUnpublishedMember ? fastMs : Infinity,
       this.#isRefreshRequested ? refreshAfterFailureMs : Infinity,
       this.#needsCaution ? cautiousRefreshMs : Infinity,
       refreshIntervalMs,
