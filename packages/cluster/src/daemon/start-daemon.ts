@@ -44,7 +44,7 @@ export async function startDaemon(state: ClusterState, mode: DaemonMode): Promis
       what: 'the cluster daemon to start',
       timeoutMs: bootTimeoutMs,
       intervalMs: 5,
-      intervalMaxMs: 20,
+      intervalMaxMs: 8,
     },
   );
   child.unref();

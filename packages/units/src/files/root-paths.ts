@@ -43,8 +43,7 @@ export function resolveInRoot(
 /** Whether anything exists at `path`, even a dangling symbolic link. */
 export function pathExists(path: string): boolean {
   try {
-    lstatSync(path);
-    return true;
+    return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
   } catch {
     return false;
   }
@@ -65,7 +64,9 @@ function splitPath(path: string): string[] {
 /** Returns the target of a symbolic link, or undefined if the path is not a link. */
 export function readLinkTarget(hostPath: string): string | undefined {
   try {
-    return lstatSync(hostPath).isSymbolicLink() ? readlinkSync(hostPath) : undefined;
+    // Most unit paths do not exist, and creating an error costs more than the system call.
+    const stats = lstatSync(hostPath, { throwIfNoEntry: false });
+    return stats?.isSymbolicLink() === true ? readlinkSync(hostPath) : undefined;
   } catch {
     return undefined;
   }

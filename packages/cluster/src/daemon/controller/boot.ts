@@ -53,6 +53,7 @@ export async function bootCluster(context: BootContext): Promise<number> {
   await runStep(context, 'discovery', async () => {
     const { discovery } = runtime;
     await runtime.setPlan(plan);
+    await discovery.prepare?.();
     const discoveryStarted = discovery.start();
     if (discovery.canStartAfterNodes) startAll();
     await withBootTimeout(clock, discoveryStarted, 'the discovery service', signal);

@@ -185,6 +185,8 @@ export interface DiscoveryHandle {
    * until it is up.
    */
   readonly canStartAfterNodes: boolean;
+  /** Does the part of `start` that must precede the nodes' start. */
+  prepare?(): Promise<void>;
   start(): Promise<void>;
   stop(): Promise<void>;
 }

@@ -4,7 +4,7 @@
 import { createServer, request as httpRequest } from 'node:http';
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { connect } from 'node:net';
+import { connect, createServer as createTcpServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Certificate } from '@corral/kit';
@@ -17,9 +17,12 @@ export async function startDiscoveryProxy(options: {
   readonly handle: RequestListener;
   /** The port to listen on, or 0 to pick a free one. */
   readonly port: number;
+  /** New connections are not read until the returned promise has settled. */
+  readonly whenReady?: () => Promise<unknown> | undefined;
 }): Promise<DiscoveryProxy> {
-  const { certificate, handle } = options;
-  const tlsServer = createTlsServer({ cert: certificate.cert, key: certificate.key }, handle);
+  const { certificate, handle, whenReady } = options;
+  // Created on demand, because that takes 25 ms, and most cloud-configs do not use the public URL.
+  let tlsServer: Server | undefined;
   const sockets = new Set<Socket>();
   const proxy: Server = createServer((request, response) => {
     const url = tryParseUrl(request.url ?? '');
@@ -40,9 +43,11 @@ export async function startDiscoveryProxy(options: {
       request.pipe(upstream);
     }
   });
-  proxy.on('connection', (socket) => {
+  const listener = createTcpServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
-    socket.on('close', () => sockets.delete(socket));
+    socket.on('close', () => sockets.delete(socket)).on('error', () => undefined);
+    const accept = (): void => void proxy.emit('connection', socket.resume());
+    Promise.resolve(whenReady?.()).then(accept, accept);
   });
   proxy.on('connect', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     socket.on('error', () => socket.destroy());
@@ -54,6 +59,7 @@ export async function startDiscoveryProxy(options: {
     if (target.host === publicHost) {
       socket.write('HTTP/1.1 200 Connection Established\r\n\r\n');
       if (head.length > 0) socket.unshift(head);
+      tlsServer ??= createTlsServer({ cert: certificate.cert, key: certificate.key }, handle);
       tlsServer.emit('connection', socket);
       return;
     }
@@ -66,17 +72,16 @@ export async function startDiscoveryProxy(options: {
     socket.on('close', () => upstream.destroy());
   });
   await new Promise<void>((resolve, reject) => {
-    proxy.on('error', reject);
-    proxy.listen({ host: '127.0.0.1', port: options.port }, resolve);
+    listener.on('error', reject);
+    listener.listen({ host: '127.0.0.1', port: options.port }, resolve);
   });
   return {
-    port: (proxy.address() as AddressInfo).port,
+    port: (listener.address() as AddressInfo).port,
     close: () =>
       new Promise((resolve) => {
         for (const socket of sockets) socket.destroy();
-        tlsServer.closeAllConnections();
-        proxy.closeAllConnections();
-        proxy.close(() => resolve());
+        tlsServer?.closeAllConnections();
+        listener.close(() => resolve());
       }),
   };
 }

@@ -41,8 +41,10 @@ export class ClusterDiscovery implements DiscoveryHandle {
     return join(this.#options.clusterDir, 'dev');
   }
 
-  /** Nodes must not start before this service, because they are given its proxy's port when they start. */
-  readonly canStartAfterNodes = false;
+  /** Nodes that use the proxy may start first, which saves time: the proxy holds their requests. */
+  get canStartAfterNodes(): boolean {
+    return this.#options.plan.portBlock === undefined;
+  }
 
   /** Undefined while the service is stopped. */
   get url(): string | undefined {
@@ -58,10 +60,39 @@ export class ClusterDiscovery implements DiscoveryHandle {
     return this.#starting;
   }
 
+  /** Opens the proxy, whose port and certificate the nodes need. */
+  prepare(): Promise<void> {
+    this.#starting = this.#openProxy();
+    return this.#starting;
+  }
+
+  async #openProxy(): Promise<void> {
+    if (this.#publicProxy !== undefined) return;
+    const { plan, clusterDir, clock } = this.#options;
+    await requireDiscoveryPort('127.0.0.1', plan.discoveryPort);
+    const { authority: caCert, server: certificate } = issueCertificates({
+      authorityName: `Corral ${plan.name}`,
+      hosts: [publicHost],
+      now: clock.wallTime(),
+    });
+    writeFileSync(caCertPath(clusterDir), caCert, { mode: 0o644 });
+    this.#publicProxy = await startDiscoveryProxy({
+      certificate,
+      port: this.#proxyPort,
+      whenReady: () => this.#starting,
+      handle: (request, response) => {
+        if (this.#service === undefined)
+          response.writeHead(502).end('the discovery service is down\n');
+        else this.#service.handle(request, response);
+      },
+    });
+    this.#proxyPort = this.#publicProxy.port;
+  }
+
   async #start(): Promise<void> {
     const { plan, clusterDir, clock, prng, logger, pid } = this.#options;
     const { discoveryPort: port, token, size, publicTokens } = plan;
-    if (this.#service === undefined) await requireDiscoveryPort('127.0.0.1', port);
+    await this.#openProxy();
     const { startDiscoveryService } = await loadCode(
       this.devDir,
       'discovery-service',
@@ -83,18 +114,6 @@ export class ClusterDiscovery implements DiscoveryHandle {
       onFatal: (error) =>
         logger.error('the discovery service failed', { error: errorMessage(error) }),
     });
-    const { handle } = this.#service;
-    if (this.#publicProxy === undefined) {
-      const { authority: caCert, server: serverCert } = issueCertificates({
-        authorityName: `Corral ${plan.name}`,
-        hosts: [publicHost],
-        now: clock.wallTime(),
-      });
-      writeFileSync(caCertPath(clusterDir), caCert, { mode: 0o644 });
-      const options = { certificate: serverCert, handle, port: this.#proxyPort };
-      this.#publicProxy = await startDiscoveryProxy(options);
-      this.#proxyPort = this.#publicProxy.port;
-    }
   }
 
   /** First waits for a start in progress, which could otherwise write to a directory that has been removed. */
