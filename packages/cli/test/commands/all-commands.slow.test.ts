@@ -434,7 +434,7 @@ describe('injecting and healing faults', () => {
 
   it.each([
     ['clock n1', 'clock needs --offset'],
-    ['clock n1 --offset -1', '--offset -1: expected a duration with an optional sign'],
+    ['clock n1 --offset -1', '--offset -1: expected a duration in ms, s, m or h'],
     ['clock n1 --offset -999999h', 'the maximum is 87600h'],
     ['disk n1', 'disk needs --delay'],
     ['disk n1 --full --error', 'either --full or --error'],

@@ -34,7 +34,7 @@ export const parameterTypes = {
   },
   /** A duration that may be negative. */
   offset: {
-    expected: 'a duration with an optional sign, such as 30s or -1h',
+    expected: 'a duration in ms, s, m or h with an optional sign, such as 30s or -1h',
     parse(text) {
       const ms = parseDuration(text.replace(/^[+-]/, ''));
       return ms !== undefined && text.startsWith('-') ? -ms : ms;
