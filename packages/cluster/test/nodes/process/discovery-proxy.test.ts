@@ -43,6 +43,36 @@ describe('the certificates of a cluster', () => {
 });
 
 describe('the discovery proxy', () => {
+  it('holds a request until the service is ready', async () => {
+    const { server } = issueCertificates({
+      authorityName: 'Corral demo',
+      hosts: [publicHost],
+      now,
+    });
+    let isReady = false;
+    let markReady = (): void => undefined;
+    const service = await startDiscoveryProxy({
+      certificate: server,
+      handle: (_request, response) => response.end(isReady ? 'ready' : 'too early'),
+      port: 0,
+      whenReady: () => new Promise<void>((resolve) => (markReady = resolve)),
+    });
+    onTestFinished(() => service.close());
+    const socket = connect({ host: '127.0.0.1', port: service.port });
+    onTestFinished(() => void socket.destroy());
+    const response = once(socket, 'data');
+    await new Promise((resolve) =>
+      socket.write(`GET http://${publicHost}/ HTTP/1.0\r\n\r\n`, resolve),
+    );
+    // Without the hold, the proxy accepts, reads and responds within these event-loop iterations.
+    for (let i = 0; i < 10; i += 1) await new Promise(setImmediate);
+
+    isReady = true;
+    markReady();
+
+    expect(String(await response)).toMatch(/\r\n\r\nready$/);
+  });
+
   it('serves the public host name with a certificate from the cluster CA', async () => {
     const { authority: caCert, server } = issueCertificates({
       authorityName: 'Corral demo',
