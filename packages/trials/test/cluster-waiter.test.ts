@@ -175,4 +175,32 @@ describe('ClusterWaiter', () => {
       ) as string,
     });
   });
+
+  it('`converged()` reports a lasting difference without waiting for its timeout', async () => {
+    const { waiter } = await startMembers({ '/a': '1' }, { '/a': '2' });
+
+    await expect(waiter.converged({ within: '1h' })).rejects.toMatchObject({ code: 'E_DIVERGED' });
+  });
+
+  it("`roles()` waits until every voter follows the leader's term", async () => {
+    const member = (name: string, role: string, term: number): NodeView =>
+      createNode(name, { raft: { role, term, applied: 1 } });
+    const statuses = [
+      createStatus('n1', [
+        member('n1', 'leader', 3),
+        member('n2', 'follower', 2),
+        member('n3', 'follower', 3),
+      ]),
+      createStatus('n2', [
+        member('n1', 'follower', 4),
+        member('n2', 'leader', 4),
+        member('n3', 'follower', 4),
+      ]),
+    ];
+    const waiter = new ClusterWaiter(() =>
+      Promise.resolve(statuses.shift() ?? createStatus(null, [])),
+    );
+
+    expect(await waiter.roles()).toEqual({ leader: 'n2', followers: ['n1', 'n3'] });
+  });
 });

@@ -14,21 +14,24 @@ import type { TestSpec } from './test-cluster.js';
 
 const defaultSpec: TestSpec = {};
 
-export function createFailoverTest(environment: Environment) {
+export function createFailoverTest(testEnvironment: Environment) {
   return (
     base
       .extend('spec', defaultSpec)
       /** The APIs that the test can use. CORRAL_API and the cluster narrow them down. */
       .extend('apis', apiNames)
-      // oxlint-disable-next-line no-empty-pattern -- vitest reads the fixtures from this pattern
-      .extend('pool', { scope: 'file' }, ({}, { onCleanup }) => {
+      .extend('environment', { scope: 'file' }, testEnvironment)
+      .extend('pool', { scope: 'file' }, ({ environment }, { onCleanup }) => {
         const pool = new ClusterPool((spec) => bootTestCluster(spec, environment));
         onCleanup(() => pool.close());
         return pool;
       })
       .extend(
         'monitor',
-        async ({ pool, spec: testSpec, apis: testApis, seed, task, skip }, { onCleanup }) => {
+        async (
+          { environment, pool, spec: testSpec, apis: testApis, seed, task, skip, onTestFinished },
+          { onCleanup },
+        ) => {
           const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
           const api = readChoice(environment, 'CORRAL_API', apiNames);
           const spec = store === undefined ? testSpec : { store, ...testSpec };
@@ -48,14 +51,19 @@ export function createFailoverTest(environment: Environment) {
             skip(`the cluster of this test does not serve the ${api ?? testApis.join(' or ')} API`);
           }
           const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
+          let failure: Error | undefined;
+          // vitest would report an error from the cleanup twice.
+          onTestFinished(() => {
+            if (failure !== undefined) throw failure;
+          });
           onCleanup(async () => {
-            let isReusable = false;
-            try {
-              isReusable = (await checkInvariants(monitor, task)) && monitor.isReusable;
-            } finally {
-              if (isReusable) pool.release(spec, cluster);
-              else await cluster.down();
-            }
+            const verdict = await checkInvariants(monitor, task).catch(
+              (error: unknown) =>
+                new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
+            );
+            if (verdict instanceof Error) failure = verdict;
+            if (verdict === true && monitor.isReusable) pool.release(spec, cluster);
+            else await cluster.down();
           });
           return monitor;
         },
@@ -73,12 +81,12 @@ export function createFailoverTest(environment: Environment) {
 
 /**
  * Returns whether the test passed. If its own assertion failed, the evidence is added to that error.
- * Otherwise a violated invariant is thrown.
+ * If only an invariant was violated, returns the error to report.
  */
 async function checkInvariants(
   monitor: ClusterMonitor,
   task: TestContext['task'],
-): Promise<boolean> {
+): Promise<boolean | Error> {
   const [testError] = task.result?.errors ?? [];
   const isSkipped = task.result?.state === 'skip';
   const violations = await monitor.finish(testError === undefined && !isSkipped);
@@ -89,8 +97,13 @@ async function checkInvariants(
     .catch((error: unknown) => [`cannot save the results: ${errorMessage(error)}`]);
   const lastRequests = testError === undefined ? [] : monitor.describeLastRequests();
   const details = ['', ...violations, ...lastRequests, ...links].join('\n  ');
-  if (testError === undefined) throw new Error(`an invariant was violated${details}`);
-  testError.message += details;
+  if (testError === undefined) return new Error(`an invariant was violated${details}`);
+  // Some reporters print the message, and others the stack.
+  const { message, stack } = testError;
+  Object.assign(testError, {
+    message: message + details,
+    stack: stack?.replace(message, () => message + details),
+  });
   return false;
 }
 

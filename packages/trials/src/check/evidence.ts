@@ -1,6 +1,6 @@
 // Formats the few requests that prove a violation, for a terminal or the message of a failed test.
 import { describeAction, describeOutcome } from '@corral/checker';
-import type { History, Operation } from '@corral/checker';
+import type { History, Operation, Violation } from '@corral/checker';
 import type { CheckResult } from './verdict.js';
 
 const requestsMax = 8;
@@ -13,7 +13,7 @@ export function listEvidence(
   history: History,
   { linearizable, lost }: CheckResult,
 ): readonly string[] {
-  const proof = linearizable.kind === 'violation' ? linearizable.operations : lost;
+  const proof = linearizable.kind === 'violation' ? listProof(linearizable) : lost;
   const requests = (proof.length > 0 ? proof : history.operations)
     .toSorted((a, b) => a.invokedAt - b.invokedAt)
     .slice(-requestsMax);
@@ -28,6 +28,14 @@ export function listEvidence(
   ]
     .sort((a, b) => a.at - b.at)
     .map(({ at, text }) => `${(at / 1_000).toFixed(3).padStart(7)} s  ${text}`);
+}
+
+/** Adds the last write that the contradicting requests should have seen. */
+function listProof({ operations, order }: Violation): readonly Operation[] {
+  const lastWrite = order.findLast(
+    ({ action, outcome }) => action.kind !== 'get' && outcome.kind !== 'refused',
+  );
+  return [...new Set([...(lastWrite === undefined ? [] : [lastWrite]), ...operations])];
 }
 
 function describeRequest(operation: Operation): string {
