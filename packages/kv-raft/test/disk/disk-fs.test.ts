@@ -86,6 +86,26 @@ it('writes and reads at explicit positions, and returns fewer bytes at the end o
   await expect(realDiskFs.open(path, 'create')).rejects.toMatchObject({ code: 'EEXIST' });
 });
 
+it('makes writes durable with O_DSYNC or fdatasync', async () => {
+  const path = join(createTestDir(), 'file');
+  writeFileSync(path, '');
+  const calls: string[] = [];
+  replaceBuiltin(fs.promises, 'open', (open) => async (file, flags, mode) => {
+    if (typeof flags === 'number' && (flags & fs.constants.O_DSYNC) !== 0) calls.push('O_DSYNC');
+    const handle = await open(file, flags, mode);
+    const datasync = handle.datasync.bind(handle);
+    return Object.assign(handle, {
+      datasync: () => datasync().then(() => void calls.push('fdatasync')),
+    });
+  });
+  const file = await realDiskFs.open(path, 'durable');
+  onTestFinished(() => file.close());
+
+  await file.sync();
+
+  expect(calls).toEqual(['O_DSYNC', 'fdatasync']);
+});
+
 it('leaks no file descriptors when reading or syncing', async ({ skip }) => {
   skip(process.platform !== 'linux', 'only Linux has /proc');
   const dir = createTestDir();
