@@ -2,18 +2,26 @@
 // code.
 import { mutants } from './catalog/index.js';
 import { parseCommand, usage } from './command/args.js';
-import { runCommand } from './command/command.js';
+import { exitCodes, runCommand } from './command/command.js';
+import { runLiveCommand } from './command/live-command.js';
 
 const parsed = parseCommand(process.argv.slice(2), mutants);
+const abortController = new AbortController();
+const context = {
+  out: (text: string) => void process.stdout.write(text),
+  err: (text: string) => void process.stderr.write(text),
+  signal: abortController.signal,
+  codeVersion: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
+};
 if (parsed.kind === 'command') {
-  const abortController = new AbortController();
   process.once('SIGINT', () => abortController.abort());
-  const exitCode = await runCommand(parsed.command, {
-    out: (text) => void process.stdout.write(text),
-    err: (text) => void process.stderr.write(text),
-    signal: abortController.signal,
-    codeVersion: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
-  });
+  const exitCode = await runCommand(parsed.command, context);
+  process.exitCode = abortController.signal.aborted ? 130 : exitCode;
+} else if (parsed.kind === 'live-command') {
+  // The clusters must be removed first, even if the signal arrives twice, as it does under npx.
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(name, () => abortController.abort());
+  const exitCode = await runLiveCommand(parsed.command, { ...context, environment: process.env });
   process.exitCode = abortController.signal.aborted ? 130 : exitCode;
 } else if (parsed.kind === 'list') {
   const lines = parsed.selected.map(
@@ -25,5 +33,5 @@ if (parsed.kind === 'command') {
   process.stdout.write(usage);
 } else {
   process.stderr.write(`corral-mutants: ${parsed.message}\nSee corral-mutants --help.\n`);
-  process.exitCode = 2;
+  process.exitCode = exitCodes.usage;
 }

@@ -25,6 +25,25 @@ export const mutants: readonly Mutant[] = unsorted.sort(
   (a, b) => ruleSortKey(a.rule) - ruleSortKey(b.rule),
 );
 
+/** The mutants by which the failover suite and the default check are measured. Clients can observe each. */
+export const failoverSet: readonly string[] = [
+  'vote-without-log',
+  'leader-cuts-log',
+  'no-previous-entry',
+  'commits-alone',
+  'no-check-quorum',
+  'ask-nobody',
+  'own-commit-index',
+  'proxy-repeats-writes',
+  'no-expiry',
+  'acknowledge-before-save',
+  'never-syncs',
+  'range-without-barrier',
+  'reads-one-too-far',
+  'renewal-forgotten',
+  'leases-of-snapshots-stay',
+];
+
 function ruleSortKey(rule: string): number {
   return 1_000 * 'RSV'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
 }

@@ -18,8 +18,14 @@ export type Edit = {
  */
 export type CheckerName = 'cluster' | 'core' | 'tests';
 
-export type Mutant = Edit & {
+export type Bug = Edit & {
   readonly name: string;
+  /** Further edits that the bug needs, applied along with the main one. */
+  readonly also?: readonly Edit[];
+};
+
+/** A bug in the catalog. */
+export type Mutant = Bug & {
   /**
    * The rule in RULES.md that the bug breaks: R1-R31 for Raft and the server, S1-S17 for storage,
    * and V1-V5 for the v3 API.
@@ -29,8 +35,6 @@ export type Mutant = Edit & {
   readonly does: string;
   /** A real system that had this bug or a similar one. */
   readonly seenIn?: string;
-  /** Further edits that the bug needs, applied along with the main one. */
-  readonly also?: readonly Edit[];
   /** The checker that must catch the bug. Default: `cluster`. */
   readonly judge?: CheckerName;
   /**

@@ -82,6 +82,15 @@ export const replicationMutants: readonly Mutant[] = [
     violates: /leader completeness|state machine safety|committed|linearizable/,
   },
   {
+    name: 'commits-alone',
+    rule: 'R5',
+    does: 'commits an entry as soon as one member has it',
+    file: 'raft/src/quorum.ts',
+    from: 'sorted[quorumSize(sorted.length) - 1]',
+    to: 'sorted[0]',
+    violates: /completeness|state machine safety|committed|acknowledged|durable/,
+  },
+  {
     name: 'commit-unverified',
     rule: 'R6',
     does: 'commits up to its last entry instead of the last verified entry',

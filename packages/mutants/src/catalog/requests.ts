@@ -44,6 +44,17 @@ export const requestMutants: readonly Mutant[] = [
     violates: /unless a snapshot may include them/,
   },
   {
+    name: 'proxy-repeats-writes',
+    rule: 'R26',
+    does: 'as a proxy, retries a write whose outcome is unknown',
+    file: 'proxy/src/forward.ts',
+    from: 'if (attempt.sent && !isSafeToRetry) {',
+    to: 'if (attempt.sent && !isSafeToRetry && triedCount < 0) {',
+    judge: 'tests',
+    tests: 'proxy/test/forward.test.ts',
+    violates: /never retries a PUT that a member may have received/,
+  },
+  {
     name: 'timeout-is-refusal',
     rule: 'R26',
     does: 'reports a request as not applied when it loses the leader it sent it to',

@@ -153,6 +153,20 @@ export const walMutants: readonly Mutant[] = [
     violates: /durable before it is spoken/,
   },
   {
+    name: 'never-syncs',
+    rule: 'S10',
+    does: 'never syncs its files to the disk',
+    file: 'kv-raft/src/disk/disk-fs.ts',
+    from: 'constants.O_RDWR | constants.O_DSYNC',
+    to: 'constants.O_RDWR',
+    also: [
+      { file: 'kv-raft/src/disk/disk-fs.ts', from: 'handle.datasync()', to: 'Promise.resolve()' },
+    ],
+    judge: 'tests',
+    tests: 'kv-raft/test/disk/disk-fs.test.ts',
+    violates: /makes writes durable/,
+  },
+  {
     name: 'sync-again',
     rule: 'S12',
     does: 'retries a failed sync and trusts the result',

@@ -1,7 +1,11 @@
 // Parses the command line into a `Command`. An invalid argument is an error, never silently ignored.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
-import type { Mutant } from '../catalog/mutant.js';
+import { failoverSet } from '../catalog/index.js';
+import type { Bug, Mutant } from '../catalog/mutant.js';
+import { controlName } from '../live/run-live.js';
+import type { LiveSettings } from '../live/run-live.js';
+import { readBugFile } from './bug-file.js';
 
 export type Command = {
   readonly selected: readonly Mutant[];
@@ -12,17 +16,35 @@ export type Command = {
   readonly output: 'text' | 'json';
 };
 
+/** A command with `--against`. */
+export type LiveCommand = LiveSettings &
+  Pick<Command, 'jobs' | 'output'> & {
+    readonly bugs: readonly Bug[];
+    /** Whether to run the unmodified code too. */
+    readonly hasControl: boolean;
+  };
+
 export type ParseResult =
+  | { readonly kind: 'live-command'; readonly command: LiveCommand }
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
   | { readonly kind: 'list'; readonly selected: readonly Mutant[] }
   | { readonly kind: 'usage-error'; readonly message: string };
+
+const failoverSetName = 'failover';
 
 export const usage = `corral-mutants: introduce known bugs (mutants) into Corral's etcd, and check that the tests catch them
 
 Usage:
   corral-mutants           Run all mutants
   corral-mutants NAME...   Run the mutants with these names or rules, such as vote-before-save R20 S9
+  corral-mutants --against suite|check [NAME...]
+                           Run the failover suite, or a default corral check run, on process nodes
+                           that have the bug (default NAME: failover)
+
+Special names:
+  failover     The ${failoverSet.length} mutants by which the suite and the check are measured
+  none         With --against: the unmodified code, to count false alarms
 
 Options:
   --list       List each mutant's rule, name and bug without running it
@@ -32,10 +54,24 @@ Options:
   -o json      Print the results to stdout as JSON
   -h, --help   Show this help
 
+Options with --against:
+  --runs N     Run up to N times. A bug counts if most runs catch it (default: 1)
+  --bugs FILE  Take the bugs from a JSON file instead of the catalog: [{ name, file, from, to, also }]
+  --tests TEXT Run only the files of the suite whose path contains TEXT (repeatable)
+  --out DIR    Keep the output, timelines and logs of each run in DIR
+
 Outcomes:
   caught       The expected invariant or test failed
   otherwise    Something else failed
   survived     Nothing failed
+
+Outcomes with --against:
+  caught       A test failed, or the check's verdict was FAIL (false-alarm for none)
+  survived     The suite or the check passed (passed for none)
+  undecided    The check's verdict was UNDECIDED
+  no-build     The code does not compile
+  no-boot      A default cluster does not boot
+  error        The suite or the check ended without a verdict
 
 Exit codes:
   0   All mutants were caught
@@ -54,39 +90,93 @@ export function parseCommand(args: readonly string[], mutants: readonly Mutant[]
 }
 
 function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      jobs: { type: 'string', default: '1' },
-      budget: { type: 'string', default: '600' },
-      update: { type: 'boolean', default: false },
-      list: { type: 'boolean', default: false },
-      output: { type: 'string', short: 'o', default: 'text' },
-      help: { type: 'boolean', short: 'h', default: false },
-    },
-  });
+  const { values, positionals } = parseOptions(args);
   if (values.help) return { kind: 'help' };
+  const { output, update, against } = values;
+  const misplacedOption = (
+    against === undefined
+      ? (['runs', 'bugs', 'tests', 'out'] as const)
+      : (['budget', 'update', 'list'] as const)
+  ).find((name) => values[name] !== undefined && values[name] !== false);
+  if (misplacedOption !== undefined) {
+    const rule = against === undefined ? 'needs' : 'cannot be used with';
+    throw new Error(`--${misplacedOption} ${rule} --against suite or --against check`);
+  }
   if (values.list) return { kind: 'list', selected: selectMutants(positionals, mutants) };
-  const { output, update } = values;
   if (output !== 'text' && output !== 'json') {
     throw new Error(`unknown output "${output}". Choose one of: text, json`);
   }
+  const jobs = parsePositiveInteger('jobs', values.jobs);
+  if (against !== undefined) {
+    const hasControl = positionals.includes(controlName);
+    const bugs = selectLiveBugs(positionals, values.bugs, mutants);
+    const command = { ...parseLiveSettings(values), bugs, hasControl, jobs, output } as const;
+    return { kind: 'live-command', command };
+  }
   const command = {
     selected: selectMutants(positionals, mutants),
-    jobs: parsePositiveInteger('jobs', values.jobs),
-    budgetSeconds: parsePositiveInteger('budget', values.budget),
+    jobs,
+    budgetSeconds: parsePositiveInteger('budget', values.budget ?? '600'),
     update,
     output,
   } as const;
   return { kind: 'command', command };
 }
 
+function parseOptions(args: readonly string[]) {
+  return parseArgs({
+    args: [...args],
+    allowPositionals: true,
+    options: {
+      jobs: { type: 'string', default: '1' },
+      budget: { type: 'string' },
+      update: { type: 'boolean', default: false },
+      list: { type: 'boolean', default: false },
+      against: { type: 'string' },
+      runs: { type: 'string' },
+      bugs: { type: 'string' },
+      tests: { type: 'string', multiple: true },
+      out: { type: 'string' },
+      output: { type: 'string', short: 'o', default: 'text' },
+      help: { type: 'boolean', short: 'h', default: false },
+    },
+  });
+}
+
+function parseLiveSettings(values: ReturnType<typeof parseOptions>['values']): LiveSettings {
+  const { against, runs = '1', tests: testFilters = [], out: outDir } = values;
+  if (against !== 'suite' && against !== 'check')
+    throw new Error(`--against must be suite or check, not "${against ?? ''}"`);
+  if (against === 'check' && testFilters.length > 0)
+    throw new Error('--tests needs --against suite');
+  return { against, runs: parsePositiveInteger('runs', runs), testFilters, outDir };
+}
+
+function selectLiveBugs(
+  args: readonly string[],
+  bugFile: string | undefined,
+  mutants: readonly Mutant[],
+): readonly Bug[] {
+  const names = args.filter((arg) => arg !== controlName);
+  if (bugFile === undefined) {
+    if (args.length === 0) return selectMutants([failoverSetName], mutants);
+    return names.length === 0 ? [] : selectMutants(names, mutants);
+  }
+  const bugs = readBugFile(bugFile, [controlName]);
+  const bugNames = bugs.map(({ name }) => name);
+  const unknownName = names.find((name) => !bugNames.includes(name));
+  if (unknownName !== undefined)
+    throw new Error(`${bugFile} has no bug "${unknownName}". Choose from: ${bugNames.join(', ')}`);
+  return names.length === 0 ? bugs : bugs.filter(({ name }) => names.includes(name));
+}
+
 function selectMutants(args: readonly string[], mutants: readonly Mutant[]): readonly Mutant[] {
   if (args.length === 0) return mutants;
-  const matches = (arg: string, { name, rule }: Mutant): boolean => arg === name || arg === rule;
+  const matches = (arg: string, { name, rule }: Mutant): boolean =>
+    arg === name || arg === rule || (arg === failoverSetName && failoverSet.includes(name));
   for (const arg of args) {
     if (mutants.some((mutant) => matches(arg, mutant))) continue;
+    if (arg === controlName) throw new Error(`"${arg}" needs --against suite or --against check`);
     const similarNames = mutants.filter(({ name }) => name.includes(arg)).map(({ name }) => name);
     const hint =
       similarNames.length === 0

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mutants } from '../catalog/index.js';
-import type { Mutant } from '../catalog/mutant.js';
+import type { Bug } from '../catalog/mutant.js';
 import { PlantError, assertPlantable, repoRoot } from '../trial/plant.js';
 import { runSeeds, runTests, runMutant } from '../trial/run-mutant.js';
 import type { RunOptions, Verdict } from '../trial/run-mutant.js';
@@ -17,23 +17,20 @@ export type CommandContext = {
   readonly codeVersion: string;
 };
 
-export const exitCodes = { caught: 0, survived: 1, notPlanted: 8, violation: 9 } as const;
+export const exitCodes = { caught: 0, survived: 1, usage: 2, notPlanted: 8, violation: 9 } as const;
 
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
   const { selected, output, update } = command;
   const { out, err, signal } = context;
-  try {
-    for (const mutant of selected) assertPlantable(mutant);
-  } catch (error) {
-    if (!(error instanceof PlantError)) throw error;
-    err(`corral-mutants: ${error.message}\n`);
-    return exitCodes.notPlanted;
-  }
+  if (!checkPlantable(selected, err)) return exitCodes.notPlanted;
   const options = { budgetSeconds: command.budgetSeconds, signal };
   const print = output === 'json' ? err : out;
-  const verdicts = await runMutants(command, options, (verdict) =>
-    print(`${formatVerdict(verdict)}\n`),
-  );
+  const verdicts = await mapConcurrently(selected, command.jobs, signal, async (mutant) => {
+    const verdict = await runMutant(mutant, options);
+    if (signal.aborted) return undefined;
+    print(`${formatVerdict(verdict)}\n`);
+    return verdict;
+  });
   if (signal.aborted) return exitCodes.survived;
   const baselineFailures = await checkUnmodifiedCode(verdicts, options);
   const uncaught = verdicts.filter(({ outcome }) => outcome !== 'caught');
@@ -45,24 +42,32 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   return uncaught.length > 0 ? exitCodes.survived : exitCodes.caught;
 }
 
-/** Runs `jobs` mutants at a time. The verdicts are in catalog order. */
-async function runMutants(
-  { selected, jobs }: Command,
-  options: RunOptions,
-  onVerdict: (verdict: Verdict) => void,
-): Promise<readonly Verdict[]> {
-  const queue = [...selected];
-  const verdicts = new Map<Mutant, Verdict>();
+/** Returns false and prints the reason if a bug does not match the sources. */
+export function checkPlantable(bugs: readonly Bug[], err: CommandContext['err']): boolean {
+  try {
+    for (const bug of bugs) assertPlantable(bug);
+    return true;
+  } catch (error) {
+    if (!(error instanceof PlantError)) throw error;
+    err(`corral-mutants: ${error.message}\n`);
+    return false;
+  }
+}
+
+/** Runs `jobs` items at a time, until the signal is aborted. The results are in the order of `items`. */
+export async function mapConcurrently<Item, Result>(
+  items: readonly Item[],
+  jobs: number,
+  signal: AbortSignal,
+  run: (item: Item) => Promise<Result | undefined>,
+): Promise<readonly Result[]> {
+  const queue = items.entries();
+  const results: (Result | undefined)[] = [];
   const runWorker = async (): Promise<void> => {
-    for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-      const verdict = await runMutant(mutant, options);
-      if (options.signal.aborted) return;
-      verdicts.set(mutant, verdict);
-      onVerdict(verdict);
-    }
+    for (const [i, item] of queue) if (!signal.aborted) results[i] = await run(item);
   };
   await Promise.all(Array.from({ length: jobs }, runWorker));
-  return selected.flatMap((mutant) => verdicts.get(mutant) ?? []);
+  return results.filter((result) => result !== undefined);
 }
 
 /**

@@ -1,9 +1,9 @@
 // Plants a bug by replacing text in the sources as they are loaded for a bundle or a test run. No
-// file is modified, so the bug can never be shipped.
+// file of the working tree is modified, so the bug can never be shipped.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { CodedError } from '@corral/kit';
-import type { Edit, Mutant } from '../catalog/mutant.js';
+import type { Bug, Edit } from '../catalog/mutant.js';
 
 /** The text to replace is missing from the source file, or occurs more than once. */
 export class PlantError extends CodedError<'E_MUTANT_TEXT'> {}
@@ -20,20 +20,34 @@ function findRepoRoot(dir: string): string {
   return existsSync(join(dir, 'package-lock.json')) ? dir : findRepoRoot(dirname(dir));
 }
 
-export function listEdits(mutant: Mutant): readonly Edit[] {
-  const { file, from, to, also = [] } = mutant;
+export function listEdits(bug: Bug): readonly Edit[] {
+  const { file, from, to, also = [] } = bug;
   return [{ file, from, to }, ...also];
 }
 
-/** Throws a `PlantError` unless the text of each edit occurs exactly once in its file. */
-export function assertPlantable(mutant: Mutant): void {
-  for (const { file, from } of listEdits(mutant)) {
-    const occurrences = readFileSync(join(packagesDir, file), 'utf8').split(from).length - 1;
+/**
+ * Throws a `PlantError` unless the text of each edit occurs exactly once in its file, after the
+ * earlier edits.
+ */
+export function assertPlantable(bug: Bug): void {
+  const edits = listEdits(bug);
+  for (const [i, { file, from }] of edits.entries()) {
+    const path = join(packagesDir, file);
+    const source = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+    const text = applyEdits(path, source ?? '', edits.slice(0, i)) ?? source ?? '';
+    const occurrences = text.split(from).length - 1;
     if (occurrences === 1) continue;
+    const reason =
+      source === undefined
+        ? `packages/${file} does not exist`
+        : `its snippet occurs ${occurrences} times in packages/${file}; expected once`;
+    const remedy =
+      'rule' in bug
+        ? 'The source has changed, so update the mutant in packages/mutants/src/catalog'
+        : 'Correct it in the file of --bugs';
     throw new PlantError(
       'E_MUTANT_TEXT',
-      `cannot apply mutant "${mutant.name}": its snippet occurs ${occurrences} times in packages/${file}; expected once. ` +
-        'The source has changed, so update the mutant in packages/mutants/src/catalog',
+      `cannot apply mutant "${bug.name}": ${reason}. ${remedy}`,
     );
   }
 }

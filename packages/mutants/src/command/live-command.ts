@@ -1,0 +1,104 @@
+// Runs the selected bugs against the failover suite or a default check, and prints one line for each
+// and a summary.
+import { shellQuote } from '@corral/kit';
+import type { Bug } from '../catalog/mutant.js';
+import { countCaught, firstLine, pickDecidingRun } from '../live/outcomes.js';
+import type { Outcome } from '../live/outcomes.js';
+import { findUnbuiltPackage } from '../live/planted-tree.js';
+import { controlName, runLive } from '../live/run-live.js';
+import type { LiveRun } from '../live/run-live.js';
+import type { Environment } from '../live/sandbox.js';
+import { repoRoot } from '../trial/plant.js';
+import type { LiveCommand } from './args.js';
+import { checkPlantable, exitCodes, mapConcurrently } from './command.js';
+import type { CommandContext } from './command.js';
+
+export type LiveVerdict = Pick<LiveRun, 'found' | 'message'> & {
+  readonly name: string;
+  readonly judge: LiveCommand['against'];
+  readonly outcome: Outcome | ControlOutcome;
+  readonly runs: readonly LiveRun[];
+};
+
+/** What `caught` and `survived` are called for the unmodified code. */
+type ControlOutcome = 'false-alarm' | 'passed';
+
+export async function runLiveCommand(
+  command: LiveCommand,
+  context: CommandContext & { readonly environment: Environment },
+): Promise<number> {
+  const { bugs, hasControl, against, output } = command;
+  const { out, err, signal, environment } = context;
+  if (!checkPlantable(bugs, err)) return exitCodes.notPlanted;
+  const unbuiltPackage = findUnbuiltPackage();
+  if (unbuiltPackage !== undefined) {
+    const remedy = `cd ${shellQuote(repoRoot)} && npm run build`;
+    err(
+      `corral-mutants: --against needs a build, but packages/${unbuiltPackage} has none. Run: ${remedy}\n`,
+    );
+    return exitCodes.usage;
+  }
+  signal.addEventListener('abort', () => err('interrupted: removing the clusters and files\n'));
+  const print = output === 'json' ? err : out;
+  const selected: readonly (Bug | undefined)[] = hasControl ? [undefined, ...bugs] : bugs;
+  const verdicts = await mapConcurrently(selected, command.jobs, signal, async (bug) => {
+    const name = bug?.name ?? controlName;
+    const onRun = (run: LiveRun, runNumber: number): void => {
+      if (command.runs === 1) return;
+      const outcome = nameOutcome(name, run.outcome);
+      err(`  ${name}, run ${runNumber}: ${outcome} in ${formatSeconds(run.ms)}: ${run.found}\n`);
+    };
+    const runs = await runLive(bug, { ...command, environment, signal, onRun });
+    if (signal.aborted) return undefined;
+    const verdict = toLiveVerdict(name, runs, command);
+    print(formatLiveVerdict(verdict));
+    return verdict;
+  });
+  if (signal.aborted) return exitCodes.survived;
+  const bugVerdicts = verdicts.filter(({ name }) => name !== controlName);
+  const caughtCount = bugVerdicts.filter(({ outcome }) => outcome === 'caught').length;
+  if (bugs.length > 0) print(`${caughtCount} of ${bugs.length} caught by the ${against}\n`);
+  if (against === 'suite') print('not run: the tests that need containers\n');
+  print(`code: ${context.codeVersion}\n`);
+  if (output === 'json') out(`${JSON.stringify(verdicts)}\n`);
+  if (verdicts.some(({ name, outcome }) => name === controlName && outcome !== 'passed'))
+    return exitCodes.violation;
+  return caughtCount < bugs.length ? exitCodes.survived : exitCodes.caught;
+}
+
+/** A bug needs a majority of the runs. The unmodified code passes only if it passes every run. */
+export function toLiveVerdict(
+  name: string,
+  runs: readonly LiveRun[],
+  { against, runs: runsMax }: Pick<LiveCommand, 'against' | 'runs'>,
+): LiveVerdict {
+  const decidingRun =
+    name === controlName
+      ? (runs.find(({ outcome }) => outcome === 'caught') ??
+        runs.find(({ outcome }) => outcome !== 'survived') ??
+        runs[0])
+      : pickDecidingRun(runs, runsMax);
+  const { outcome = 'error', found = '', message = '' } = decidingRun ?? {};
+  return { name, judge: against, outcome: nameOutcome(name, outcome), found, message, runs };
+}
+
+export function formatLiveVerdict(verdict: LiveVerdict): string {
+  const { name, judge: against, outcome, found, message, runs } = verdict;
+  const count = `${name === controlName ? 'failed' : 'caught'} in ${countCaught(runs)} of ${runs.length}`;
+  const times = runs.map(({ ms }) => formatSeconds(ms)).join(', ');
+  const hasTestError = against === 'suite' && (outcome === 'caught' || outcome === 'false-alarm');
+  // If a test violates an invariant, the error names it only in its second line.
+  const lineCount = message.startsWith('an invariant was violated') ? 2 : 1;
+  const errorLines = hasTestError ? message.split('\n').slice(0, lineCount).map(firstLine) : [];
+  const details = [found, ...errorLines].map((line) => `  ${line}\n`).join('');
+  return `${outcome.padEnd(11)} ${name.padEnd(27)} ${count} (${times})\n${details}`;
+}
+
+function nameOutcome(name: string, outcome: Outcome): LiveVerdict['outcome'] {
+  if (name !== controlName) return outcome;
+  return outcome === 'caught' ? 'false-alarm' : outcome === 'survived' ? 'passed' : outcome;
+}
+
+function formatSeconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(0)} s`;
+}

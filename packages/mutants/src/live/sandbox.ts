@@ -1,0 +1,105 @@
+// A temporary directory in which commands run with a TMPDIR and a CORRAL_HOME of their own. Closing it
+// removes their clusters, processes and files. If this process is killed first, `corral gc` does that.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync, openSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { RunProcesses, tryOrUndefined } from '@corral/kit';
+import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
+import { repoRoot } from '../trial/plant.js';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export type CommandResult = {
+  /** Undefined if a signal ended the command. */
+  readonly exitCode: number | undefined;
+  readonly stdout: string;
+  readonly stderr: string;
+};
+
+/** These would select another cluster, store or API than the default, or belong to an outer test run. */
+const ignoredVariablePattern =
+  /^(CORRAL_(NAME|STORE|API|TESTS|TEST_RESULTS|NOT_TESTED)$|VITEST|DOCKER_|FORCE_COLOR$)/;
+/** Only stops a command that hangs. The whole suite needs five minutes on an idle machine. */
+const commandTimeoutMs = 30 * 60_000;
+const removalTimeoutMs = 60_000;
+
+export class Sandbox {
+  readonly dir = makeTempDir();
+  /** The output of all commands so far. */
+  log = '';
+  readonly #processes = RunProcesses.create();
+  readonly #environment: Environment;
+  readonly #signal: AbortSignal;
+
+  constructor(environment: Environment, signal: AbortSignal) {
+    this.#signal = signal;
+    this.#environment = {
+      ...Object.fromEntries(
+        Object.entries(environment).filter(([name]) => !ignoredVariablePattern.test(name)),
+      ),
+      TMPDIR: this.dir,
+      CORRAL_HOME: join(this.dir, 'home'),
+      CORRAL_RUNTIME: 'process',
+      // Without a Docker daemon, tests that need containers are skipped. The node image lacks the bug.
+      DOCKER_HOST: `unix://${this.dir}/no-docker`,
+      NO_COLOR: '1',
+    };
+  }
+
+  /** Runs Node with `args`. Throws if the command times out or the signal is aborted. */
+  runNode(args: readonly string[], cwd = this.dir): Promise<CommandResult> {
+    const env = this.#environment;
+    return this.#run(args, { cwd, env, timeoutMs: commandTimeoutMs, signal: this.#signal });
+  }
+
+  async close(): Promise<void> {
+    // Use the working tree's command, because the bug may break the one in the copy.
+    const removeClusters = [join(repoRoot, 'packages/cli/bin/corral.js'), 'down', '--all', '--yes'];
+    for (const name of readdirSync(this.dir)) {
+      const home = join(this.dir, name);
+      const clustersDir = join(home, 'clusters');
+      if (!existsSync(clustersDir) || readdirSync(clustersDir).length === 0) continue;
+      const env = { ...this.#environment, CORRAL_HOME: home };
+      // If this fails, the cluster's processes are killed below.
+      await this.#run(removeClusters, { cwd: this.dir, env, timeoutMs: removalTimeoutMs }).catch(
+        () => undefined,
+      );
+    }
+    await this.#processes.kill();
+    await removeTempDir(this.dir);
+  }
+
+  async #run(
+    args: readonly string[],
+    options: { cwd: string; env: Environment; timeoutMs: number; signal?: AbortSignal },
+  ): Promise<CommandResult> {
+    const { cwd, timeoutMs, signal } = options;
+    signal?.throwIfAborted();
+    const command = this.#processes.mark([process.execPath, ...args], options);
+    const [program = '', ...programArgs] = command.args;
+    // The output goes to files, because a leftover process would keep a pipe open.
+    const files = ['stdout', 'stderr'].map((name) => join(this.dir, name));
+    const fds = files.map((file) => openSync(file, 'w'));
+    const child = spawn(program, programArgs, {
+      cwd,
+      env: command.env,
+      detached: true,
+      stdio: ['ignore', ...fds],
+    });
+    for (const fd of fds) closeSync(fd);
+    const killGroup = (): void =>
+      void tryOrUndefined(() => process.kill(-(child.pid ?? NaN), 'SIGKILL'));
+    const timeout = AbortSignal.timeout(timeoutMs);
+    for (const source of [signal, timeout]) source?.addEventListener('abort', killGroup);
+    const [exitCode] = (await once(child, 'exit').finally(() => {
+      for (const source of [signal, timeout]) source?.removeEventListener('abort', killGroup);
+    })) as [number | null];
+    const [stdout = '', stderr = ''] = files.map((file) => readFileSync(file, 'utf8'));
+    this.log += `$ node ${args.join(' ')}\n${stderr}${stdout}\n`;
+    signal?.throwIfAborted();
+    if (timeout.aborted)
+      throw new Error(`${args.join(' ')} timed out after ${timeoutMs / 1_000} s`);
+    return { exitCode: exitCode ?? undefined, stdout, stderr };
+  }
+}

@@ -1,0 +1,97 @@
+// Tests the options of `corral-mutants --against`, and its file of bugs.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { failoverSet } from '../src/catalog/index.js';
+import { parseCommand } from '../src/command/args.js';
+import type { LiveCommand } from '../src/command/args.js';
+import { mutants } from '../src/index.js';
+import { assertPlantable } from '../src/trial/plant.js';
+
+const edit = { file: 'raft/src/quorum.ts', from: 'size / 2', to: 'size / 3' };
+
+describe('--against', () => {
+  it.each([[[]], [['failover']]])('selects the whole failover set with the names %j', (names) => {
+    const { bugs, hasControl } = parseLive('--against', 'suite', ...names);
+
+    expect(bugs.map(({ name }) => name).sort()).toEqual([...failoverSet].sort());
+    expect([bugs.length, hasControl]).toEqual([15, false]);
+  });
+
+  it('selects only the unmodified code with `none`', () => {
+    expect(parseLive('--against', 'check', 'none', '--runs', '10')).toMatchObject({
+      bugs: [],
+      hasControl: true,
+      runs: 10,
+    });
+  });
+
+  it.each([
+    ['--against sim', '--against must be suite or check, not "sim"'],
+    ['--runs 3', '--runs needs --against'],
+    ['none', '"none" needs --against'],
+    ['--against suite --update', '--update cannot be used with --against'],
+    ['--against suite --runs 0', '--runs must be an integer of at least 1'],
+    ['--against check --tests reads', '--tests needs --against suite'],
+    ['--against check --bugs /no/such.json', 'cannot read the bugs in /no/such.json: '],
+  ])('rejects `%s`', (line, message) => {
+    expect(parseError(...line.split(' '))).toContain(message);
+  });
+});
+
+describe('--bugs', () => {
+  it('selects all bugs of the file or the named ones, and ignores notes', () => {
+    const bugs = [
+      { name: 'a', ...edit, why: 'a note' },
+      { name: 'b', ...edit, also: [edit] },
+    ];
+    const args = ['--against', 'check', '--bugs', writeBugFile(bugs)];
+
+    expect(parseLive(...args).bugs).toEqual([{ name: 'a', ...edit, also: [] }, bugs[1]]);
+    expect(parseLive(...args, 'b').bugs).toEqual([bugs[1]]);
+    expect(parseError(...args, 'c')).toContain('has no bug "c". Choose from: a, b');
+  });
+
+  const bug = { name: 'a', ...edit };
+  it.each([
+    [bug, 'expected an array of objects'],
+    [[bug, null], 'bug 2: expected an object'],
+    [[edit], 'bug 1: "name" must'],
+    [[bug, bug], 'bug 2: the name "a" is already taken'],
+    [[{ ...bug, name: 'none' }], 'the name "none" is already taken'],
+    [[{ ...bug, file: 'packages/raft/src/quorum.ts' }], 'bug 1 (a): "file" must be a source file'],
+    [[{ ...bug, file: 'raft/src/../../../vitest.config.ts' }], '"file" must be a source file'],
+    [[{ ...bug, from: '' }], '"from" must be'],
+    [[{ ...bug, to: bug.from }], '"to" must be a text that differs'],
+    [[{ ...bug, also: [{ ...edit, to: 1 }] }], 'bug 1 (a), edit 1 of "also": "to" must'],
+    [[{ ...bug, and: [edit] }], 'unknown field "and"'],
+  ])('rejects invalid content (%#)', (content, message) => {
+    expect(parseError('--against', 'check', '--bugs', writeBugFile(content))).toContain(message);
+  });
+
+  it.each([
+    [{ ...bug, file: 'raft/src/gone.ts' }, 'packages/raft/src/gone.ts does not exist. Correct it'],
+    [{ ...bug, also: [edit] }, 'occurs 0 times in packages/raft/src/quorum.ts'],
+  ])('rejects a bug that cannot be applied (%#)', (invalidBug, message) => {
+    expect(() => assertPlantable(invalidBug)).toThrow(message);
+  });
+});
+
+function parseLive(...args: readonly string[]): LiveCommand {
+  const parsed = parseCommand(args, mutants);
+  if (parsed.kind !== 'live-command') throw new Error(JSON.stringify(parsed));
+  return parsed.command;
+}
+
+function parseError(...args: readonly string[]): string {
+  const parsed = parseCommand(args, mutants);
+  return parsed.kind === 'usage-error' ? parsed.message : 'no error';
+}
+
+function writeBugFile(content: unknown): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-bugs-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, 'bugs.json'), JSON.stringify(content));
+  return join(dir, 'bugs.json');
+}
