@@ -281,6 +281,7 @@ describe('the source code', () => {
       'kv-raft/src/etcd-data/import-data.ts': 1,
       'kv-raft/src/etcd-data/restore.ts': 1,
       'kv-raft/src/testing/index.ts': 1,
+      'mutants/src/live/sandbox.ts': 1,
       'mutants/src/survivors/run-mutation-tests.ts': 1,
       'mutants/src/trial/run-mutant.ts': 1,
       'search/src/search.ts': 1,
