@@ -134,6 +134,7 @@ function createAppOrThrow(options: AppOptions): FastifyInstance {
   try {
     return createApp(options);
   } catch (error) {
+    if (options.tls === undefined) throw error;
     throw new DiscoveryServiceError(
       'E_DISCOVERY_FLAGS',
       `cannot serve TLS with this --cert-file and --key-file: ${errorMessage(error)}`,
