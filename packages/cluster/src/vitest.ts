@@ -49,5 +49,6 @@ async function bootWithCleanup(
 
 export { expect } from '@corral/trials/vitest';
 export type { ClusterMonitor } from './testing/cluster-monitor.js';
+export type { ClusterPool } from './testing/cluster-pool.js';
 export { testHome } from './testing/test-cluster.js';
 export type { TestSpec } from './testing/test-cluster.js';

@@ -3,7 +3,7 @@
 // recorded is consistent, no acknowledged write is lost, and the members end with the same data.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, systemClock } from '@corral/kit';
 import type { ApiName, RecordingClient, Workload, WorkloadOptions } from '@corral/trials';
 import {
   evaluateHistory,
@@ -37,6 +37,7 @@ export class ClusterMonitor {
   readonly #workloads: Workload[] = [];
   readonly #nodesThatMayCrash = new Set<string>();
   readonly #initialNodes: string;
+  #convergenceMs: number | undefined;
 
   constructor(cluster: Cluster, options: MonitorOptions) {
     this.cluster = cluster;
@@ -50,6 +51,11 @@ export class ClusterMonitor {
   get isReusable(): boolean {
     const hasInitialNodes = JSON.stringify(this.cluster.plan.nodes) === this.#initialNodes;
     return hasInitialNodes && this.#nodesThatMayCrash.size === 0;
+  }
+
+  /** How long `finish` waited for equal members after the clients had stopped, if it got that far. */
+  get convergenceMs(): number | undefined {
+    return this.#convergenceMs;
   }
 
   /** Starts a workload with the test's seed and API. Its history is checked after the test. */
@@ -157,8 +163,10 @@ export class ClusterMonitor {
       this.client.stop(within),
       ...this.#workloads.map((workload) => workload.stop(within)),
     ]);
+    const stoppedAt = systemClock.now();
     for (const api of this.#options.apis)
       this.leaders.record(await cluster.waitFor.converged({ within, api }));
+    this.#convergenceMs = systemClock.now() - stoppedAt;
   }
 
   async #describeCrashes(): Promise<readonly string[]> {

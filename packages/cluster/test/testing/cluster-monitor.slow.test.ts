@@ -1,0 +1,20 @@
+import { ClusterMonitor } from '../../src/testing/cluster-monitor.js';
+import { expect, test } from '../../src/vitest.js';
+
+test('the monitor reports a lock that is deleted while a client holds it, and times the convergence', async ({
+  cluster,
+  seed,
+}) => {
+  const monitor = new ClusterMonitor(cluster, { apis: ['v3'], seed, environment: process.env });
+  const { directory } = await monitor.startWorkload({ keys: 'lock' });
+  await using client = await cluster.etcd3();
+
+  await expect
+    .poll(async () => (await client.delete({ prefix: `${directory}/locks/` })).deleted)
+    .toBeGreaterThan(0);
+
+  expect(await monitor.finish(true)).toEqual([
+    expect.stringMatching(/locks\/\d: client \d+ lost its lease \d+ ms after a renewal/),
+  ]);
+  expect(monitor.convergenceMs).toBeGreaterThan(0);
+});
