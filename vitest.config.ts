@@ -13,7 +13,7 @@ import { packageNames } from './packages/kit/src/programs/package-names.js';
 import { excludedTestGlobs } from './tools/linux-only-tests.js';
 import './tools/test-temp-dir.js';
 
-/** The group of tests that `tools/test.js` or nx requests: quick, others, e2e or all. */
+/** The group of tests that `tools/test.js` or nx requests: quick, others, e2e, matrix or all. */
 const testGroup = process.env['CORRAL_TESTS'] ?? 'all';
 /** Resolves Corral's packages to their sources, both in tests and in the code under test. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
@@ -123,6 +123,34 @@ const quickProjects = (): TestProjectInlineConfiguration[] => [
   project('smoke', 'e2e/tests', 'smoke/*.test.ts'),
 ];
 
+/** The sample of the fault matrix that runs with the other end-to-end tests. */
+const sampledFaultsGlob = 'faults/{disk-errors,quorum-loss}.test.ts';
+
+const faultsProject = (include: string): TestProjectInlineConfiguration =>
+  project('faults', 'e2e/tests', include, {
+    testTimeout: 600_000,
+    maxWorkers: hasDocker() ? 2 : 3,
+    sequence: { groupOrder: 1 },
+  });
+
+/** The projects of `npm run matrix`. */
+function matrixProjects(): TestProjectInlineConfiguration[] {
+  // These files take an hour, so they run only if an argument names them.
+  const unnamedFiles = ['soak', 'million']
+    .filter((name) => !process.argv.slice(2).some((arg) => arg.includes(name)))
+    .map((name) => `**/${name}.test.ts`);
+  return [
+    faultsProject('faults/**/*.test.ts'),
+    project('long', 'e2e/tests', 'long/*.test.ts', {
+      exclude: [...defaults.exclude, ...unnamedFiles],
+      // CORRAL_MINUTES sets the duration, and each wait has its own timeout.
+      testTimeout: 0,
+      fileParallelism: false,
+      sequence: { groupOrder: 2 },
+    }),
+  ];
+}
+
 const slowProjects = (): TestProjectInlineConfiguration[] => [
   project('slow', '{packages/*/test,bench/test,tools}', slowGlob),
   project('slow-isolated', 'packages', slowIsolatedGlob, isolatedOptions),
@@ -136,6 +164,7 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
     maxWorkers: hasDocker() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
+  faultsProject(sampledFaultsGlob),
   // The failover tests mostly wait for elections and timeouts, so a few of them run side by side.
   project('failover', 'e2e/tests', 'failover/**/*.test.ts', {
     maxWorkers: 2,
@@ -158,6 +187,11 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
 ];
 
 function selectProjects(): TestProjectInlineConfiguration[] {
+  // A failed test prints a plain vitest command with its path, which must find the test.
+  const namesMatrixFile =
+    process.env['CORRAL_TESTS'] === undefined &&
+    process.argv.some((arg) => /e2e\/tests\/(faults|long)\b/.test(arg));
+  if (testGroup === 'matrix' || namesMatrixFile) return matrixProjects();
   if (testGroup === 'quick') return quickProjects();
   if (testGroup === 'others') return slowProjects();
   const projects = [...quickProjects(), ...slowProjects()];

@@ -9,8 +9,8 @@ const linuxOnlyTests = [
       'packages/{flannel,fleet,locksmith,units}/**',
       'packages/cluster/test/nodes/process/**',
       'packages/cluster/test/client/preflight.test.ts',
-      'e2e/tests/etcd/**',
-      'e2e/tests/scenarios/{matrix,outages,released-data}.test.ts',
+      'e2e/tests/{etcd,faults,long}/**',
+      'e2e/tests/scenarios/{outages,released-data}.test.ts',
     ],
   },
   {

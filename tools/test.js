@@ -1,7 +1,8 @@
 // Runs the tests, and prints a summary at the end.
 //
 //   npm test                     the quick tests, which need no build, and the smoke tests
-//   npm run test:all             all tests
+//   npm run test:all             all tests, but only a sample of the fault matrix
+//   npm run matrix               the fault matrix, which also accepts the flags of tools/matrix-flags.js
 //   node tools/test.js others    the tests that `npm test` leaves out
 //   node tools/test.js affected  the same, but only in affected projects (see tools/affected.js)
 //   node tools/test.js total     prints the combined summary of the last `npm test` and `others` runs
@@ -14,12 +15,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { selectAffected } from './affected.js';
+import { parseMatrixFlags } from './matrix-flags.js';
 import { formatSummary, readResult, mergeResults, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '..');
 // Run vitest's script directly, because a signal sent to npx would not reach vitest.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs');
-const [mode = 'quick', ...vitestArgs] = process.argv.slice(2);
+const [mode = 'quick', ...modeArgs] = process.argv.slice(2);
+const { variables, vitestArgs } =
+  mode === 'matrix' ? parseMatrixFlags(modeArgs) : { variables: {}, vitestArgs: modeArgs };
 const testGroup = mode === 'affected' ? 'others' : mode;
 /** @param {string} name */
 const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
@@ -39,6 +43,7 @@ for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
 async function run(program, args) {
   const env = {
     ...process.env,
+    ...variables,
     CORRAL_TESTS: testGroup,
     CORRAL_TEST_RESULTS: resultPath(testGroup),
   };

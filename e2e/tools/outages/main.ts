@@ -6,7 +6,7 @@ import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
 import { parseChoice, parsePositive } from '../../support/parse-options.js';
 import { bootTestCluster } from '../../support/test-cluster.js';
-import { straceSkipReason } from '../matrix/faults/strace.js';
+import { straceSkipReason } from './strace.js';
 import { compareObservations, formatTable } from './compare.js';
 import { isSlowDisk, outageKinds, runOutage } from './outage.js';
 import type { Outcome, OutageKind, Observations } from './outage.js';

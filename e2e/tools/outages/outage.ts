@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { poll, systemClock } from '@corral/kit';
 import type { TestCluster } from '../../support/test-cluster.js';
-import { injectSyscallFault } from '../matrix/faults/strace.js';
 import {
   grantLease,
   hasKey,
@@ -13,6 +12,7 @@ import {
   watchIdleKey,
 } from './client.js';
 import type { RequestResult, ProbeClient } from './client.js';
+import { delaySyncs } from './strace.js';
 
 const slowDiskKinds = ['slow-leader', 'slow-follower', 'slow-all'] as const;
 export const outageKinds = ['pause', 'kill', 'cut', 'stop', 'no-leader', ...slowDiskKinds] as const;
@@ -228,22 +228,6 @@ async function waitForExpiry(url: string, key: string): Promise<RequestResult> {
     () => 'stays',
   );
   return { result, startedAt, endedAt: systemClock.now() };
-}
-
-/** Delays the system call that makes a member's log durable, until `cleanups` are run. */
-async function delaySyncs(
-  cluster: TestCluster,
-  node: string,
-  delayMs: number,
-  cleanups: (() => Promise<unknown>)[],
-): Promise<void> {
-  // Corral opens its log with O_DSYNC, so each write is also the sync.
-  const syscall = cluster.spec.store === 'etcd' ? 'fdatasync' : 'pwrite64';
-  await injectSyscallFault(
-    { cluster, defer: (cleanup) => cleanups.push(cleanup), recordFault: () => undefined },
-    node,
-    `${syscall}:delay_enter=${delayMs * 1000}`,
-  );
 }
 
 async function injectOutage(

@@ -1,0 +1,129 @@
+// A discovery service that is down, starts late, or has a missing or mismatched token.
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ClusterError } from '@corral/cluster';
+import { startDiscoveryService } from '@corral/discovery-service';
+import { errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
+import { freePort } from '@corral/kit/testing';
+import { expect } from 'corral/vitest';
+import type { TestSpec } from 'corral/vitest';
+import { readMemberLog } from '../../support/helpers.js';
+import { bootTestCluster } from '../../support/test-cluster.js';
+import { centralConfig } from './support/cloud-config.js';
+import { interrupt } from './support/faults.js';
+import {
+  eventually,
+  listMembers,
+  test,
+  usesContainers,
+  waitForWrites,
+} from './support/matrix-test.js';
+
+test.extend('spec', { workers: 1 })(
+  'no node needs the discovery service after the first boot',
+  async ({ cluster, startLoad }) => {
+    const nodes = [...(await listMembers(cluster)), 'w1'];
+    const workload = await startLoad({ through: nodes });
+    const { discovery } = await cluster.status({ units: false });
+    await cluster.inject({ kind: 'discovery' });
+    await expect(fetch(new URL(discovery!.url))).rejects.toThrow();
+
+    for (const node of nodes) {
+      await interrupt(cluster, 'kill', node);
+      await cluster.act(node, 'start');
+      await cluster.waitFor.roles(eventually);
+    }
+
+    await waitForWrites(workload, 30);
+  },
+);
+
+/** These tests judge the boot itself, so they cannot use the `cluster` fixture. */
+const bootTest = test.extend('port', ({ skip }) => {
+  skip(usesContainers, "containers cannot reach a service on the host's loopback address");
+  skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
+  return freePort();
+});
+
+bootTest(
+  'nodes retry until a late discovery service is up, and log the retries',
+  async ({ port, limits }) => {
+    const from = systemClock.now();
+    const firstConnection = dropFirstConnection(port);
+    const booting = bootTestCluster(createSpec(port));
+    await Promise.race([firstConnection, booting]);
+    await using _service = await serveToken(port, 3);
+
+    await using cluster = await booting;
+
+    limits.expectDuration('the boot', systemClock.now() - from, 20_000);
+    const logs = await Promise.all(['n1', 'n2', 'n3'].map((node) => readMemberLog(cluster, node)));
+    expect(logs.join('\n')).toContain('retrying');
+  },
+);
+
+bootTest(
+  'a boot with an unknown discovery token fails at once, and says why',
+  async ({ port, limits }) => {
+    await using _service = await serveToken(port, undefined);
+    const from = systemClock.now();
+
+    expect(await describeBoot(port)).toContain('token not found or expired');
+    limits.expectDuration('the failure', systemClock.now() - from, 10_000);
+  },
+);
+
+bootTest(
+  'a boot with a token for more members times out, and says what it was waiting for',
+  async ({ port }) => {
+    await using _service = await serveToken(port, 5);
+
+    expect(await describeBoot(port)).toContain('waiting for 2 more');
+  },
+);
+
+function createSpec(port: number): TestSpec {
+  const central = centralConfig({ etcd2: { discovery: `http://127.0.0.1:${port}/matrix` } });
+  return { workers: 0, failover: 'etcd', cloudConfigs: { central } };
+}
+
+/** Returns the boot's error with its details, which include the node's log lines. */
+async function describeBoot(port: number): Promise<string> {
+  try {
+    await using _cluster = await bootTestCluster(createSpec(port));
+    return 'the cluster booted';
+  } catch (error) {
+    return `${errorMessage(error)}\n${error instanceof ClusterError ? JSON.stringify(error.details) : ''}`;
+  }
+}
+
+/** If `size` is undefined, the token is not registered. */
+async function serveToken(port: number, size: number | undefined): Promise<AsyncDisposable> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'corral-discovery-'));
+  const service = await startDiscoveryService({
+    listen: { host: '127.0.0.1', port },
+    dataDir,
+    tokens: size === undefined ? [] : [{ name: 'matrix', size }],
+    strict: false,
+    clock: systemClock,
+    prng: randomPrng(),
+    logger: silentLogger,
+    pid: process.pid,
+    onFatal: (error) => expect.unreachable(errorMessage(error)),
+  });
+  return {
+    async [Symbol.asyncDispose]() {
+      await service.close();
+      rmSync(dataDir, { recursive: true });
+    },
+  };
+}
+
+async function dropFirstConnection(port: number): Promise<void> {
+  const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  await once(server, 'connection');
+  await once(server.close(), 'close');
+}
