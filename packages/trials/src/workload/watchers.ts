@@ -35,9 +35,9 @@ export class WatcherGroup {
   }
 
   /**
-   * Waits up to `withinMs` for all watchers to reach `revision`, then stops them. Missed changes
-   * are left for the checker to report. Also adds a watcher that replays the whole history, to find
-   * changes that no watcher saw live.
+   * Stops the watchers once all have reached `revision`, or one has made no progress for `withinMs`.
+   * Missed changes are left for the checker to report. Also adds a watcher that replays the whole
+   * history, to find changes that no watcher saw live.
    */
   async finish(revision: number, withinMs: number): Promise<void> {
     const replayWatcher = new ResumingWatcher(
@@ -48,10 +48,14 @@ export class WatcherGroup {
     );
     this.#watchers.push(replayWatcher);
     for (const watcher of this.#watchers) watcher.start();
-    const isDone = (): true | undefined =>
-      this.#watchers.every(({ lastRevision }) => lastRevision >= revision) || undefined;
-    const pollOptions = { clock: systemClock, what: 'the last change', timeoutMs: withinMs };
-    await poll(isDone, pollOptions).catch(() => undefined);
+    // A v2 watcher needs one request for each change, so on a busy machine it may be far behind.
+    const slowest = (): number =>
+      Math.min(...this.#watchers.map(({ lastRevision }) => lastRevision));
+    const pollOptions = { clock: systemClock, what: 'the next change', timeoutMs: withinMs };
+    for (let previous = -Infinity; slowest() > previous && slowest() < revision;) {
+      previous = slowest();
+      await poll(() => slowest() > previous || undefined, pollOptions).catch(() => undefined);
+    }
     await this.stop();
     for (const watcher of this.#watchers) watcher.until = revision;
   }
