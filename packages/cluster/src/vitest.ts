@@ -48,6 +48,14 @@ async function bootWithCleanup(
 }
 
 export { expect } from '@corral/trials/vitest';
+export {
+  loseResponseToWorker,
+  readFromDeposedLeader,
+  readFromLaggingFollower,
+  runSequence,
+  writeToIsolatedLeader,
+} from '@corral/trials/check';
+export type { Sequence, SequenceResult } from '@corral/trials/check';
 export type { ClusterMonitor } from './testing/cluster-monitor.js';
 export type { ClusterPool } from './testing/cluster-pool.js';
 export { testHome } from './testing/test-cluster.js';

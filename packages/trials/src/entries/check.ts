@@ -22,6 +22,13 @@ export { evaluateHistory, explainFailure } from '../check/verdict.js';
 export type { CheckResult } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
+// Aimed sequences
+export { readFromDeposedLeader } from '../check/sequences/deposed-leader.js';
+export { writeToIsolatedLeader } from '../check/sequences/isolated-leader.js';
+export { readFromLaggingFollower } from '../check/sequences/lagging-follower.js';
+export { loseResponseToWorker } from '../check/sequences/lost-response.js';
+export { runSequence } from '../check/sequences/sequence.js';
+export type { Sequence, SequenceResult } from '../check/sequences/sequence.js';
 // External clusters
 export { checkEndpoints, externalClusterRate } from '../external/check-endpoints.js';
 export type {

@@ -1,0 +1,47 @@
+// The aimed sequences that a default `corral check run` also uses. Each proves that its situation
+// arose, and returns `not-covered` otherwise. Their steps are in packages/trials/src/check/sequences.
+import {
+  expect,
+  failoverTest,
+  loseResponseToWorker,
+  readFromDeposedLeader,
+  readFromLaggingFollower,
+  runSequence,
+  writeToIsolatedLeader,
+} from 'corral/vitest';
+import type { Sequence } from 'corral/vitest';
+
+const test = failoverTest.extend('spec', { workers: 1 });
+const passed = { kind: 'passed' };
+
+test.concurrent('a deposed leader does not serve a stale read', async ({ cluster, client }) => {
+  expect(await runSequence(readFromDeposedLeader, cluster, client)).toEqual(passed);
+});
+
+test.concurrent('an isolated leader acknowledges no write, steps down, and drops its uncommitted entries', async ({
+  cluster,
+  client,
+}) => {
+  // The write of an attempt that came too late may take effect, so each attempt has its own key.
+  let attempt = 0;
+  const sequence: Sequence = () => writeToIsolatedLeader(cluster, client, `job-${++attempt}`);
+  expect(await runSequence(sequence, cluster, client)).toEqual(passed);
+
+  const { leader, followers } = await cluster.waitFor.roles();
+  for (const member of [leader, ...followers])
+    expect(await client.via(member).get(`job-${attempt}`), member).toBeUndefined();
+});
+
+test.concurrent('a lagging follower catches up before it serves a linearizable read', async ({
+  cluster,
+  client,
+}) => {
+  expect(await runSequence(readFromLaggingFollower, cluster, client)).toEqual(passed);
+});
+
+test.concurrent('a worker does not repeat a write whose response was lost', async ({
+  cluster,
+  client,
+}) => {
+  expect(await runSequence(loseResponseToWorker, cluster, client)).toEqual(passed);
+});

@@ -1,0 +1,85 @@
+// A leader without a quorum appends entries that it can never commit. It must not acknowledge them,
+// must step down, and must replace them with the entries of later leaders.
+import { hasErrorCode, systemClock } from '@corral/kit';
+import { linksBetween } from '../../faults.js';
+import {
+  findRaftRole,
+  findStaleRead,
+  inject,
+  isolate,
+  sequenceWait,
+  uniqueKey,
+} from './sequence.js';
+import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
+
+/** A leader steps down within two election timeouts. The rest is a margin for a busy machine. */
+const stepDownMsMin = 10_000;
+const stepDownElections = 5;
+
+/**
+ * Isolates the leader, and sends it a write of `key`. After the others have elected a leader and
+ * moved on, it rejoins in that leader's place, so that a third leader has to repair its log.
+ */
+export async function writeToIsolatedLeader(
+  cluster: SequenceCluster,
+  client: SequenceClient,
+  key = uniqueKey('uncommitted'),
+): Promise<SequenceResult> {
+  const committedKey = uniqueKey('committed');
+  const { leader } = await cluster.waitFor.roles(sequenceWait);
+  const oldLeader = client.via(leader, { timeoutMs: 1_000 });
+  await oldLeader.put(committedKey, 'old');
+
+  const isolatedAt = systemClock.now();
+  const rejoin = await isolate(cluster, leader);
+  const write = oldLeader.tryPut(key, 'uncommitted');
+  // The member has received the write by the time it responds to this later request.
+  const hasResponded = (await oldLeader.tryLocalGet(committedKey)).length > 0;
+  const role = findRaftRole(await cluster.status({ units: false }), leader);
+  if (await write)
+    return { kind: 'violation', reason: `${leader} acknowledged a write while it was isolated` };
+  if (!hasResponded || role !== 'leader')
+    return { kind: 'not-covered', reason: `${leader} stepped down before it received the write` };
+
+  const { name: second } = await cluster.waitFor.leader({ not: leader, ...sequenceWait });
+  // The cluster's election timeout is unknown here, but the election took at least one.
+  const within = Math.max(stepDownMsMin, stepDownElections * (systemClock.now() - isolatedAt));
+  await client.via(second).put(committedKey, 'new');
+  if (await keepsLeading(cluster, leader, Math.round(within))) {
+    const seconds = Math.round((systemClock.now() - isolatedAt) / 1_000);
+    return {
+      kind: 'violation',
+      reason: `${leader} was still leader ${seconds} s after it lost its quorum`,
+    };
+  }
+
+  // In this order, a majority is connected at all times.
+  await inject(cluster, { kind: 'cut', links: linksBetween([leader], [second]) });
+  await rejoin();
+  await isolate(cluster, second);
+  await cluster.waitFor.leader({ not: second, ...sequenceWait });
+  const value = await oldLeader.get(committedKey);
+  return findStaleRead(`the former leader ${leader}`, [value], 'new') ?? { kind: 'passed' };
+}
+
+/** Rejects if the member does not report its role. */
+async function keepsLeading(
+  cluster: SequenceCluster,
+  node: string,
+  within: number,
+): Promise<boolean> {
+  let role: string | undefined;
+  try {
+    return await cluster.waitFor.until(
+      `${node} to step down`,
+      (status) => {
+        role = findRaftRole(status, node);
+        return role === undefined || role === 'leader' ? undefined : false;
+      },
+      { within },
+    );
+  } catch (error) {
+    if (hasErrorCode(error, 'E_TIMEOUT') && role === 'leader') return true;
+    throw error;
+  }
+}

@@ -1,0 +1,43 @@
+// A follower must apply everything that the leader has committed before it serves a linearizable
+// read (Raft thesis, section 6.4).
+import { linksBetween } from '../../faults.js';
+import { findStaleRead, inject, sequenceWait, uniqueKey } from './sequence.js';
+import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
+
+/** A read races with the follower's catch-up, so one round may not expose a stale read. */
+const rounds = 3;
+
+/** Disconnects a follower from the leader, writes, sends reads to the follower, and reconnects it. */
+export async function readFromLaggingFollower(
+  cluster: SequenceCluster,
+  client: SequenceClient,
+): Promise<SequenceResult> {
+  const key = uniqueKey('lagging');
+  let isCovered = false;
+  for (let round = 1; round <= rounds; round += 1) {
+    const { leader, followers } = await cluster.waitFor.roles(sequenceWait);
+    const [name] = followers;
+    const follower = client.via(name);
+    const [oldValue, newValue] = [`old-${round}`, `new-${round}`];
+    await client.via(leader).put(key, oldValue);
+    const firstValue = await follower.get(key);
+
+    // Unlike a cut, which only delays the entries, this fault drops them.
+    const links = linksBetween([leader], [name]);
+    const reconnect = await inject(cluster, { kind: 'refuse', links });
+    await client.via(leader).put(key, newValue);
+    const reads = follower.tryGet(key);
+    const isBehind = (await follower.tryLocalGet(key)).includes(oldValue);
+    await reconnect();
+    const values = await reads;
+
+    const reader = `the lagging follower ${name}`;
+    const staleRead =
+      findStaleRead(reader, [firstValue], oldValue) ?? findStaleRead(reader, values, newValue);
+    if (staleRead !== undefined) return staleRead;
+    isCovered ||= isBehind && values.length > 0;
+  }
+  return isCovered
+    ? { kind: 'passed' }
+    : { kind: 'not-covered', reason: 'no read that reached a lagging follower got a response' };
+}

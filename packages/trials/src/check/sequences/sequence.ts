@@ -1,0 +1,98 @@
+// What all aimed sequences share. A sequence steers a healthy cluster into one situation that random
+// faults rarely reach, without giving up quorum, and checks the guarantee that matters there.
+import { randomBytes } from 'node:crypto';
+import type { ClusterView } from '../../cluster-view.js';
+import type { ClusterWaiter } from '../../cluster-waiter.js';
+import type { FaultSpec } from '../../faults.js';
+import { linksBetween } from '../../faults.js';
+import type { RecordingClient } from '../../workload/recording-client.js';
+
+/** The part of a cluster's interface that a sequence needs. It must have at least three voting members. */
+export interface SequenceCluster {
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy' | 'leader' | 'roles' | 'until'>;
+  status(options: { readonly units: false }): Promise<ClusterView>;
+  inject(
+    fault: FaultSpec,
+    options: { readonly forMs: number },
+  ): Promise<{ readonly id: number } | undefined>;
+  heal(target?: { readonly id: number }): Promise<unknown>;
+}
+
+export type SequenceClient = Pick<RecordingClient, 'histories' | 'via'>;
+
+export type SequenceResult =
+  | { readonly kind: 'passed' }
+  | { readonly kind: 'violation'; readonly reason: string }
+  /** The situation did not arise, for example because of an unplanned election. Nothing was proven. */
+  | { readonly kind: 'not-covered'; readonly reason: string };
+
+/** May leave faults active. Rejects if the cluster stops making progress. */
+export type Sequence = (
+  cluster: SequenceCluster,
+  client: SequenceClient,
+) => Promise<SequenceResult>;
+
+/** Enough for an election or a restart on a busy machine. */
+export const sequenceWait = { within: 60_000 } as const;
+
+/** Longer than any sequence. It matters only if this process dies before it heals a fault. */
+const autoHealMs = 180_000;
+
+/**
+ * Runs a sequence on a healthy cluster, and heals its faults. It starts over, up to `attempts` times
+ * in total, while the situation does not arise. A violation is never retried.
+ */
+export async function runSequence(
+  sequence: Sequence,
+  cluster: SequenceCluster,
+  client: SequenceClient,
+  { attempts = 5 }: { readonly attempts?: number } = {},
+): Promise<SequenceResult> {
+  await cluster.waitFor.healthy(sequenceWait);
+  const result = await sequence(cluster, client).finally(() => cluster.heal());
+  if (result.kind !== 'not-covered' || attempts <= 1) return result;
+  return runSequence(sequence, cluster, client, { attempts: attempts - 1 });
+}
+
+/** Returns a function that heals the fault. */
+export async function inject(
+  cluster: SequenceCluster,
+  fault: FaultSpec,
+): Promise<() => Promise<unknown>> {
+  const record = await cluster.inject(fault, { forMs: autoHealMs });
+  return async () => record && cluster.heal({ id: record.id });
+}
+
+/** Cuts `node` off from all other nodes. Returns a function that heals the cut. */
+export async function isolate(
+  cluster: SequenceCluster,
+  node: string,
+): Promise<() => Promise<unknown>> {
+  const { nodes } = await cluster.status({ units: false });
+  const others = nodes.filter(({ name, removed }) => name !== node && removed !== true);
+  const names = others.map(({ name }) => name);
+  return inject(cluster, { kind: 'cut', links: linksBetween([node], names) });
+}
+
+/** Returns the Raft role that the member itself reports, or undefined if it does not respond. */
+export function findRaftRole({ nodes }: ClusterView, node: string): string | undefined {
+  return nodes.find(({ name }) => name === node)?.raft?.role;
+}
+
+/** Each run of a sequence has its own keys, because a write of an earlier run may still take effect. */
+export function uniqueKey(name: string): string {
+  return `${name}-${randomBytes(2).toString('hex')}`;
+}
+
+/** Returns a violation if a linearizable read returned anything but `expected`. */
+export function findStaleRead(
+  reader: string,
+  values: readonly (string | undefined)[],
+  expected: string,
+): SequenceResult | undefined {
+  const index = values.findIndex((value) => value !== expected);
+  if (index < 0) return undefined;
+  const value = values[index] === undefined ? 'no value' : `"${values[index]}"`;
+  const reason = `a linearizable read via ${reader} returned ${value} after a write of "${expected}" was acknowledged`;
+  return { kind: 'violation', reason };
+}
