@@ -3,8 +3,8 @@
 import type { History } from '@corral/checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
-import { shiftToZero } from './histories.js';
-import { joinHistories } from './histories.js';
+import type { ApiName } from '../store/store-apis.js';
+import { joinHistories, shiftToZero } from './histories.js';
 import { Nemesis } from './nemesis.js';
 import type { NemesisPlan } from './nemesis.js';
 import { recoveryTimeoutMs } from './fault-cycle.js';
@@ -13,7 +13,7 @@ import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
 import type { Workload } from '../workload/workload.js';
 
-/** Applies after recovery has timed out. The reads may still succeed if a quorum is up. */
+/** Applies after the cluster has failed to recover. The reads may still succeed if a quorum is up. */
 const finalReadsTimeoutMs = 10_000;
 
 export type CheckRun = {
@@ -31,15 +31,45 @@ export type CheckRun = {
   readonly trouble: ClusterError | undefined;
 };
 
+/** The clients of a check. */
+export type CheckClients = {
+  /** Not started yet. */
+  readonly workloads: readonly Workload[];
+  /** The APIs whose data must converge. `undefined` stands for the cluster's default. */
+  readonly apis: readonly (ApiName | undefined)[];
+  /** Makes the final requests of other clients, while the workloads make theirs. */
+  readonly finish?: (withinMs: number) => Promise<unknown>;
+};
+
 /** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
 export async function runCheck(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
   plan: NemesisPlan,
 ): Promise<CheckRun> {
-  const { clients, api, onProgress = () => undefined } = options;
-  await using group = new WorkloadGroup(cluster, options);
-  await group.forEach((workload) => workload.start());
+  const { clients, seed, rate, api } = options;
+  const [firstName = 'register', ...otherNames] = [options.workload].flat() as WorkloadName[];
+  const ratePerWorkload = rate === undefined ? undefined : rate / (1 + otherNames.length);
+  const create = (name: WorkloadName): Workload =>
+    cluster.workload({ ...workloads[name], clients, seed, rate: ratePerWorkload, api });
+  const [first, others] = [create(firstName), otherNames.map(create)];
+  const run = await runClients(cluster, options, plan, { workloads: [first, ...others], apis: [api] });
+  const history = joinHistories([first.history, ...others.map((workload) => workload.history)]);
+  return { history: shiftToZero(history), directory: first.directory, ...run };
+}
+
+/** Runs the clients under the faults of `plan`, and halts them. Only an error at their start is thrown. */
+export async function runClients(
+  cluster: CheckedCluster,
+  options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal'>,
+  plan: NemesisPlan,
+  { workloads: running, apis, finish }: CheckClients,
+): Promise<Omit<CheckRun, 'history' | 'directory'>> {
+  const { clients, onProgress = () => undefined } = options;
+  const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> =>
+    void (await Promise.all(running.map(action)));
+  await using _ = { [Symbol.asyncDispose]: () => forEach((workload) => workload.halt()) };
+  await forEach((workload) => workload.start());
   const startedAt = systemClock.now();
   const nemesis = new Nemesis(plan, options);
   let failure: ClusterError | undefined;
@@ -52,60 +82,37 @@ export async function runCheck(
   // output.
   if (failure === undefined) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
-    await group
-      .forEach((workload) => workload.progress(clients, recoveryTimeoutMs))
-      .catch(recordFailure);
+    await forEach((workload) => workload.progress(clients, recoveryTimeoutMs)).catch(recordFailure);
   }
-  // Do not wait for the full recovery timeout twice.
-  const hasTimedOut = hasErrorCode(failure, 'E_TIMEOUT');
-  await group
-    .forEach((workload) => workload.stop(hasTimedOut ? finalReadsTimeoutMs : recoveryTimeoutMs))
-    .catch(recordFailure);
-  if (!hasTimedOut)
-    await cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch(recordFailure);
+  await forEach((workload) => workload.halt());
+  // Compare the members before the final reads, whose watchers would wait in vain for a diverged
+  // member. At most one wait takes the full recovery timeout.
+  let isBroken = hasErrorCode(failure, 'E_TIMEOUT');
+  if (!isBroken) {
+    const converge = (api: ApiName | undefined): Promise<unknown> =>
+      cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch((error: unknown) => {
+        isBroken = true;
+        recordFailure(error);
+      });
+    await Promise.all(apis.map(converge));
+  }
   const ms = Math.round(systemClock.now() - healedAt);
+  const withinMs = isBroken ? finalReadsTimeoutMs : recoveryTimeoutMs;
+  await Promise.all([
+    forEach((workload) => workload.stop(withinMs).catch(recordFailure)),
+    finish?.(withinMs).catch(recordFailure),
+  ]);
   // On failure, leave the step unfinished, which the progress output shows as failed.
   if (failure === undefined) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
   return {
-    history: shiftToZero(group.history),
-    directory: group.first.directory,
     faults: nemesis.counts,
     tookMs: healedAt - startedAt,
     equalAfterMs: failure === undefined ? ms : undefined,
     trouble: failure,
   };
-}
-
-class WorkloadGroup implements AsyncDisposable {
-  readonly first: Workload;
-  readonly #others: readonly Workload[];
-
-  constructor(
-    cluster: CheckedCluster,
-    { workload: names, clients, seed, rate, api }: Omit<CheckOptions, 'faults'>,
-  ) {
-    const [first = 'register', ...others] = [names].flat() as readonly WorkloadName[];
-    const ratePerWorkload = rate === undefined ? undefined : rate / (1 + others.length);
-    const create = (name: WorkloadName): Workload =>
-      cluster.workload({ ...workloads[name], clients, seed, rate: ratePerWorkload, api });
-    this.first = create(first);
-    this.#others = others.map(create);
-  }
-
-  get history(): History {
-    return joinHistories([this.first.history, ...this.#others.map(({ history }) => history)]);
-  }
-
-  async forEach(action: (workload: Workload) => Promise<unknown>): Promise<void> {
-    await Promise.all([this.first, ...this.#others].map(action));
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.forEach((workload) => workload.halt());
-  }
 }
 
 function asClusterError(error: unknown): ClusterError {

@@ -187,8 +187,10 @@ export class Workload {
       );
       for (const operation of finalReads) this.#recorder.add(operation);
       this.#recorder.revise((operations) => this.#job.finalize(operations));
-      await this.#job.drain?.(reader, withinMs);
-      await this.#watchers?.finish(endRevision, withinMs);
+      await Promise.all([
+        this.#job.drain?.(reader, withinMs),
+        this.#watchers?.finish(endRevision, withinMs),
+      ]);
       this.#hasFinalReads = true;
     } catch {
       throw new ClusterError(

@@ -8,7 +8,7 @@ import type { Workload } from '../../src/workload/workload.js';
 
 it.each([
   ['E_TIMEOUT', ['stop within 10000']],
-  ['E_FAILED', ['stop within 60000', 'converged']],
+  ['E_FAILED', ['converged', 'stop within 10000']],
 ] as const)(
   'after a fault cycle fails with %s, performs only these waits: %j',
   async (code, expected) => {
