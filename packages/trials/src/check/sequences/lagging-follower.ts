@@ -4,8 +4,11 @@ import { linksBetween } from '../../faults.js';
 import { findStaleRead, inject, sequenceWait, uniqueKey } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 
-/** A read races with the follower's catch-up, so one round may not expose a stale read. */
-const rounds = 3;
+/**
+ * The fault of each round. A one-way cut delays the leader's entries, but lets the follower's requests
+ * through. `refuse` drops the entries, so the read races with the catch-up, and may miss a bug once.
+ */
+const faultKinds = ['cut', 'refuse', 'refuse'] as const;
 
 /** Disconnects a follower from the leader, writes, sends reads to the follower, and reconnects it. */
 export async function readFromLaggingFollower(
@@ -14,7 +17,7 @@ export async function readFromLaggingFollower(
 ): Promise<SequenceResult> {
   const key = uniqueKey('lagging');
   let isCovered = false;
-  for (let round = 1; round <= rounds; round += 1) {
+  for (const [round, kind] of faultKinds.entries()) {
     const { leader, followers } = await cluster.waitFor.roles(sequenceWait);
     const [name] = followers;
     const follower = client.via(name);
@@ -22,9 +25,8 @@ export async function readFromLaggingFollower(
     await client.via(leader).put(key, oldValue);
     const firstValue = await follower.get(key);
 
-    // Unlike a cut, which only delays the entries, this fault drops them.
-    const links = linksBetween([leader], [name]);
-    const reconnect = await inject(cluster, { kind: 'refuse', links });
+    const links = linksBetween([leader], [name], { oneWay: kind === 'cut' });
+    const reconnect = await inject(cluster, { kind, links });
     await client.via(leader).put(key, newValue);
     const reads = follower.tryGet(key);
     const isBehind = (await follower.tryLocalGet(key)).includes(oldValue);
