@@ -14,12 +14,14 @@ Workloads (several run concurrently, each with its own clients):
   register  All clients read, write, compare-and-swap and delete a few shared keys.
   set       Every write goes to a new key.
   queue     Clients create keys in order, and dequeue each key once.
-  watch     Like register, while other clients watch every change. Uses the v3 API.
-  lock      Clients write while they hold lease-based locks. Uses the v3 API.
+  watch     Like register, while other clients watch every change. Implies --api v3.
+  lock      Clients write while they hold lease-based locks. Implies --api v3.
 
 How a check runs:
   1. If no cluster exists, a fresh one is booted.
-  2. Each fault in --faults is injected on the leader, in the order given.
+  2. By default, clients use every API through every member and worker, while aimed sequences
+     lose a response, let a follower lag, and depose and isolate the leader. With --workload,
+     --api or --faults, they use one API, and each fault hits the leader in the order given.
   3. Further faults and their nodes are chosen at random. The cluster recovers after each fault.
   4. All faults are healed, all keys are read again, and all members must have the same data.
 
@@ -35,7 +37,7 @@ Exit codes:
   0  passed
   1  undecided
   6  the cluster did not recover
-  9  a response was incorrect, or an acknowledged write was lost`;
+  9  a response was incorrect, an acknowledged write was lost, or a member crashed`;
 
 export function addCheckCommands(
   program: Command,
@@ -74,11 +76,11 @@ function addWorkloadOptions(run: Command): Command {
   return run
     .option(
       '--workload <list>',
-      'comma-separated workloads: register, set, queue, watch, lock (default: register, or watch,lock with the v3 API)',
+      'comma-separated workloads: register, set, queue, watch, lock (default: watch,lock; with --api or --faults, register for the v2 API)',
     )
     .option(
       '--api <version>',
-      'etcd API to use: v2 or v3 (default: v3 if the members run real etcd, otherwise v2)',
+      'etcd API to use: v2 or v3 (default: both; with --workload or --faults, v2 unless the members run real etcd)',
     )
     .option(
       '--faults <list>',
@@ -89,7 +91,7 @@ function addWorkloadOptions(run: Command): Command {
     .option('--clients <number>', 'clients per workload; each sends one request at a time', '4')
     .option(
       '--rate <number>',
-      'total requests per second (default: unlimited, or 50 with --endpoints)',
+      'total requests per second (default: 300; unlimited with --workload, --api or --faults; 50 with --endpoints)',
     )
     .option('--lose-quorum', 'allow faults on so many nodes at once that the cluster loses quorum')
     .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)');

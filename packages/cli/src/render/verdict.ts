@@ -10,6 +10,8 @@ import { pluralize } from './table.js';
 /** Information about a run other than its history. `corral check run` stores it in the history file. */
 export type CheckMetadata = {
   readonly workload?: string;
+  /** The APIs of a default check, such as "v2,v3". Each has its own history. */
+  readonly apis?: string;
   readonly seed?: number;
   /** The number of injected faults of each kind, such as "kill 3, pause 2". */
   readonly faults?: string;
@@ -20,6 +22,10 @@ export type CheckMetadata = {
   readonly trouble?: string;
   /** The error code that goes with `trouble`. */
   readonly troubleId?: string;
+  /** A violation that no history shows, such as a crash. */
+  readonly violation?: string;
+  /** What a default check did not test. */
+  readonly notCovered?: string;
   /** The command line that reproduces the check. */
   readonly repeat?: string;
   /** Identifies the code that was tested. */
@@ -29,9 +35,9 @@ export type CheckMetadata = {
 /** A cluster that did not recover never passes, even if all its responses were correct. */
 export function verdictExitCode(
   { verdict }: CheckResult,
-  { trouble, troubleId = '' }: CheckMetadata,
+  { trouble, troubleId = '', violation }: CheckMetadata,
 ): number {
-  if (verdict === 'violation') return exitCodes.E_DIVERGED;
+  if (verdict === 'violation' || violation !== undefined) return exitCodes.E_DIVERGED;
   const codes: Readonly<Record<string, number>> = exitCodes;
   if (trouble !== undefined) return codes[troubleId] ?? undecidedExitCode;
   return verdict === 'passed' ? 0 : undecidedExitCode;
@@ -94,6 +100,7 @@ export function renderVerdict(
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
     ['faults', faults && `${faults}, in ${((tookMs ?? 0) / 1_000).toFixed(1)} s`],
     ['members converged', converged],
+    ['not covered', metadata.notCovered],
     ['tested code', metadata.code],
     ['report', reportPath],
     ['reproduce', repeat],
@@ -117,7 +124,11 @@ function describeLocks(locks: NonNullable<CheckResult['locks']>): string {
 }
 
 /** A failed recovery takes precedence unless there is a violation, because it explains an inconclusive result. */
-function verdictReason(result: CheckResult, { trouble }: CheckMetadata): string | undefined {
+function verdictReason(
+  result: CheckResult,
+  { trouble, violation }: CheckMetadata,
+): string | undefined {
+  if (violation !== undefined) return violation;
   const reason = explainFailure(result);
   return result.verdict === 'violation' ? reason : (trouble ?? reason);
 }

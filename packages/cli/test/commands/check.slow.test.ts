@@ -50,6 +50,30 @@ describe('`corral check` without an existing cluster', () => {
     expect(readFileSync(join(home, 'corral-check-5/timeline.html'), 'utf8')).toMatch(/>kill n\d</);
   });
 
+  it('uses both APIs, a worker and the aimed sequences by default', async () => {
+    const { code, stdout, stderr } = await check('--time', '16s', '--out', 'default');
+
+    expect(code, stdout + stderr).toBe(0);
+    expect(stderr).toContain('clients use v2 and v3 through n1 n2 n3 w1, for 16 s\n');
+    expect(stdout).toMatch(
+      /\n faults +lost-response 1, lagging-follower 1, deposed-leader 1, isolated-leader 1, /,
+    );
+    expect(stdout).toMatch(/\n not covered .*loss of quorum, .*membership changes\n/);
+    expect(stdout).toContain(
+      ' corral check run --time 16s --seed 5 --clients 4 --rate 50 --fresh ',
+    );
+    expect((await corral('check', 'report', 'default')).stdout).toBe(stdout);
+  });
+
+  it('reports a violation in the history of the second API', async () => {
+    const file = join(home, 'default/v3/history.ndjson');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('"value":"new"', '"value":"other"'));
+    const { code, stdout } = await corral('check', 'report', 'default', '-o', 'json');
+
+    expect(code).toBe(9);
+    expect(JSON.parse(stdout)).toMatchObject({ apis: 'v2,v3', page: 'default/v3/timeline.html' });
+  });
+
   it('refuses to boot a cluster that cannot tolerate losing a node', async () => {
     const { code, stderr } = await check('--fresh', '--central', '1');
 
@@ -126,6 +150,29 @@ describe('`corral check` on an existing cluster', () => {
     expect(report.stdout.split('\n')[0]).toBe(stdout.split('\n')[0]);
     expect(readFileSync(join(outDir, 'timeline.html'), 'utf8')).toContain('Not linearizable');
     expect(readFileSync(join(outDir, 'logs/n1.log'), 'utf8')).toContain('leader');
+  });
+
+  it('fails if a member crashes during the check, but not during an earlier one', async () => {
+    const cluster = Cluster.attach(home, 'one');
+    const client = await cluster.client();
+    const readIndex = async (): Promise<number> => (await client.keys.get('')).etcdIndex;
+    const indexBefore = await readIndex();
+    const running = check('--time', '10s', '--out', 'crash');
+    await vi.waitFor(async () => expect(await readIndex()).toBeGreaterThan(indexBefore + 20), {
+      timeout: 30_000,
+    });
+    client.close();
+    const { pid } = await cluster.resolve('n1');
+    process.kill(pid ?? NaN, 'SIGKILL');
+    const crashed = await running;
+    const later = await check('--time', '1s', '--out', 'later');
+
+    expect(crashed.stdout).toMatch(/^FAIL {2}etcd on n1 crashed \(code=killed/);
+    expect(crashed.code).toBe(9);
+    expect(later.code, later.stdout + later.stderr).toBe(0);
+    expect(later.stdout).toMatch(
+      /\n not covered +workers \(there are none\), all faults \(the cluster cannot lose a member\)/,
+    );
   });
 
   it('passes with the `queue` workload', async () => {

@@ -1,9 +1,9 @@
 // Merges the histories of concurrent workloads, and shifts their timestamps to start at zero.
-import type { History, LockAttempt } from '@corral/checker';
+import type { History, LockAttempt, Watcher } from '@corral/checker';
 
 /**
- * Renumbers the clients to keep them distinct. Cluster events come from the first history, since
- * all workloads observed the same cluster.
+ * Renumbers the clients and renames watchers to keep them distinct. Cluster events come from the
+ * first history, since all workloads observed the same cluster.
  */
 export function joinHistories([first, ...rest]: readonly [History, ...History[]]): History {
   return rest.reduce((merged, history) => {
@@ -12,7 +12,10 @@ export function joinHistories([first, ...rest]: readonly [History, ...History[]]
       return { ...record, client: record.client + clientOffset };
     };
     const holds = [...(merged.holds ?? []), ...(history.holds ?? []).map(renumber)];
-    const watchers = [...(merged.watchers ?? []), ...(history.watchers ?? [])];
+    const names = new Set(merged.watchers?.map(({ name }) => name));
+    const rename = (watcher: Watcher): Watcher =>
+      names.has(watcher.name) ? { ...watcher, name: `${watcher.name} on ${watcher.key}` } : watcher;
+    const watchers = [...(merged.watchers ?? []), ...(history.watchers ?? []).map(rename)];
     return {
       operations: [...merged.operations, ...history.operations.map(renumber)],
       marks: merged.marks,

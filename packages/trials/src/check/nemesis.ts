@@ -8,6 +8,8 @@ import type { PlannedFault } from './fault-schedule.js';
 import { isCentral } from '../cluster-view.js';
 
 export type NemesisPlan = {
+  /** Run before the initial faults. Each heals its own faults, and describes what happened. */
+  readonly steps?: readonly { readonly name: string; readonly run: () => Promise<string> }[];
   /** The initial faults. Each is held for its full duration, however slow the host is. */
   readonly first: readonly PlannedFault[];
   /** An endless sequence of further faults. If absent, no more faults are injected. */
@@ -40,7 +42,11 @@ export class Nemesis {
 
   /** Rejects if the cluster does not recover from a fault. */
   async run(deadline: number): Promise<void> {
-    const { first: initialFaults, later: laterFaults } = this.#plan;
+    const { steps = [], first: initialFaults, later: laterFaults } = this.#plan;
+    for (const { name, run } of steps) {
+      if (this.#isAborted) return;
+      await this.#runStep(name, run);
+    }
     for (const fault of initialFaults) {
       await this.#sleep(fault.restMs);
       if (this.#isAborted) return;
@@ -59,13 +65,18 @@ export class Nemesis {
     return this.#options.signal?.aborted === true;
   }
 
-  async #inject(fault: PlannedFault, deadline: number): Promise<void> {
-    const name = this.#plan.nameOf(fault);
+  #inject(fault: PlannedFault, deadline: number): Promise<void> {
+    return this.#runStep(this.#plan.nameOf(fault), () =>
+      this.#plan.strike(fault, { end: deadline, hold: (ms) => this.#sleep(ms) }),
+    );
+  }
+
+  async #runStep(name: string, run: () => Promise<string>): Promise<void> {
     const { onProgress = () => undefined } = this.#options;
     const startedAt = systemClock.now();
     onProgress({ kind: 'step', name, state: 'started' });
     this.counts[name] = (this.counts[name] ?? 0) + 1;
-    const text = await this.#plan.strike(fault, { end: deadline, hold: (ms) => this.#sleep(ms) });
+    const text = await run();
     const ms = Math.round(systemClock.now() - startedAt);
     onProgress({ kind: 'step', name, state: 'done', ms, text });
   }

@@ -53,7 +53,10 @@ export async function runCheck(
   const create = (name: WorkloadName): Workload =>
     cluster.workload({ ...workloads[name], clients, seed, rate: ratePerWorkload, api });
   const [first, others] = [create(firstName), otherNames.map(create)];
-  const run = await runClients(cluster, options, plan, { workloads: [first, ...others], apis: [api] });
+  const run = await runClients(cluster, options, plan, {
+    workloads: [first, ...others],
+    apis: [api],
+  });
   const history = joinHistories([first.history, ...others.map((workload) => workload.history)]);
   return { history: shiftToZero(history), directory: first.directory, ...run };
 }

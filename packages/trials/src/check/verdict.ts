@@ -73,6 +73,41 @@ export function evaluateHistory(history: History): CheckResult {
   };
 }
 
+/** Combines the results of two histories of one check. Each property gets the worse verdict. */
+export function mergeResults(a: CheckResult, b: CheckResult): CheckResult {
+  const verdicts = [a.verdict, b.verdict];
+  const watch =
+    a.watch?.kind === 'complete' && b.watch?.kind === 'complete'
+      ? {
+          ...a.watch,
+          changes: a.watch.changes + b.watch.changes,
+          watchers: a.watch.watchers + b.watch.watchers,
+        }
+      : pickWorse(a.watch, b.watch);
+  const locks = pickWorse(a.locks, b.locks);
+  return {
+    verdict:
+      (['violation', 'undecided'] as const).find((kind) => verdicts.includes(kind)) ?? 'passed',
+    linearizable: pickWorse(a.linearizable, b.linearizable) ?? a.linearizable,
+    ...(watch === undefined ? {} : { watch }),
+    ...(locks === undefined ? {} : { locks }),
+    lost: [...a.lost, ...b.lost],
+    acknowledged: a.acknowledged + b.acknowledged,
+    unread: a.unread + b.unread,
+    unknown: a.unknown + b.unknown,
+    notTaken: a.notTaken + b.notTaken,
+    gap: (b.gap?.milliseconds ?? 0) > (a.gap?.milliseconds ?? 0) ? b.gap : a.gap,
+  };
+}
+
+function pickWorse<T extends { readonly kind: string }>(
+  a: T | undefined,
+  b: T | undefined,
+): T | undefined {
+  const find = (kind: string): T | undefined => [a, b].find((verdict) => verdict?.kind === kind);
+  return find('violation') ?? find('unknown') ?? a ?? b;
+}
+
 /** Explains in one sentence what is wrong or unproven. Returns undefined if the check passed. */
 export function explainFailure({
   linearizable,

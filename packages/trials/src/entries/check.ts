@@ -6,6 +6,8 @@ export { createNemesisPlan } from '../check/nemesis.js';
 export type { CheckOptions } from '../check/options.js';
 export { runCheck } from '../check/run.js';
 export type { CheckRun } from '../check/run.js';
+export { runDefaultCheck } from '../check/default-check.js';
+export type { DefaultCheckRun } from '../check/default-check.js';
 export { runFaultCycle } from '../check/fault-cycle.js';
 export type { FaultOutcome } from '../check/fault-cycle.js';
 export {
@@ -18,7 +20,7 @@ export {
 export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
 export { shiftToZero } from '../check/histories.js';
 export { listEvidence } from '../check/evidence.js';
-export { evaluateHistory, explainFailure } from '../check/verdict.js';
+export { evaluateHistory, explainFailure, mergeResults } from '../check/verdict.js';
 export type { CheckResult } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';

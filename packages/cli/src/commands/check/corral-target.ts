@@ -1,18 +1,21 @@
 // Checks a Corral cluster, either an existing one or one that is booted for the check.
 import { randomBytes } from 'node:crypto';
+import { systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { Cluster, recoverClusters } from '@corral/cluster';
 import {
   checkBeforeBoot,
   defaultWorkloads,
+  describeCrashes,
   planInitialFaults,
   identifyCodeUnderTest,
   requireFreshBuild,
   runCheck,
+  runDefaultCheck,
   durationForAllKindsMs,
   writeLogs,
 } from '@corral/cluster/check';
-import type { CheckFaultKind } from '@corral/cluster/check';
+import type { CheckFaultKind, CheckOptions, DefaultCheckOptions } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { version } from '../../context/version.js';
@@ -29,12 +32,14 @@ import {
 } from '../../options/options.js';
 import { resolveRuntime } from '../../options/runtime.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
-import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
+import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 import { allCheckFaultKinds } from '@corral/trials/faults';
 
 type FaultCheckParams = CheckParams & {
   readonly faults: readonly CheckFaultKind[];
   readonly loseQuorum: boolean;
+  /** Whether no option chooses the workloads, the API or the faults. */
+  readonly isDefault: boolean;
 };
 
 const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
@@ -52,11 +57,14 @@ export async function createCorralTarget(
       `--${misplacedOption} applies only to an external cluster: add --endpoints URL,URL`,
     );
   }
+  const isDefault = [flags.workload, flags.api, flags.faults].every((flag) => flag === undefined);
   const faults = readFaults(flags.faults ?? 'kill,partition,pause');
-  const params = { ...commonParams, faults, loseQuorum: flags.loseQuorum === true };
+  const params = { ...commonParams, faults, loseQuorum: flags.loseQuorum === true, isDefault };
   const { cluster, isFresh } = await openOrBootCluster(params, flags, context, progress.on);
-  const api = params.api ?? (cluster.plan.etcd === undefined ? 'v2' : 'v3');
-  const workload = params.workload ?? defaultWorkloads(api);
+  const options = { ...params, onProgress: progress.on, signal };
+  const announce = (text: string): void => {
+    if (flags.quiet !== true) printErr(context, `seed ${params.seed}\n${text}\n`);
+  };
   return {
     async run() {
       context.onLeave({
@@ -66,13 +74,20 @@ export async function createCorralTarget(
           : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
       const code = await identifyCodeUnderTest(await cluster.status({ units: false }));
-      const options = { ...params, workload, onProgress: progress.on, signal };
-      const run = await runCheck(cluster, options, () => {
-        if (flags.quiet !== true)
-          printErr(context, `seed ${params.seed}\n${describeCheck(params)}\n`);
-      });
+      const startedAt = new Date(systemClock.wallTime()).toISOString();
+      const { command, ...run } = isDefault
+        ? await runDefault(cluster, { ...options, isDisposable: isFresh }, announce)
+        : await runChosen(cluster, options, announce);
+      // A member exits on purpose if its disk fails.
+      const crashes = faults.includes('disk')
+        ? []
+        : await describeCrashes(cluster, environment, startedAt).catch((error: unknown) => {
+            // Keep the history of a check that has already failed, for example because the cluster is gone.
+            if (run.trouble === undefined) throw error;
+            return [];
+          });
       const reproduceCommand = [
-        `corral check run --workload ${workload.join(',')} --faults ${faults.join(',') || 'none'}` satisfies Remedy,
+        command,
         ...formatSharedOptions(params, flags.time),
         ...(params.loseQuorum ? ['--lose-quorum'] : []),
         ...(params.api === undefined ? [] : [`--api ${params.api}`]),
@@ -80,14 +95,58 @@ export async function createCorralTarget(
           ? `--fresh --central ${flags.central ?? '3'} --runtime ${cluster.plan.runtime}${formatOption(flags, 'store')}${formatOption(flags, 'failover')}`
           : `-n ${cluster.name}`,
       ].join(' ');
-      const skippedFaults = faults.filter((kind) => run.faults[kind] === undefined);
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
-      return { ...run, workload, reproduceCommand, skippedFaults, code: testedCode };
+      const violations = [...(run.violations ?? []), ...crashes];
+      return { ...run, violations, reproduceCommand, code: testedCode };
     },
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async close() {
       if (isFresh) await cluster.down();
     },
+  };
+}
+
+/** `command` starts the command line that reproduces the run. */
+type Run = Omit<CheckOutcome, 'reproduceCommand'> & { readonly command: string };
+
+async function runDefault(
+  cluster: Cluster,
+  options: DefaultCheckOptions,
+  announce: (text: string) => void,
+): Promise<Run> {
+  const run = await runDefaultCheck(cluster, options, ({ apis, nodes }) =>
+    announce(
+      `clients use ${joinWithAnd(apis)} through ${nodes.join(' ')}, for ${options.timeMs / 1_000} s`,
+    ),
+  );
+  return {
+    ...run,
+    histories: [...run.histories.values()],
+    apis: [...run.histories.keys()],
+    workload: run.histories.has('v3') ? ['watch', 'lock'] : ['watch'],
+    skippedFaults: [],
+    command: 'corral check run',
+  };
+}
+
+/** Runs the workloads and faults that the options name. */
+async function runChosen(
+  cluster: Cluster,
+  options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal'>,
+  announce: (text: string) => void,
+): Promise<Run> {
+  const { faults, api = cluster.plan.etcd === undefined ? 'v2' : 'v3' } = options;
+  const workload = options.workload ?? defaultWorkloads(api);
+  const run = await runCheck(cluster, { ...options, workload }, () =>
+    announce(describeCheck(options)),
+  );
+  return {
+    ...run,
+    histories: [run.history],
+    workload,
+    skippedFaults: faults.filter((kind) => run.faults[kind] === undefined),
+    command:
+      `corral check run --workload ${workload.join(',')} --faults ${faults.join(',') || 'none'}` satisfies Remedy,
   };
 }
 
@@ -120,7 +179,9 @@ async function openOrBootCluster(
     }
   }
   const central = readInteger('--central', flags.central ?? '3');
-  checkBeforeBoot(options, central);
+  const workers = options.isDefault ? 1 : 0;
+  // The default check leaves out the partitions if there is only one member.
+  checkBeforeBoot(options.isDefault ? { ...options, faults: ['kill'] } : options, central);
   const store = readStore(flags.store);
   if (store !== 'etcd') requireFreshBuild();
   const { runtime, why: reason } = await resolveRuntime(flags.runtime, context);
@@ -129,7 +190,7 @@ async function openOrBootCluster(
     const reasonSuffix = reason === '' ? '' : ` (${reason})`;
     printErr(
       context,
-      `booting a fresh cluster "${name}" with ${pluralize(central, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
+      `booting a fresh cluster "${name}" with ${pluralize(central + workers, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
     );
   }
   const spec = {
@@ -138,7 +199,7 @@ async function openOrBootCluster(
     store,
     failover: readFailover(flags.failover),
     central,
-    workers: 0,
+    workers,
     cloudConfigs: {},
     ignoreUnknown: false,
   };

@@ -74,6 +74,7 @@ export async function createExternalTarget(
       const workload = clusterInfo?.workload ?? [];
       return {
         ...run,
+        histories: [run.history],
         workload,
         skippedFaults: [],
         reproduceCommand: formatReproduceCommand(

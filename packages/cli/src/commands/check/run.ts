@@ -2,17 +2,9 @@
 // then checks the recorded history.
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { apiNames } from '@corral/cluster';
-import {
-  assertEmptyDir,
-  evaluateHistory,
-  readResults,
-  v3Workloads,
-  workloadNames,
-  writeResults,
-  writeReport,
-} from '@corral/cluster/check';
+import { assertEmptyDir, v3Workloads, workloadNames } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';
@@ -31,6 +23,7 @@ import {
 } from '../../options/options.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
+import { reevaluateHistories, saveHistories } from './results.js';
 import { joinWithAnd } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome } from './target.js';
 
@@ -62,15 +55,9 @@ export async function runCheckRun(
     // Close the progress display before printing the verdict, because closing it reports a recovery
     // that never finished.
     progress.close();
-    const { history, reproduceCommand } = outcome;
-    const result = evaluateHistory(history);
     const metadata = toCheckMetadata(outcome, seed);
-    const reportPath = writeResults(dir, {
-      history,
-      judgement: result,
-      meta: metadata,
-      repeat: reproduceCommand,
-    });
+    const { result, report } = saveHistories(dir, outcome, metadata);
+    const reportPath = join(dir, report);
     const exitCode = verdictExitCode(result, metadata);
     if (exitCode !== 0) await target.writeLogs?.(dir);
     const relativePath = relative(context.folder, reportPath);
@@ -98,11 +85,9 @@ export async function runCheckReport(
   // Accept the path of the history file as well as its directory.
   const dirArg = path.replace(/\/?(history\.ndjson)?$/, '') || '.';
   const dir = resolve(context.folder, dirArg);
-  const { history, meta } = await readResults(dir);
-  const result = evaluateHistory(history);
-  writeReport(dir, result, history);
-  await printVerdict(result, meta, `${dirArg}/timeline.html`, format, context);
-  exit(verdictExitCode(result, meta));
+  const { result, report, metadata } = await reevaluateHistories(dir);
+  await printVerdict(result, metadata, `${dirArg}/${report}`, format, context);
+  exit(verdictExitCode(result, metadata));
 }
 
 async function printVerdict(
@@ -119,16 +104,20 @@ async function printVerdict(
 function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
   const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
     outcome;
+  const { apis, notCovered, violations: [violation] = [] } = outcome;
   const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
   const skippedNote =
     skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
   return {
     workload: workload.join(','),
+    ...(apis === undefined ? {} : { apis: apis.join(',') }),
     seed,
     faults: `${faultCounts.join(', ') || 'none'}${skippedNote}`,
     tookMs: Math.round(tookMs),
     ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
     ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
+    ...(violation === undefined ? {} : { violation }),
+    ...(notCovered === undefined ? {} : { notCovered: notCovered.join(', ') }),
     repeat: reproduceCommand,
     ...(code === undefined ? {} : { code }),
   };

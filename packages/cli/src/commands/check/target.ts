@@ -42,7 +42,14 @@ export type CheckParams = {
   readonly rate: number | undefined;
 };
 
-export type CheckOutcome = CheckRun & {
+export type CheckOutcome = Omit<CheckRun, 'history' | 'directory'> & {
+  /** One history, or one for each of `apis`. */
+  readonly histories: readonly CheckRun['history'][];
+  /** Only the default check reports `apis` and `notCovered`. */
+  readonly apis?: readonly ApiName[];
+  readonly notCovered?: readonly string[];
+  /** The violations that no history shows, such as a crash. */
+  readonly violations?: readonly string[];
   readonly workload: readonly WorkloadName[];
   readonly reproduceCommand: string;
   /** The requested faults that were never injected. */

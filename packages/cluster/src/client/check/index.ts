@@ -1,6 +1,8 @@
 // The public API for checking a live cluster.
 export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
-export { checkBeforeBoot, runCheck, writeLogs } from './run.js';
+export { runDefaultCheck } from './default-check.js';
+export type { DefaultCheckOptions } from './default-check.js';
+export { checkBeforeBoot, describeCrashes, runCheck, writeLogs } from './run.js';
 export {
   assertEmptyDir,
   checkEndpoints,
@@ -9,6 +11,7 @@ export {
   planInitialFaults,
   externalClusterRate,
   evaluateHistory,
+  mergeResults,
   parseEndpoints,
   readResults,
   explainFailure,
@@ -24,6 +27,7 @@ export type {
   CheckOptions,
   CheckRun,
   CommandOptions,
+  DefaultCheckRun,
   ExternalClusterOptions,
   ExternalCheckOptions,
   ExternalCheckInfo,

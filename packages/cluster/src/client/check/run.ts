@@ -20,6 +20,7 @@ import {
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
+import { findCrashes, readMemberLogs } from '../member-logs.js';
 import { requireApi } from '../../model/store-adapters/require-api.js';
 import { describeWriteProblems } from '../../model/status/disks.js';
 import { describeProblems } from '../../model/status/problems.js';
@@ -60,13 +61,17 @@ export async function runCheck(
 const probeFaultMs = 10_000;
 
 /**
- * Throws ClusterError if the check cannot work. Returns how many central nodes vote, and how many of
- * them may be faulty at the same time.
+ * Throws ClusterError if the check cannot work. Returns the cluster's status, how many central nodes
+ * vote, and how many of them may be faulty at the same time.
  */
-async function preflight(
+export async function preflight(
   cluster: Cluster,
-  options: CheckOptions,
-): Promise<{ readonly central: number; readonly faultyNodesMax: number }> {
+  options: Omit<CheckOptions, 'workload'>,
+): Promise<{
+  readonly status: ClusterStatus;
+  readonly central: number;
+  readonly faultyNodesMax: number;
+}> {
   validateCheckOptions(options);
   const status = await waitForResponsiveMembers(cluster);
   await checkHealth(cluster, status);
@@ -86,7 +91,7 @@ async function preflight(
   }
   checkSize(options, { central, tolerates: status.tolerates, name: cluster.name });
   const faultyNodesMax = options.loseQuorum === true ? central : Math.max(1, status.tolerates);
-  return { central, faultyNodesMax };
+  return { status, central, faultyNodesMax };
 }
 
 /** Returns the full status, also after a timeout. */
@@ -188,6 +193,16 @@ async function checkFaultSupported(
     forMs: probeFaultMs,
   });
   if (record !== undefined) await cluster.heal({ id: record.id });
+}
+
+/** Describes each exit of a member or proxy that nobody requested. `since` is an ISO 8601 time. */
+export async function describeCrashes(
+  cluster: Cluster,
+  environment: Environment,
+  since: string,
+): Promise<readonly string[]> {
+  const crashes = findCrashes(await readMemberLogs(cluster, environment, since));
+  return crashes.map(({ node, exit }) => `etcd on ${node} crashed (${exit}); see logs/${node}.log`);
 }
 
 const logLinesMax = 10_000;

@@ -39,7 +39,10 @@ export function checkServesV3(plan: Pick<ClusterPlan, 'name' | 'etcd' | 'nodes'>
  * Returns the store's version if it lacks `api`, and undefined if it has the API or does not
  * respond. A rejection, such as an authentication error, means that the API exists.
  */
-async function findVersionIfApiMissing(url: string, api: ApiName): Promise<string | undefined> {
+export async function findVersionIfApiMissing(
+  url: string,
+  api: ApiName,
+): Promise<string | undefined> {
   const response =
     api === 'v2'
       ? await httpProbe(`${url}/v2/keys/`, { timeoutMs: requestTimeoutMs })

@@ -1,0 +1,67 @@
+// Saves and evaluates the histories of a check. The first one is at the top of the results directory.
+// If the check used a second API, that history is in a subdirectory, which is named after the API.
+import { join } from 'node:path';
+import { apiNames } from '@corral/cluster';
+import {
+  evaluateHistory,
+  mergeResults,
+  readResults,
+  writeReport,
+  writeResults,
+} from '@corral/cluster/check';
+import type { CheckResult } from '@corral/cluster/check';
+import type { CheckMetadata } from '../../render/verdict.js';
+import type { CheckOutcome } from './target.js';
+
+export type Evaluation = {
+  readonly result: CheckResult;
+  /** The report that explains the verdict, relative to the results directory. */
+  readonly report: string;
+};
+
+/** `histories` are in the order of `metadata.apis`. */
+export function saveHistories(
+  dir: string,
+  { histories, reproduceCommand: repeat }: CheckOutcome,
+  metadata: CheckMetadata,
+): Evaluation {
+  const subdirs = listSubdirs(metadata);
+  return merge(
+    histories.map((history, i) => {
+      const subdir = subdirs[i] ?? '';
+      const result = evaluateHistory(history);
+      const meta = subdir === '' ? metadata : { ...metadata, apis: subdir };
+      writeResults(join(dir, subdir), { history, judgement: result, meta, repeat });
+      return { result, subdir };
+    }),
+  );
+}
+
+/** Evaluates the saved histories, and writes their reports again. */
+export async function reevaluateHistories(
+  dir: string,
+): Promise<Evaluation & { readonly metadata: CheckMetadata }> {
+  const first = await readResults(dir);
+  const parts = [];
+  for (const subdir of listSubdirs(first.meta)) {
+    const { history } = subdir === '' ? first : await readResults(join(dir, subdir));
+    const result = evaluateHistory(history);
+    writeReport(join(dir, subdir), result, history);
+    parts.push({ result, subdir });
+  }
+  return { ...merge(parts), metadata: first.meta };
+}
+
+/** Accepts only the names of APIs, because the metadata may come from a file. */
+function listSubdirs({ apis }: CheckMetadata): readonly string[] {
+  const others = typeof apis === 'string' ? apis.split(',').slice(1) : [];
+  return ['', ...apiNames.filter((api) => others.includes(api))];
+}
+
+function merge(
+  parts: readonly { readonly result: CheckResult; readonly subdir: string }[],
+): Evaluation {
+  const result = parts.map((part) => part.result).reduce(mergeResults);
+  const decisive = parts.find((part) => part.result.verdict === result.verdict);
+  return { result, report: join(decisive?.subdir ?? '', 'timeline.html') };
+}

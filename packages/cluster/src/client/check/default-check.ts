@@ -1,0 +1,113 @@
+// Fits the default check to a Corral cluster: finds the APIs, workers and faults that it can use, and
+// lists the rest as not covered.
+import { apiNames, storeApis } from '@corral/trials';
+import type { ApiName } from '@corral/trials';
+import { runDefaultCheck as runGenericDefaultCheck } from '@corral/trials/check';
+import type { CheckFaultKind, CheckOptions, DefaultCheckRun } from '@corral/trials/check';
+import type { Cluster } from '../cluster.js';
+import { isCentral, votersOf } from '../../model/status/status.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import { listStoreAddresses } from '../../model/status/targets.js';
+import { findVersionIfApiMissing } from '../../model/store-adapters/require-api.js';
+import { preflight } from './run.js';
+
+export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api' | 'faults'> & {
+  /** Adds power losses. If the store does not sync, they destroy data, so the cluster must be disposable. */
+  readonly isDisposable?: boolean;
+};
+
+/** The errors of a store that is configured to reject the check's requests, as opposed to a broken one. */
+const needsLoginPattern = /requires user authentication|user name is empty|permission denied/;
+const readOnlyPattern = /\b501\b/;
+
+/**
+ * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
+ * the result. `onStart` is called once the preflight has passed.
+ */
+export async function runDefaultCheck(
+  cluster: Cluster,
+  options: DefaultCheckOptions,
+  onStart?: (scope: {
+    readonly apis: readonly ApiName[];
+    readonly nodes: readonly string[];
+  }) => void,
+): Promise<DefaultCheckRun> {
+  const { status, central, faultyNodesMax } = await preflight(cluster, { ...options, faults: [] });
+  const members = listStoreAddresses(status, undefined);
+  const { apis, gaps: apiGaps } = await findApis(members[0]?.url ?? '');
+  const { workers, gaps: workerGaps } = await findWorkers(status, apis);
+  const faults = chooseFaults(status, options);
+  const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
+  onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
+  const scope = { apis, members, workers, faults, central, faultyNodesMax, canRunSequences };
+  const run = await runGenericDefaultCheck(cluster, { ...options, ...scope });
+  const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
+  const gapsByCondition: readonly (readonly [boolean, string])[] = [
+    [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
+    [
+      faults.length > 0 && !canRunSequences,
+      'aimed sequences (they need three members, all on nodes)',
+    ],
+    [faults.length > 0 && !hasInjected('kill'), 'kill (did not run)'],
+    [!hasInjected('power-loss'), 'power loss'],
+    [options.loseQuorum !== true, 'loss of quorum'],
+    [true, 'disk and clock faults, compaction, membership changes'],
+  ];
+  const faultGaps = gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
+  return { ...run, notCovered: [...apiGaps, ...workerGaps, ...run.notCovered, ...faultGaps] };
+}
+
+async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: string[] }> {
+  const served: ApiName[] = [];
+  const open: ApiName[] = [];
+  const gaps: string[] = [];
+  for (const api of apiNames) {
+    if ((await findVersionIfApiMissing(url, api)) !== undefined) {
+      gaps.push(`the ${api} API (not served)`);
+      continue;
+    }
+    served.push(api);
+    if (needsLoginPattern.test(await tryWrite(url, api)))
+      gaps.push(`the ${api} API (needs a login)`);
+    else open.push(api);
+  }
+  // If every API needs a login, the first request of the check reports that.
+  return { apis: open.length > 0 ? open : served.slice(0, 1), gaps };
+}
+
+async function findWorkers(
+  { nodes }: ClusterStatus,
+  apis: readonly ApiName[],
+): Promise<{ workers: readonly string[]; gaps: string[] }> {
+  const workers: string[] = [];
+  const gaps: string[] = [];
+  for (const node of nodes) {
+    const [url] = node.clientUrls;
+    if (isCentral(node) || url === undefined) continue;
+    const errors = await Promise.all(apis.map((api) => tryWrite(url, api)));
+    if (errors.some((error) => readOnlyPattern.test(error))) gaps.push(`${node.name} (read-only)`);
+    else workers.push(node.name);
+  }
+  return { workers, gaps: workers.length + gaps.length > 0 ? gaps : ['workers (there are none)'] };
+}
+
+/** Deletes a key that does not exist, and returns the error message, if any. */
+async function tryWrite(url: string, api: ApiName): Promise<string> {
+  const client = storeApis[api].connect({ endpoints: [url] });
+  const { failure = '' } = await client.perform('/corral-check/absent', { kind: 'delete' });
+  client.close();
+  return failure;
+}
+
+function chooseFaults(
+  { nodes, tolerates, etcd }: ClusterStatus,
+  { loseQuorum, isDisposable }: DefaultCheckOptions,
+): readonly CheckFaultKind[] {
+  if (tolerates === 0 && loseQuorum !== true) return [];
+  return [
+    'kill',
+    ...(votersOf(nodes).length > 1 ? (['partition'] as const) : []),
+    'pause',
+    ...(isDisposable === true && etcd === undefined ? (['power-loss'] as const) : []),
+  ];
+}

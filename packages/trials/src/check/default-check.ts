@@ -1,0 +1,110 @@
+// The check that runs if no workload, API or fault is chosen. It uses every API, with registers,
+// watches and leases, through every member and worker.
+import type { History } from '@corral/checker';
+import { EtcdClient } from '@corral/etcd-client';
+import type { ApiName } from '../store/store-apis.js';
+import type { StoreAddress, WorkloadOptions } from '../workload/options.js';
+import type { RecordingClient } from '../workload/recording-client.js';
+import type { BreakableCluster } from './checked-cluster.js';
+import { DefaultSchedule } from './default-schedule.js';
+import type { ScheduleOptions } from './default-schedule.js';
+import { joinHistories, shiftToZero } from './histories.js';
+import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
+import type { CheckOptions } from './options.js';
+import { runClients } from './run.js';
+import type { CheckRun } from './run.js';
+import type { SequenceCluster } from './sequences/sequence.js';
+import { workloads } from './workloads.js';
+
+export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
+  ScheduleOptions & {
+    readonly apis: readonly ApiName[];
+    readonly members: readonly StoreAddress[];
+  };
+
+export type DefaultCheckRun = Omit<CheckRun, 'history' | 'directory'> & {
+  /** One history for each API, because each API counts its own indexes. */
+  readonly histories: ReadonlyMap<ApiName, History>;
+  /** The violations that no history shows, such as a leader that does not step down. */
+  readonly violations: readonly string[];
+  readonly notCovered: readonly string[];
+};
+
+type DefaultCheckCluster = BreakableCluster &
+  SequenceCluster & {
+    recordingClient(options: { readonly apis: readonly ApiName[] }): RecordingClient;
+  };
+
+/** In requests per second. Without a limit, the clients would starve the members on a small machine. */
+const defaultCheckRate = 300;
+
+/** Shorter than an election, so that a client keeps probing its member during a fault. */
+const requestTimeoutMs = 800;
+
+/** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
+export async function runDefaultCheck(
+  cluster: DefaultCheckCluster,
+  options: DefaultCheckOptions,
+): Promise<DefaultCheckRun> {
+  const { apis, members, seed, rate = defaultCheckRate } = options;
+  const client = cluster.recordingClient({ apis });
+  const schedule = new DefaultSchedule(cluster, client, options);
+  const specs = apis.flatMap((api) => listWorkloads(api, options));
+  const clientCount = specs.reduce((sum, { clients }) => sum + clients, 0);
+  const running = specs.map((spec) => {
+    const share = (rate * spec.clients) / clientCount;
+    const workload = cluster.workload({ ...spec, seed, rate: share, timeoutMs: requestTimeoutMs });
+    return { api: spec.api, workload };
+  });
+  const ttlDirectory = `${client.directory}-ttl`;
+  const endpoints = members.map(({ url }) => url);
+  const v2 = apis.includes('v2') ? new EtcdClient({ endpoints }) : undefined;
+  let ttlViolation: string | undefined;
+  const checkTtls = async (): Promise<void> => {
+    ttlViolation = v2 && (await checkExpiringKeys(v2, ttlDirectory));
+  };
+  try {
+    if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
+    const signal = AbortSignal.any([schedule.signal, ...(options.signal ? [options.signal] : [])]);
+    const run = await runClients(cluster, { ...options, signal }, schedule.plan, {
+      workloads: running.map(({ workload }) => workload),
+      apis,
+      finish: (withinMs) => Promise.all([client.stop(withinMs), checkTtls()]),
+    });
+    const histories = [...client.histories].map(([api, sequenceHistory]) => {
+      const others = running.flatMap((entry) => (entry.api === api ? entry.workload.history : []));
+      return [api, shiftToZero(joinHistories([sequenceHistory, ...others]))] as const;
+    });
+    return {
+      ...run,
+      histories: new Map(histories),
+      violations: [...schedule.violations, ...(ttlViolation === undefined ? [] : [ttlViolation])],
+      notCovered: schedule.notCovered,
+    };
+  } finally {
+    v2?.close();
+    await client.halt();
+  }
+}
+
+/** Each client stays with one node, so that a faulty node blocks only its own clients. */
+function listWorkloads(
+  api: ApiName,
+  { members, workers, clients }: DefaultCheckOptions,
+): readonly (WorkloadOptions & { readonly api: ApiName; readonly clients: number })[] {
+  const pinTo = (through: readonly string[], count: number) => {
+    return { api, through, clients: Math.max(count, through.length) };
+  };
+  const memberNames = members.map(({ name }) => name);
+  // A proxy spreads requests over the members, so its local reads may go back in time.
+  const throughProxy = { mix: { ...workloads.watch.mix, localGet: 0 }, watchers: 1 };
+  return [
+    { ...workloads.watch, ...pinTo(memberNames, clients) },
+    ...(workers.length > 0
+      ? [{ ...workloads.watch, ...throughProxy, ...pinTo(workers, Math.ceil(clients / 2)) }]
+      : []),
+    ...(api === 'v3'
+      ? [{ ...workloads.lock, ...pinTo([...memberNames, ...workers], clients) }]
+      : []),
+  ];
+}
