@@ -17,6 +17,7 @@ import type { SequenceCluster } from './sequences/sequence.js';
 import { workloads } from './workloads.js';
 
 export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
+  Pick<WorkloadOptions, 'leaseTtlSeconds'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];
     readonly members: readonly StoreAddress[];
@@ -90,7 +91,7 @@ export async function runDefaultCheck(
 /** Each client stays with one node, so that a faulty node blocks only its own clients. */
 function listWorkloads(
   api: ApiName,
-  { members, workers, clients }: DefaultCheckOptions,
+  { members, workers, clients, leaseTtlSeconds }: DefaultCheckOptions,
 ): readonly (WorkloadOptions & { readonly api: ApiName; readonly clients: number })[] {
   const pinTo = (through: readonly string[], count: number) => {
     return { api, through, clients: Math.max(count, through.length) };
@@ -104,7 +105,7 @@ function listWorkloads(
       ? [{ ...workloads.watch, ...throughProxy, ...pinTo(workers, Math.ceil(clients / 2)) }]
       : []),
     ...(api === 'v3'
-      ? [{ ...workloads.lock, ...pinTo([...memberNames, ...workers], clients) }]
+      ? [{ ...workloads.lock, leaseTtlSeconds, ...pinTo([...memberNames, ...workers], clients) }]
       : []),
   ];
 }

@@ -25,7 +25,7 @@ export function validateApi({ keys }: WorkloadOptions, api: ApiName): void {
 
 /** Throws `ClusterError` E_CONFIG if the mix is invalid. */
 export function createJob(
-  { keys = 6, mix }: Pick<WorkloadOptions, 'keys' | 'mix'>,
+  { keys = 6, mix, leaseTtlSeconds = 2 }: Pick<WorkloadOptions, 'keys' | 'mix' | 'leaseTtlSeconds'>,
   directory: string,
   latest: (key: string) => KeyVersion | undefined,
 ): Job {
@@ -37,7 +37,9 @@ export function createJob(
   if (keys === 'queue' || keys === 'lock') {
     if (mix !== undefined)
       throw new ClusterError('E_CONFIG', `a ${keys} workload does not accept a mix`);
-    return keys === 'queue' ? new QueueJob(directory, value) : new LockJob(directory, value);
+    return keys === 'queue'
+      ? new QueueJob(directory, value)
+      : new LockJob(directory, value, leaseTtlSeconds);
   }
   const effectiveMix = mix ?? defaultMix(keys);
   validateMix(effectiveMix, keys);

@@ -20,8 +20,6 @@ import { Session } from './session.js';
 import { LockAttemptTracker } from './lock-attempt.js';
 
 const lockCount = 2;
-/** The shortest TTL that etcd grants with its default election timeout. */
-const ttlSeconds = 2;
 const writesMax = 5;
 /** Writes that a client attempts after losing or releasing its lock. The store must reject them. */
 const lateWritesMax = 2;
@@ -34,9 +32,11 @@ const renewalPeriodMsMax = 16_000;
 export class LockJob implements Job {
   readonly #directory: string;
   readonly #nextValue: () => string;
+  readonly #ttlSeconds: number;
   readonly #attempts: LockAttemptTracker[] = [];
 
-  constructor(directory: string, nextValue: () => string) {
+  constructor(directory: string, nextValue: () => string, ttlSeconds: number) {
+    this.#ttlSeconds = ttlSeconds;
     this.#directory = directory;
     this.#nextValue = nextValue;
   }
@@ -46,7 +46,7 @@ export class LockJob implements Job {
   }
 
   createWorker(prng: Prng): Worker {
-    return new LockClient(this.#directory, this.#nextValue, this.#attempts, prng);
+    return new LockClient(this.#directory, this.#nextValue, this.#attempts, prng, this.#ttlSeconds);
   }
 
   finalize<T>(operations: T): T {
@@ -89,6 +89,7 @@ class LockClient implements Worker {
   readonly #nextValue: () => string;
   readonly #attempts: LockAttemptTracker[];
   readonly #prng: Prng;
+  readonly #ttlSeconds: number;
   /** The index of the lock that the client is waiting for, holds, or held last. */
   #lockIndex = 0;
   #session: Session | undefined;
@@ -103,7 +104,9 @@ class LockClient implements Worker {
     nextValue: () => string,
     attempts: LockAttemptTracker[],
     prng: Prng,
+    ttlSeconds: number,
   ) {
+    this.#ttlSeconds = ttlSeconds;
     this.#directory = directory;
     this.#nextValue = nextValue;
     this.#attempts = attempts;
@@ -160,7 +163,8 @@ class LockClient implements Worker {
     clientNumber: number,
   ): Promise<LockAttemptTracker | undefined> {
     this.#attempt = undefined;
-    if (this.#session?.isEnded !== false) this.#session = await Session.grant(etcd3, ttlSeconds);
+    if (this.#session?.isEnded !== false)
+      this.#session = await Session.grant(etcd3, this.#ttlSeconds);
     const session = this.#session;
     this.#lockIndex = this.#prng.below(lockCount);
     const sentAt = systemClock.now();

@@ -16,6 +16,8 @@ export type WorkloadOptions = {
   readonly keys?: WorkloadKeys;
   /** The number of clients that watch all writes. Default: 0. */
   readonly watchers?: number;
+  /** The TTL of the leases in `lock` mode. Default: 2, the shortest that etcd grants with its default election timeout. */
+  readonly leaseTtlSeconds?: number | undefined;
   /** Default: set 5, cas 2, get 3; with fresh keys: create 9, get 1. */
   readonly mix?: OperationMix;
   /** Operations per second, across all clients. Default: as fast as the store responds. */

@@ -16,6 +16,12 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api' | 'fault
   readonly isDisposable?: boolean;
 };
 
+/**
+ * An isolated leader of real etcd renews and expires leases without a quorum until it steps down, so
+ * a renewed lease is only safe if its TTL is well above two election timeouts.
+ */
+const etcdLeaseTtlSeconds = 6;
+
 /** The errors of a store that is configured to reject the check's requests, as opposed to a broken one. */
 const needsLoginPattern = /requires user authentication|user name is empty|permission denied/;
 const readOnlyPattern = /\b501\b/;
@@ -40,7 +46,8 @@ export async function runDefaultCheck(
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
   const scope = { apis, members, workers, faults, central, faultyNodesMax, canRunSequences };
-  const run = await runGenericDefaultCheck(cluster, { ...options, ...scope });
+  const leaseTtlSeconds = status.etcd === undefined ? undefined : etcdLeaseTtlSeconds;
+  const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [
     [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
