@@ -39,8 +39,11 @@ type DefaultCheckCluster = BreakableCluster &
 /** In requests per second. Without a limit, the clients would starve the members on a small machine. */
 const defaultCheckRate = 300;
 
-/** Shorter than an election, so that a client keeps probing its member during a fault. */
-const requestTimeoutMs = 800;
+/**
+ * Shorter than an election, so that clients keep probing their member during a fault. One client of
+ * each node waits longer, and so makes progress even if the machine is overloaded.
+ */
+const probeTimeoutMs = 800;
 
 /** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
 export async function runDefaultCheck(
@@ -54,7 +57,7 @@ export async function runDefaultCheck(
   const clientCount = specs.reduce((sum, { clients }) => sum + clients, 0);
   const running = specs.map((spec) => {
     const share = (rate * spec.clients) / clientCount;
-    const workload = cluster.workload({ ...spec, seed, rate: share, timeoutMs: requestTimeoutMs });
+    const workload = cluster.workload({ ...spec, seed, rate: share, probeTimeoutMs });
     return { api: spec.api, workload };
   });
   const ttlDirectory = `${client.directory}-ttl`;
@@ -100,9 +103,9 @@ function listWorkloads(
   // A proxy spreads requests over the members, so its local reads may go back in time.
   const throughProxy = { mix: { ...workloads.watch.mix, localGet: 0 }, watchers: 1 };
   return [
-    { ...workloads.watch, ...pinTo(memberNames, clients) },
+    { ...workloads.watch, ...pinTo(memberNames, Math.max(clients, 2 * members.length)) },
     ...(workers.length > 0
-      ? [{ ...workloads.watch, ...throughProxy, ...pinTo(workers, Math.ceil(clients / 2)) }]
+      ? [{ ...workloads.watch, ...throughProxy, ...pinTo(workers, 2 * workers.length) }]
       : []),
     ...(api === 'v3'
       ? [{ ...workloads.lock, leaseTtlSeconds, ...pinTo([...memberNames, ...workers], clients) }]

@@ -21,7 +21,6 @@ export type ScheduleOptions = {
   readonly faultyNodesMax: number;
   /** Whether the cluster has three or more voting members, all on its own nodes. */
   readonly canRunSequences: boolean;
-  /** The workers that accept writes. */
   readonly workers: readonly string[];
 };
 

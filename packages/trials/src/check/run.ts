@@ -48,7 +48,7 @@ export async function runCheck(
   plan: NemesisPlan,
 ): Promise<CheckRun> {
   const { clients, seed, rate, api } = options;
-  const [firstName = 'register', ...otherNames] = [options.workload].flat() as WorkloadName[];
+  const [firstName = 'register', ...otherNames] = [options.workload].flat();
   const ratePerWorkload = rate === undefined ? undefined : rate / (1 + otherNames.length);
   const create = (name: WorkloadName): Workload =>
     cluster.workload({ ...workloads[name], clients, seed, rate: ratePerWorkload, api });
@@ -69,8 +69,9 @@ export async function runClients(
   { workloads: running, apis, finish }: CheckClients,
 ): Promise<Omit<CheckRun, 'history' | 'directory'>> {
   const { clients, onProgress = () => undefined } = options;
-  const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> =>
-    void (await Promise.all(running.map(action)));
+  const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
+    await Promise.all(running.map(action));
+  };
   await using _ = { [Symbol.asyncDispose]: () => forEach((workload) => workload.halt()) };
   await forEach((workload) => workload.start());
   const startedAt = systemClock.now();

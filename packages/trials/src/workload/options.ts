@@ -35,6 +35,8 @@ export type WorkloadOptions = {
   readonly api?: ApiName | undefined;
   /** The timeout for each request. Default: 3,000. */
   readonly timeoutMs?: number;
+  /** Replaces `timeoutMs` for all clients of a node in `through` except the first. */
+  readonly probeTimeoutMs?: number;
 };
 
 export type WorkloadKeys = KeyCount | 'queue' | 'lock';

@@ -247,7 +247,9 @@ export class Workload {
   }
 
   async #runClient(i: number, endpoints: readonly string[], worker: Worker): Promise<void> {
-    const { clients = 4, rate, timeoutMs = 3_000 } = this.#options;
+    const { clients = 4, rate, through, probeTimeoutMs } = this.#options;
+    const isProbe = through !== undefined && i >= through.length;
+    const timeoutMs = (isProbe ? probeTimeoutMs : undefined) ?? this.#options.timeoutMs ?? 3_000;
     // After a reconnect, continue under a new client number, because a restarted member may return
     // older data than it did before.
     const connection = { isNew: false };

@@ -24,7 +24,6 @@ const etcdLeaseTtlSeconds = 6;
 
 /** The errors of a store that is configured to reject the check's requests, as opposed to a broken one. */
 const needsLoginPattern = /requires user authentication|user name is empty|permission denied/;
-const readOnlyPattern = /\b501\b/;
 
 /**
  * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
@@ -41,7 +40,9 @@ export async function runDefaultCheck(
   const { status, central, faultyNodesMax } = await preflight(cluster, { ...options, faults: [] });
   const members = listStoreAddresses(status, undefined);
   const { apis, gaps: apiGaps } = await findApis(members[0]?.url ?? '');
-  const { workers, gaps: workerGaps } = await findWorkers(status, apis);
+  const workers = status.nodes
+    .filter((node) => !isCentral(node) && node.clientUrls.length > 0)
+    .map(({ name }) => name);
   const faults = chooseFaults(status, options);
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
@@ -50,6 +51,7 @@ export async function runDefaultCheck(
   const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [
+    [workers.length === 0, 'workers (there are none)'],
     [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
     [
       faults.length > 0 && !canRunSequences,
@@ -60,8 +62,8 @@ export async function runDefaultCheck(
     [options.loseQuorum !== true, 'loss of quorum'],
     [true, 'disk and clock faults, compaction, membership changes'],
   ];
-  const faultGaps = gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
-  return { ...run, notCovered: [...apiGaps, ...workerGaps, ...run.notCovered, ...faultGaps] };
+  const otherGaps = gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
+  return { ...run, notCovered: [...apiGaps, ...run.notCovered, ...otherGaps] };
 }
 
 async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: string[] }> {
@@ -80,22 +82,6 @@ async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: 
   }
   // If every API needs a login, the first request of the check reports that.
   return { apis: open.length > 0 ? open : served.slice(0, 1), gaps };
-}
-
-async function findWorkers(
-  { nodes }: ClusterStatus,
-  apis: readonly ApiName[],
-): Promise<{ workers: readonly string[]; gaps: string[] }> {
-  const workers: string[] = [];
-  const gaps: string[] = [];
-  for (const node of nodes) {
-    const [url] = node.clientUrls;
-    if (isCentral(node) || url === undefined) continue;
-    const errors = await Promise.all(apis.map((api) => tryWrite(url, api)));
-    if (errors.some((error) => readOnlyPattern.test(error))) gaps.push(`${node.name} (read-only)`);
-    else workers.push(node.name);
-  }
-  return { workers, gaps: workers.length + gaps.length > 0 ? gaps : ['workers (there are none)'] };
 }
 
 /** Deletes a key that does not exist, and returns the error message, if any. */
