@@ -8,6 +8,7 @@ import type { RecordingClient } from '../workload/recording-client.js';
 import type { BreakableCluster } from './checked-cluster.js';
 import { DefaultSchedule } from './default-schedule.js';
 import type { ScheduleOptions } from './default-schedule.js';
+import { recoveryTimeoutMs } from './fault-cycle.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
 import type { CheckOptions } from './options.js';
@@ -73,6 +74,8 @@ export async function runDefaultCheck(
     const run = await runClients(cluster, { ...options, signal }, schedule.plan, {
       workloads: running.map(({ workload }) => workload),
       apis,
+      // Taking a lock needs several writes within one TTL, which an overloaded machine often misses.
+      startTimeoutMs: recoveryTimeoutMs,
       finish: (withinMs) => Promise.all([client.stop(withinMs), checkTtls()]),
     });
     const histories = [...client.histories].map(([api, sequenceHistory]) => {

@@ -37,6 +37,8 @@ export type CheckClients = {
   readonly workloads: readonly Workload[];
   /** The APIs whose data must converge. `undefined` stands for the cluster's default. */
   readonly apis: readonly (ApiName | undefined)[];
+  /** How long each workload may take for its first write. Default: 10 s. */
+  readonly startTimeoutMs?: number;
   /** Makes the final requests of other clients, while the workloads make theirs. */
   readonly finish?: (withinMs: number) => Promise<unknown>;
 };
@@ -66,14 +68,14 @@ export async function runClients(
   cluster: CheckedCluster,
   options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal'>,
   plan: NemesisPlan,
-  { workloads: running, apis, finish }: CheckClients,
+  { workloads: running, apis, startTimeoutMs, finish }: CheckClients,
 ): Promise<Omit<CheckRun, 'history' | 'directory'>> {
   const { clients, onProgress = () => undefined } = options;
   const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
     await Promise.all(running.map(action));
   };
   await using _ = { [Symbol.asyncDispose]: () => forEach((workload) => workload.halt()) };
-  await forEach((workload) => workload.start());
+  await forEach((workload) => workload.start(startTimeoutMs));
   const startedAt = systemClock.now();
   const nemesis = new Nemesis(plan, options);
   let failure: ClusterError | undefined;

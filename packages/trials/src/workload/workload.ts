@@ -94,7 +94,7 @@ export class Workload {
   }
 
   /** Starts the clients, and resolves when the first write has been acknowledged. */
-  async start(): Promise<void> {
+  async start(withinMs?: number): Promise<void> {
     if (this.#running !== undefined)
       throw new ClusterError('E_USAGE', 'this workload has already been started');
     const addresses = await this.#environment.stores();
@@ -110,7 +110,7 @@ export class Workload {
       return this.#runClient(i, endpoints, this.#job.createWorker(this.#prng.fork(`client ${i}`)));
     });
     this.#running = Promise.all(clientLoops);
-    await this.progress(1);
+    await this.progress(1, withinMs);
   }
 
   /**
