@@ -69,6 +69,8 @@ import { withCloudConfigs } from '../model/planner/reload.js';
 import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './daemon-client.js';
 import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
+import { fetchMetrics, moveLeader, sumMetric } from './member-requests.js';
+import type { MetricLabels } from './member-requests.js';
 import { killAsLeader } from '../daemon/controller/kill-as-leader.js';
 import { RequestFaultClient } from './request-fault-client.js';
 import { explainDaemonExit } from '../daemon/exit-log.js';
@@ -582,6 +584,17 @@ export class Cluster extends FaultShorthands {
       }
       throw error;
     }
+  }
+
+  /** Transfers the leadership to a voting member, and waits until it is the leader. Needs the v3 API. */
+  async moveLeader(target: string): Promise<void> {
+    await moveLeader(this, await this.resolve(target, { units: false }));
+  }
+
+  /** Reads a node's /metrics, and returns the sum of the samples that have `labels`, or 0 if there are none. */
+  async metric(target: string, name: string, labels: MetricLabels = {}): Promise<number> {
+    const text = await fetchMetrics(await this.resolve(target, { units: false }));
+    return sumMetric(text, name, labels);
   }
 
   /** Rolls out code from a working tree to the running nodes, one node at a time. See `deployCode`. */
