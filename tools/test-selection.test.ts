@@ -18,7 +18,7 @@ it.each([
   ],
   [
     'it is not assigned to a package',
-    'e2e/tests/scenarios/failover.test.ts',
+    'e2e/tests/failover/article.test.ts',
     affectedByCli,
     [],
     true,

@@ -1,5 +1,5 @@
 // Boots the single-node cloud-config from CoreOS's overview article, unmodified. The article's
-// other two configs are tested in failover.test.ts.
+// other two configs are tested in ../failover/article.test.ts.
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
