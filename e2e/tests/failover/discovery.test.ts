@@ -1,0 +1,167 @@
+// How nodes find each other through the discovery service. Corral starts real etcd members without it.
+import { expect, failoverTest } from 'corral/vitest';
+import type { Cluster } from './support.js';
+
+const test = failoverTest.extend('spec', { store: 'corral', workers: 1 });
+
+const memberConfig = {
+  file: 'member.yaml',
+  text: `#cloud-config
+coreos:
+  etcd2:
+    discovery: https://discovery.etcd.io/three-members
+    advertise-client-urls: http://$private_ipv4:2379
+    initial-advertise-peer-urls: http://$private_ipv4:2380
+    listen-client-urls: http://$private_ipv4:2379
+    listen-peer-urls: http://$private_ipv4:2380
+`,
+};
+const cloudConfigs = { central: memberConfig, worker: memberConfig };
+
+failoverTest
+  .extend('spec', { store: 'corral', workers: 1, cloudConfigs })
+  .concurrent(
+    'a node that finds its token full becomes a proxy, and stays one after a restart',
+    async ({ cluster, client }) => {
+      await client.via('w1').put('color', 'red');
+      await cluster.act('w1', 'restart');
+      expect(await client.via('w1').get('color')).toBe('red');
+
+      const v2 = await cluster.client({ node: 'n1' });
+      const members = await v2.members.list().finally(() => v2.close());
+      expect(members).toHaveLength(3);
+      const registrations = await listRegistrations(`${await findService(cluster)}/three-members`);
+      expect(new Set(registrations)).toEqual(
+        new Set(members.map(({ id, name, peerUrls }) => `${id} ${name}=${peerUrls.join()}`)),
+      );
+    },
+  );
+
+test.concurrent('members and proxies restart without the discovery service', async ({
+  cluster,
+  client,
+}) => {
+  await client.via('w1').put('color', 'red');
+  const service = await findService(cluster);
+  await cluster.inject({ kind: 'discovery' });
+  await expect(fetch(`${service}/health`, { signal: AbortSignal.timeout(2_000) })).rejects.toThrow(
+    /fetch failed|timeout/,
+  );
+
+  await cluster.kill('all');
+  await cluster.heal({ node: 'all' });
+  expect(await client.via('w1').get('color')).toBe('red');
+});
+
+test.concurrent('tokens and registrations survive a restart of the discovery service', async ({
+  cluster,
+  client,
+}) => {
+  const token = await createToken(cluster, 5);
+  await register(`${await findService(cluster)}/${token}`, 'a1', 'first');
+  await client.via('n1').put('color', 'red');
+
+  await cluster.inject({ kind: 'discovery' });
+  await cluster.heal();
+
+  const url = `${await findService(cluster)}/${token}`;
+  expect(await readSize(url)).toBe('5');
+  expect((await register(url, 'a2', 'second')).status).toBe(201);
+  expect(await listRegistrations(url)).toEqual([`a1 first=${peerUrl}`, `a2 second=${peerUrl}`]);
+  // A new worker finds the members under the cluster's own token.
+  const worker = await cluster.addNode('worker');
+  expect(await client.via(worker).get('color')).toBe('red');
+});
+
+test.concurrent('each token has its own size and registrations, which no request overwrites', async ({
+  cluster,
+}) => {
+  const service = await findService(cluster);
+  const url = `${service}/${await createToken(cluster, 1)}`;
+  const otherUrl = `${service}/${await createToken(cluster)}`;
+  expect((await register(url, 'b2', 'first')).status).toBe(201);
+
+  expect((await register(url, 'b2', 'duplicate')).status).toBe(412);
+  expect((await register(url, 'b2', 'unconditional', '')).status).toBe(412);
+  expect((await register(url, '_config/size', '7', '')).ok).toBe(false);
+  expect((await register(url, 'c3', 'not,valid')).status).toBe(400);
+  expect((await fetch(`${url}/_config`, { method: 'DELETE' })).ok).toBe(false);
+  expect((await register(`${service}/${'0'.repeat(32)}`, 'a1', 'lost')).status).toBe(404);
+  expect([await readSize(url), await readSize(otherUrl)]).toEqual(['1', '3']);
+  expect(await listRegistrations(otherUrl)).toEqual([]);
+
+  // A late etcd registers, sees that it is not among the first, and withdraws.
+  expect((await register(url, 'a1', 'late')).status).toBe(201);
+  expect(await listRegistrations(url)).toEqual([`b2 first=${peerUrl}`, `a1 late=${peerUrl}`]);
+  expect((await fetch(`${url}/a1`, { method: 'DELETE' })).status).toBe(200);
+  expect(await listRegistrations(url)).toEqual([`b2 first=${peerUrl}`]);
+});
+
+test.concurrent('a waiting member learns of each registration, even one from before its watch', async ({
+  cluster,
+}) => {
+  const url = `${await findService(cluster)}/${await createToken(cluster)}`;
+  const watchAfter = async (index: number): Promise<RegistryNode> => {
+    const query = `wait=true&recursive=true&waitIndex=${index + 1}`;
+    return readNode(await fetch(`${url}?${query}`, { signal: AbortSignal.timeout(15_000) }));
+  };
+  const listing = await fetch(url);
+  await register(url, 'a1', 'first');
+
+  const first = await watchAfter(Number(listing.headers.get('X-Etcd-Index')));
+  expect(first.value).toBe(`first=${peerUrl}`);
+  const [second] = await Promise.all([
+    watchAfter(first.createdIndex),
+    register(url, 'a2', 'second'),
+  ]);
+  expect(second.value).toBe(`second=${peerUrl}`);
+});
+
+type RegistryNode = {
+  readonly key: string;
+  readonly value?: string;
+  readonly createdIndex: number;
+  readonly nodes?: readonly RegistryNode[];
+};
+
+/** No node uses the tokens with this URL, so nothing connects to it. */
+const peerUrl = 'http://127.0.0.1:2380';
+
+async function findService(cluster: Cluster): Promise<string> {
+  const { discovery } = await cluster.status({ units: false });
+  return new URL(discovery?.url ?? '').origin;
+}
+
+async function createToken(cluster: Cluster, size?: number): Promise<string> {
+  const query = size === undefined ? '' : `?size=${size}`;
+  const response = await fetch(`${await findService(cluster)}/new${query}`);
+  return new URL(await response.text()).pathname.slice(1);
+}
+
+function register(
+  tokenUrl: string,
+  id: string,
+  name: string,
+  query = '?prevExist=false',
+): Promise<Response> {
+  const body = new URLSearchParams({ value: `${name}=${peerUrl}` });
+  return fetch(`${tokenUrl}/${id}${query}`, { method: 'PUT', body });
+}
+
+async function readSize(tokenUrl: string): Promise<string | undefined> {
+  return (await readNode(await fetch(`${tokenUrl}/_config/size`))).value;
+}
+
+/** Returns `ID NAME=URL` for each registration, oldest first. */
+async function listRegistrations(tokenUrl: string): Promise<readonly string[]> {
+  const { nodes = [] } = await readNode(await fetch(tokenUrl));
+  return nodes
+    .toSorted((a, b) => a.createdIndex - b.createdIndex)
+    .map(({ key, value = '' }) => `${key.slice(key.lastIndexOf('/') + 1)} ${value}`);
+}
+
+async function readNode(response: Response): Promise<RegistryNode> {
+  const body = await response.text();
+  expect(response.status, `${response.url}: ${body}`).toBe(200);
+  return (JSON.parse(body) as { readonly node: RegistryNode }).node;
+}

@@ -1,0 +1,116 @@
+// An acknowledged write is on the disks of a majority. Disk and power faults need Corral's etcd.
+import { expect, failoverTest } from 'corral/vitest';
+
+const test = failoverTest.extend('spec', { store: 'corral' });
+
+/** A power loss just after an early acknowledgment comes long before the end of a sync. */
+const slowSync = { delayMs: 600 };
+
+test.concurrent('acknowledged writes and terms survive when all members lose power', async ({
+  cluster,
+  client,
+  startWorkload,
+  seed,
+}) => {
+  const workload = await startWorkload({ keys: 'fresh', rate: 100 });
+  // The second round shows that a log that was repaired at the start can be read again.
+  for (const [round, color] of ['red', 'green'].entries()) {
+    await workload.progress(30, 30_000);
+    await client.via('n1').put('color', color);
+    const before = await cluster.waitFor.leader();
+    await cluster.powerLoss('all', { seed: seed + round });
+    await cluster.heal();
+
+    const after = await cluster.waitFor.leader();
+    expect(await client.via(after.name).get('color')).toBe(color);
+    expect(after.raft?.term, 'the term').toBeGreaterThan(before.raft?.term ?? 0);
+  }
+});
+
+test.concurrent('a write is acknowledged only after a follower has synced it', async ({
+  cluster,
+  client,
+  seed,
+}) => {
+  const { leader, followers } = await cluster.waitFor.roles();
+  await cluster.slowDisk(followers, slowSync);
+  for (const color of ['red', 'green', 'blue']) await client.via(leader).put('color', color);
+  await cluster.powerLoss('all', { seed });
+
+  // The followers are a majority without the leader, whose disk has everything.
+  await cluster.heal({ node: followers.join() });
+  expect(await client.via(followers[0]).get('color')).toBe('blue');
+});
+
+test.concurrent('a leader counts toward the majority only after it has synced a write', async ({
+  cluster,
+  client,
+  seed,
+}) => {
+  const { leader, followers } = await cluster.waitFor.roles();
+  const [fast, absent] = followers;
+  await cluster.kill(absent);
+  await cluster.slowDisk(leader, slowSync);
+  for (const color of ['red', 'green', 'blue']) await client.via(fast).put('color', color);
+  await cluster.powerLoss([leader, fast], { seed });
+
+  // In this majority, only the old leader can have the writes.
+  await cluster.heal({ node: `${leader},${absent}` });
+  expect(await client.via(absent).get('color')).toBe('blue');
+});
+
+test.concurrent('a write is not acknowledged if the followers fail to save it', async ({
+  cluster,
+  client,
+  monitor,
+}) => {
+  const { leader, followers } = await cluster.waitFor.roles();
+  await client.via(leader).put('color', 'red');
+  // Like etcd, a member exits on an I/O error.
+  monitor.allowCrash(...followers);
+  await cluster.failDisk(followers);
+
+  const isAcknowledged = await client.via(leader, { timeoutMs: 1_500 }).tryPut('size', 'large');
+  expect(isAcknowledged, 'acknowledged with one working disk').toBe(false);
+  await cluster.heal();
+  expect(await client.via(followers[0]).get('color')).toBe('red');
+});
+
+failoverTest
+  .extend('spec', { store: 'corral', central: 1 })
+  .concurrent(
+    'a single member acknowledges a write only after it has synced it',
+    async ({ cluster, client, seed }) => {
+      await cluster.slowDisk('n1', slowSync);
+      for (const color of ['red', 'green']) await client.via('n1').put('color', color);
+      await cluster.powerLoss('n1', { seed });
+
+      await cluster.heal();
+      expect(await client.via('n1').get('color')).toBe('green');
+    },
+  );
+
+failoverTest.concurrent(
+  'no write is lost or applied twice when all members are killed, or restarted one by one',
+  async ({ cluster, startWorkload }) => {
+    const workload = await startWorkload({
+      keys: 'fresh',
+      directory: '/fresh',
+      api: 'v3',
+      rate: 50,
+    });
+    await workload.progress(20, 30_000);
+    await cluster.kill('all');
+    await cluster.heal();
+    for (const node of ['n1', 'n2', 'n3']) {
+      await workload.progress(10, 30_000);
+      await cluster.act(node, 'restart');
+      await cluster.waitFor.roles();
+    }
+    await workload.halt();
+    // Each key was created once, so a higher version shows a write that was applied again.
+    await using etcd = await cluster.etcd3();
+    const { kvs } = await etcd.list({ prefix: '/fresh/' });
+    expect(new Set(kvs.map(({ version }) => version))).toEqual(new Set([1]));
+  },
+);

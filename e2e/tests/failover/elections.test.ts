@@ -1,0 +1,146 @@
+// Who may become the leader, and when.
+import { expect, failoverTest as test } from 'corral/vitest';
+import { listByMemberId, restartAndWaitForLeader, waitUntilLeaderless } from './support.js';
+
+test.concurrent('a follower that missed a write cannot become leader', async ({
+  cluster,
+  client,
+}) => {
+  // After a restart, the member with the lowest ID campaigns first. Let that one fall behind.
+  const [stale, upToDate, leader] = await listByMemberId(cluster);
+  await cluster.moveLeader(leader);
+  // Unlike a partition, a refused connection does not deliver its messages once it is healed.
+  await cluster.refuse([leader, upToDate], stale);
+  await cluster.refuse(stale, [leader, upToDate]);
+  await client.via(leader).put('color', 'red');
+  await waitUntilLeaderless(cluster, [stale]);
+  expect(await client.via(stale).tryLocalGet('color')).not.toContain('red');
+
+  // The stale follower is already campaigning when the only other voter returns.
+  await cluster.kill([leader, upToDate]);
+  await cluster.heal({ node: stale });
+  const winner = await restartAndWaitForLeader(cluster, [upToDate]);
+
+  expect(
+    winner,
+    `${stale} missed the acknowledged write color=red, so ${upToDate} must not vote for it. The new leader`,
+  ).toBe(upToDate);
+  expect(await client.via(stale).get('color')).toBe('red');
+});
+
+test.concurrent('an isolated follower does not start a new term, which would depose the leader when it returns', async ({
+  cluster,
+  client,
+}) => {
+  const { leader, followers } = await cluster.waitFor.roles();
+  const [isolated] = followers;
+  await cluster.isolate(isolated);
+  await waitUntilLeaderless(cluster, [isolated]);
+  await client.via(leader).put('color', 'red');
+
+  const readTerm = (node: string): Promise<number> =>
+    cluster.waitFor.until(
+      `the term of ${node}`,
+      ({ nodes }) => nodes.find(({ name }) => name === node)?.raft?.term,
+    );
+  expect(await readTerm(isolated), `the term of ${isolated}`).toBeLessThanOrEqual(
+    await readTerm(leader),
+  );
+  await cluster.heal();
+  expect(await client.via(isolated).get('color')).toBe('red');
+});
+
+test.concurrent('a follower that cannot reach the leader does not depose it while the others can', async ({
+  cluster,
+}) => {
+  // A busy host may cause an election too, but not in every round.
+  let isDeposed = true;
+  for (let round = 0; round < 3 && isDeposed; round += 1) {
+    await cluster.waitFor.converged();
+    const { leader, followers } = await cluster.waitFor.roles();
+    const [follower] = followers;
+    await cluster.partition(leader, follower);
+    // Without writes, the follower's log stays up to date, so that is no reason to reject it.
+    isDeposed = await cluster.waitFor.until(`${follower} to campaign`, async () => {
+      const hasLeader = await cluster.metric(follower, 'etcd_server_has_leader');
+      if ((await cluster.waitFor.leader()).name !== leader) return true;
+      return hasLeader === 0 ? false : undefined;
+    });
+    await cluster.heal();
+  }
+  expect(isDeposed, 'the leader was deposed in all three rounds').toBe(false);
+});
+
+test.concurrent('members that campaign at the same time elect only one leader', async ({
+  cluster,
+  client,
+}) => {
+  const members = await listByMemberId(cluster);
+  // Each member's vote requests are still under way when those of the others arrive.
+  // After the test, the fixture checks that no term had two leaders.
+  for (const node of members) {
+    const peers = members.filter((name) => name !== node);
+    await cluster.slow(node, peers, { delayMs: 100 });
+  }
+  for (const value of ['red', 'green']) {
+    const fault = await cluster.loseLeader();
+    await waitUntilLeaderless(cluster, members);
+    await cluster.heal({ id: fault?.id });
+    const leader = await cluster.waitFor.leader({ within: '60s' });
+    await client.via(leader.name).put('color', value);
+  }
+});
+
+test.concurrent('the leadership moves to a chosen member, even one that lags behind', async ({
+  cluster,
+  startWorkload,
+}) => {
+  const { leader, followers } = await cluster.waitFor.roles();
+  const [target] = followers;
+  const workload = await startWorkload({ through: [leader, ...followers], rate: 50 });
+  await cluster.slow(leader, target, { delayMs: 150 });
+  await workload.progress(10, 30_000);
+
+  await cluster.moveLeader(target);
+  await workload.progress(10, 30_000);
+  await cluster.moveLeader(leader);
+});
+
+// With this timeout, only a transfer can produce a leader within the wait below.
+test
+  .extend('spec', { set: { 'election-timeout': 8_000 }, store: 'corral' })
+  .concurrent(
+    'a leader that is stopped hands over without an election timeout',
+    async ({ cluster, client }) => {
+      const { leader } = await cluster.waitFor.roles();
+      await client.via(leader).put('color', 'red');
+      await cluster.act(leader, 'stop');
+      await cluster.waitFor.leader({ not: leader, within: '4s' });
+      await cluster.act(leader, 'start');
+      expect(await client.via(leader).get('color')).toBe('red');
+    },
+  );
+
+test
+  .extend('spec', { central: 5 })
+  .concurrent(
+    'five members tolerate the loss of two, but not of three',
+    async ({ cluster, client }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      await client.via(leader).put('color', 'red');
+      await cluster.kill([leader, followers[0]]);
+      const { name: newLeader } = await cluster.waitFor.leader({ not: leader, within: '30s' });
+      // A new leader serves reads before any client has written in its term.
+      expect(await client.via(newLeader).get('color')).toBe('red');
+      await client.via(newLeader).put('color', 'green');
+
+      const [third = '', survivor = ''] = followers.slice(1).filter((name) => name !== newLeader);
+      await cluster.kill(third);
+      const isAcknowledged = await client.via(newLeader).tryPut('size', 'large');
+      expect(isAcknowledged, 'two of five members acknowledged a write').toBe(false);
+      await waitUntilLeaderless(cluster, [newLeader, survivor]);
+
+      await cluster.heal({ node: leader });
+      expect(await client.via(leader).get('color')).toBe('green');
+    },
+  );

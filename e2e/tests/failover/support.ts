@@ -1,0 +1,76 @@
+// Steps that several failover tests share.
+import type { ClusterMonitor } from 'corral/vitest';
+
+export type Cluster = ClusterMonitor['cluster'];
+
+/** Returns the names of the voting members, lowest ID first. */
+export async function listByMemberId(
+  cluster: Cluster,
+): Promise<readonly [string, string, string, ...string[]]> {
+  const { leader, followers } = await cluster.waitFor.roles();
+  const { nodes } = await cluster.status({ units: false });
+  const ids = new Map(nodes.map(({ name, memberId }) => [name, BigInt(`0x${memberId ?? 0}`)]));
+  const names: [string, string, string, ...string[]] = [leader, ...followers];
+  return names.sort((a, b) => Number((ids.get(a) ?? 0n) - (ids.get(b) ?? 0n)));
+}
+
+/** Waits until none of these members is the leader or follows one. They then campaign. */
+export async function waitUntilLeaderless(
+  cluster: Cluster,
+  members: readonly string[],
+): Promise<void> {
+  await cluster.waitFor.until(`${members.join(' and ')} to have no leader`, async () => {
+    const samples = members.map((node) => cluster.metric(node, 'etcd_server_has_leader'));
+    return (await Promise.all(samples)).includes(1) ? undefined : true;
+  });
+}
+
+/** Restarts killed members of a leaderless cluster, and returns the first leader. */
+export async function restartAndWaitForLeader(
+  cluster: Cluster,
+  members: readonly string[],
+): Promise<string> {
+  // `heal` waits until the members serve clients, which they may never do under the wrong leader.
+  const restart = cluster.heal({ node: members.join() });
+  const election = cluster.waitFor.until('a leader', ({ leader }) => leader ?? undefined, {
+    within: '40s',
+  });
+  return Promise.race([election, restart.then(() => election)]);
+}
+
+/** Waits until a member has applied a write. Unlike a linearizable read, this adds nothing to the log. */
+export async function waitForLocalValue(
+  { cluster, client }: ClusterMonitor,
+  node: string,
+  key: string,
+  value: string,
+): Promise<void> {
+  await cluster.waitFor.until(
+    `${node} to apply ${key}=${value}`,
+    async () => {
+      const values = await client.via(node).tryLocalGet(key);
+      return values.length > 0 && values.every((local) => local === value) ? true : undefined;
+    },
+    { within: '30s' },
+  );
+}
+
+/** Returns a peer URL for a member that never starts: another port of the first node. */
+export async function findUnusedPeerUrl(cluster: Cluster): Promise<string> {
+  return `http://${(await cluster.resolve('n1')).address}:2390`;
+}
+
+/** Returns the learner's ID. Members reject a change until they have been connected for five seconds. */
+export function addLearner(cluster: Cluster, peerUrl: string): Promise<bigint> {
+  return cluster.waitFor.until(
+    `a learner at ${peerUrl} to be added`,
+    async ({ leader }) => {
+      if (leader === null) return undefined;
+      await using etcd = await cluster.etcd3({ node: leader });
+      await etcd.call('memberAdd', { peerUrls: [peerUrl], isLearner: true }).catch(() => undefined);
+      const { members } = await etcd.call('memberList', {});
+      return members.find(({ peerUrls }) => peerUrls.includes(peerUrl))?.id;
+    },
+    { within: '30s' },
+  );
+}
