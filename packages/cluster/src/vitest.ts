@@ -60,3 +60,12 @@ export type { ClusterMonitor } from './testing/cluster-monitor.js';
 export type { ClusterPool } from './testing/cluster-pool.js';
 export { testHome } from './testing/test-cluster.js';
 export type { TestSpec } from './testing/test-cluster.js';
+export { connectGrpc, getClientUrl } from './testing/node-connections.js';
+export { healBySnapshot, saveSnapshots } from './testing/raft-snapshots.js';
+export { RecordedWatch } from './testing/recorded-watch.js';
+export type {
+  RecordedEvent,
+  RecordedProgress,
+  RecordedWatchOptions,
+} from './testing/recorded-watch.js';
+export { TrackedLease } from './testing/tracked-lease.js';
