@@ -1,0 +1,172 @@
+// A v3 lease lasts at least for its TTL after each acknowledged renewal. Then it expires, and takes
+// exactly its own keys with it.
+import {
+  RecordedWatch,
+  TrackedLease,
+  failoverTest,
+  healBySnapshot,
+  saveSnapshots,
+} from 'corral/vitest';
+import { describe } from 'vitest';
+
+const set = { 'snapshot-count': 100 };
+const test = failoverTest.extend('spec', { set }).extend('apis', ['v3']);
+const corralTest = test.extend('spec', { set, store: 'corral' });
+const quickTest = test.extend('spec', { set, store: 'corral', failover: 'quick' });
+
+/** In seconds. Long enough that a busy machine does not miss the renewals. */
+const ttl = 5;
+/** A new leader adds an election timeout to the TTL, and checks for expired leases every 500 ms. */
+const beyondTtlMs = ttl * 1_000 + 2_000;
+
+describe.concurrent('a lease', () => {
+  test('that is renewed via a follower outlives the leader, and then expires', async ({
+    cluster,
+    expect,
+  }) => {
+    const { leader, followers } = await cluster.waitFor.roles();
+    await using v3 = await cluster.etcd3({ node: followers[0] });
+    const lease = await TrackedLease.grant(v3, 'renewed', ttl);
+    const abandoned = await TrackedLease.grant(v3, 'abandoned', ttl);
+
+    await cluster.kill(leader);
+    await Promise.all([lease.keepAlive(v3, beyondTtlMs), abandoned.waitForExpiry(v3)]);
+
+    expect(await v3.get('renewed')).toMatchObject({ lease: lease.id });
+    await lease.waitForExpiry(v3);
+  });
+
+  test('is not revoked by an old leader that missed its renewals', async ({ cluster, expect }) => {
+    const { leader, followers } = await cluster.waitFor.roles();
+    await using v3 = await cluster.etcd3({ node: followers[0] });
+    const lease = await TrackedLease.grant(v3, 'renewed', ttl);
+
+    await cluster.pause(leader);
+    await cluster.waitFor.leader({ not: leader });
+    await lease.keepAlive(v3, lease.ttlMs);
+    // The old leader wakes up with a lease that is overdue by its own clock.
+    await Promise.all([cluster.heal(), lease.keepAlive(v3, 2_000)]);
+
+    await cluster.waitFor.roles();
+    expect(await v3.get('renewed')).toMatchObject({ lease: lease.id });
+  });
+
+  test('gets a full TTL after an outage in which nobody could renew it', async ({
+    cluster,
+    expect,
+  }) => {
+    await using v3 = await cluster.etcd3();
+    const lease = await TrackedLease.grant(v3, 'held', ttl);
+
+    await cluster.loseLeader();
+    await expect.poll(() => lease.isOverdue).toBe(true);
+    const healedAt = performance.now();
+    await cluster.heal();
+
+    await lease.waitForExpiry(v3);
+    expect(performance.now() - healedAt).toBeGreaterThanOrEqual(lease.ttlMs);
+  });
+
+  test('reaches a member by snapshot, with its TTL and its keys', async ({
+    cluster,
+    client,
+    expect,
+  }) => {
+    const { leader, followers } = await cluster.waitFor.roles();
+    const [lagging] = followers;
+    await using v3 = await cluster.etcd3({ node: leader });
+    await using member = await cluster.etcd3({ node: lagging });
+    const revoked = await TrackedLease.grant(v3, 'revoked', 600);
+    expect(await member.get('revoked')).toBeDefined();
+
+    await cluster.isolate(lagging);
+    await v3.call('leaseRevoke', { id: revoked.id });
+    const { id } = await TrackedLease.grant(v3, 'held', 600);
+    await healBySnapshot(cluster, lagging);
+    await client.via(lagging).get('ready');
+
+    const status = await member.call('leaseTimeToLive', { id, keys: true });
+    expect(status).toMatchObject({ grantedTtl: 600, keys: ['held'] });
+    expect(status.ttl, 'the remaining seconds').toBeGreaterThan(400);
+    expect((await member.call('leaseLeases', {})).leases).toEqual([{ id }]);
+    await v3.call('leaseRevoke', { id });
+    expect(await member.get('held')).toBeUndefined();
+  });
+});
+
+describe.concurrent("a lease in Corral's etcd", () => {
+  // In etcd, a leader renews a lease in its own memory, until it notices that it has lost its quorum.
+  corralTest(
+    'cannot be renewed or queried at an isolated leader',
+    async ({ cluster, client, expect }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      await using oldLeader = await cluster.etcd3({ node: leader, timeoutMs: 1_000 });
+      await using v3 = await cluster.etcd3({ node: followers[0] });
+      const lease = await TrackedLease.grant(v3, 'held', 600);
+      await lease.keepAlive(oldLeader, 0);
+
+      await cluster.isolate(leader);
+      expect(await lease.tryRenew(oldLeader)).toBe(false);
+      await cluster.waitFor.leader({ not: leader });
+      await client.via(followers[0]).get('ready');
+      await v3.call('leaseRevoke', { id: lease.id });
+      await expect(oldLeader.call('leaseTimeToLive', { id: lease.id })).rejects.toThrow();
+
+      await cluster.heal();
+      await client.via(leader).get('ready');
+      await expect(lease.keepAlive(oldLeader, 0)).rejects.toThrow('the lease of held ended');
+    },
+  );
+
+  // Only Corral's etcd supports clock faults.
+  corralTest('does not depend on the wall clock', async ({ cluster, expect }) => {
+    await using v3 = await cluster.etcd3();
+    await TrackedLease.grant(v3, 'long', 600);
+    const short = await TrackedLease.grant(v3, 'short', 3);
+
+    await cluster.shiftClock('all', { offsetMs: 3_600_000 });
+
+    await short.waitForExpiry(v3);
+    expect(await v3.get('long')).toBeDefined();
+  });
+});
+
+// By default, each new leader restarts all TTLs, which hides a TTL that a restart has lost. With quick
+// failover, a new leader relies on the times that it has restored.
+describe.concurrent.for([
+  { mode: 'default', test },
+  { mode: 'quick', test: quickTest },
+])('with $mode failover, a lease', ({ test: modeTest }) => {
+  modeTest(
+    'survives a restart of all members, and expires with its keys',
+    async ({ cluster, expect }) => {
+      await using v3 = await cluster.etcd3();
+      const long = await TrackedLease.grant(v3, '/leased/long', 600);
+      const lease = await TrackedLease.grant(v3, '/leased/in-snapshot', 8);
+      await v3.put('/leased/moved', '', { lease: lease.id });
+      await v3.put('/leased/detached', '', { lease: lease.id });
+      await v3.put('/leased/detached', '');
+      await saveSnapshots(cluster);
+      await v3.put('/leased/moved', '', { lease: long.id });
+      const { revision } = await v3.put('/leased/in-log', '', { lease: lease.id });
+
+      await cluster.kill('all');
+      await cluster.heal();
+
+      await lease.waitForExpiry(v3);
+      const { kvs } = await v3.list({ prefix: '/leased/' });
+      expect(kvs.map(({ key }) => key)).toEqual([
+        '/leased/detached',
+        '/leased/long',
+        '/leased/moved',
+      ]);
+      const options = { api: 'v3', directory: '/leased', from: revision + 1 } as const;
+      using watch = await RecordedWatch.open(cluster, 'n1', options);
+      await watch.waitForEvent({ key: 'in-snapshot' });
+      expect(watch.events).toMatchObject([
+        { type: 'delete', key: 'in-log', revision: revision + 1 },
+        { type: 'delete', key: 'in-snapshot', revision: revision + 1 },
+      ]);
+    },
+  );
+});

@@ -1,0 +1,252 @@
+// A worker's proxy looks like a member to its clients. It hides the loss of a member wherever that is
+// safe, and follows the membership of the cluster.
+import { RecordedWatch, connectGrpc, failoverTest, getClientUrl } from 'corral/vitest';
+import { describe } from 'vitest';
+
+// The default intervals are 5 s and 30 s.
+const text = `#cloud-config
+coreos:
+  etcd2:
+    discovery: DISCOVERY_URL
+    listen-client-urls: http://$private_ipv4:2379
+    proxy: on
+    proxy-failure-wait: 1000
+    proxy-refresh-interval: 1000
+`;
+const test = failoverTest
+  .extend('spec', { workers: 1, cloudConfigs: { worker: { file: 'worker.yaml', text } } })
+  /** The URL of the worker w1, once its proxy uses all three members. */
+  .extend('proxy', async ({ cluster }) => {
+    const url = await getClientUrl(cluster, 'w1');
+    await cluster.waitFor.until(
+      'the proxy to use three members',
+      async () => (await listEndpoints(url)).length === 3 || undefined,
+    );
+    return url;
+  });
+const v2Test = test.extend('apis', ['v2']);
+const v3Test = test.extend('apis', ['v3']);
+
+/** The proxy rotates through the members, so this many requests reach each of them twice. */
+const requestCount = 6;
+
+const writes = [
+  { name: 'v2 PUT', api: 'v2', send: (url, key) => sendForm('PUT', `${url}/v2/keys${key}`) },
+  { name: 'v2 POST', api: 'v2', send: (url, key) => sendForm('POST', `${url}/v2/keys${key}`) },
+  { name: 'v3 put', api: 'v3', send: (url, key) => sendJson(`${url}/v3/kv/put`, toMessage(key)) },
+  {
+    name: 'v3 transaction',
+    api: 'v3',
+    send: (url, key) => sendJson(`${url}/v3/kv/txn`, { success: [{ requestPut: toMessage(key) }] }),
+  },
+] as const satisfies readonly {
+  name: string;
+  api: string;
+  send: (url: string, key: string) => Promise<number>;
+}[];
+
+describe.concurrent('a proxy', () => {
+  for (const { name, api, send } of writes) {
+    test.extend('apis', [api])(
+      `does not repeat a ${name} whose response is lost`,
+      async ({ cluster, proxy, expect }) => {
+        const { leader, followers } = await cluster.waitFor.roles();
+        // The writes need open connections, because a cut link accepts no new ones.
+        for (let i = 0; i < requestCount; i++) await send(proxy, '/warm-up');
+        using watch = await RecordedWatch.open(cluster, leader, { api, directory: '/once' });
+
+        await cluster.partition(followers[0], 'w1', { oneWay: true });
+        const statuses = Promise.all(['a', 'b', 'c'].map((key) => send(proxy, `/once/${key}`)));
+        await expect.poll(() => watch.events.length).toBeGreaterThanOrEqual(3);
+        await cluster.resetConnections('w1', followers[0]);
+        await cluster.heal();
+
+        const failures = (await statuses).filter((status) => status >= 300);
+        await send(await getClientUrl(cluster, leader), '/once/marker');
+        const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
+        await expect.poll(keys).toContain('marker');
+        expect(keys().toSorted()).toEqual(['a', 'b', 'c', 'marker']);
+        expect(failures).toEqual([502]);
+      },
+    );
+  }
+
+  v2Test('passes statuses, headers and bodies through', async ({ cluster, proxy, expect }) => {
+    const member = await getClientUrl(cluster, 'n1');
+    const value = `grün & 100% ${'x'.repeat(500_000)}`;
+    const put = (query: string): Promise<Response> =>
+      fetch(`${proxy}/v2/keys/a%20b${query}`, {
+        method: 'PUT',
+        body: new URLSearchParams({ value }),
+      });
+
+    const created = await put('?prevExist=false');
+    expect(created.status).toBe(201);
+    const { node } = (await created.json()) as { node: { modifiedIndex: number } };
+    expect(node).toMatchObject({ key: '/a b', value });
+    expect(created.headers.get('x-etcd-index')).toBe(String(node.modifiedIndex));
+    expect(await describeResponse(await put('?prevExist=false'))).toMatchObject({ status: 412 });
+    await cluster.waitFor.converged({ api: 'v2' });
+
+    // Concurrent reads without a query share a connection, on which their responses must not be mixed up.
+    const paths = ['a%20b', 'missing', '', 'a%20b?quorum=true', 'a%20b/child', '?recursive=bad'];
+    const readAll = (url: string): Promise<unknown> =>
+      Promise.all(paths.map((path) => fetch(`${url}/v2/keys/${path}`).then(describeResponse)));
+    expect(await readAll(proxy)).toEqual(await readAll(member));
+    const deleted = await fetch(`${proxy}/v2/keys/a%20b`, { method: 'DELETE' });
+    expect(await deleted.json()).toMatchObject({ action: 'delete', prevNode: { value } });
+  });
+
+  v2Test(
+    'keeps idle watches open beyond its request timeouts',
+    async ({ cluster, proxy, expect }) => {
+      const longPoll = await fetch(`${proxy}/v2/keys/idle/key?wait=true`);
+      using stream = await RecordedWatch.open(cluster, 'w1', { api: 'v2', directory: '/idle' });
+      await using v2 = await cluster.client({ role: 'central' });
+
+      // The key expires after the proxy's timeout for reads, which is 5 s.
+      await v2.keys.set('/idle/timer', '', { ttl: 6 });
+      await stream.waitForEvent({ type: 'expire' });
+      await v2.keys.set('/idle/key', 'late');
+
+      expect(await longPoll.json()).toMatchObject({ node: { value: 'late' } });
+      await stream.waitForEvent('late');
+    },
+  );
+
+  v2Test(
+    'skips a dead member, and uses it again when it is back',
+    async ({ cluster, proxy, expect }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      const [dead, other] = followers;
+      const url = `${proxy}/v2/keys/color`;
+      await sendForm('PUT', url);
+
+      await cluster.kill(dead);
+      // A write that was not sent is safe to send to the next member.
+      expect(await repeat(() => sendForm('PUT', url))).toEqual([200]);
+
+      await cluster.heal();
+      await cluster.refuse('w1', [leader, other]);
+      await expect.poll(() => sendForm('PUT', url)).toBe(200);
+      await cluster.refuse('w1', dead);
+      expect(await sendForm('PUT', url)).toBeGreaterThanOrEqual(502);
+      await cluster.heal();
+      await expect.poll(() => sendForm('PUT', url)).toBe(200);
+    },
+  );
+
+  v2Test(
+    'retries a read that a frozen member does not answer',
+    async ({ cluster, proxy, expect }) => {
+      const { followers } = await cluster.waitFor.roles();
+      const read = async (): Promise<number> =>
+        (await describeResponse(await fetch(`${proxy}/v2/keys/?sorted=true`))).status;
+      await repeat(read);
+
+      await cluster.pause(followers[0]);
+
+      expect(await Promise.all([read(), read(), read()])).toEqual([200, 200, 200]);
+    },
+  );
+
+  v3Test('connects gRPC clients to a member that is alive', async ({ cluster, proxy, expect }) => {
+    const { followers } = await cluster.waitFor.roles();
+    const findMember = async (): Promise<bigint | undefined> => {
+      using connection = await connectGrpc(cluster, 'w1');
+      return (await connection.call('range', { key: 'a', serializable: true })).header?.memberId;
+    };
+    expect(await repeat(findMember)).toHaveLength(3);
+
+    await cluster.kill(followers[0]);
+
+    expect(await repeat(findMember)).toHaveLength(2);
+    expect(await repeat(() => sendJson(`${proxy}/v3/kv/range`, toMessage('a')))).toEqual([200]);
+  });
+
+  for (const api of ['v2', 'v3'] as const) {
+    test.extend('apis', [api])(
+      `ends the ${api} watches of a dead leader, and serves the others`,
+      async ({ cluster, client, startWorkload, proxy, expect }) => {
+        // The proxy rotates, so each member gets one of the three watches.
+        expect(await listEndpoints(proxy)).toHaveLength(3);
+        const { leader } = await cluster.waitFor.roles();
+        const options = { api, directory: client.directory };
+        using first = await RecordedWatch.open(cluster, 'w1', options);
+        using second = await RecordedWatch.open(cluster, 'w1', options);
+        using third = await RecordedWatch.open(cluster, 'w1', options);
+        const workload = await startWorkload({ through: ['w1'], watchers: 2, rate: 60 });
+        await workload.progress(20, 30_000);
+
+        await cluster.kill(leader);
+        await cluster.waitFor.leader({ not: leader });
+        await client.via('w1').put('color', 'green');
+
+        await expect
+          .poll(() =>
+            [first, second, third].map((w) => (w.endReason ? 'ended' : w.values[0])).sort(),
+          )
+          .toEqual(['ended', 'green', 'green']);
+        await workload.progress(20, 30_000);
+      },
+    );
+  }
+
+  test('follows membership changes, and remembers them across its restart', async ({
+    cluster,
+    client,
+    proxy,
+    expect,
+  }) => {
+    const { leader, followers } = await cluster.waitFor.roles();
+    const added = await cluster.addNode('central');
+    await expect.poll(() => listEndpoints(proxy)).toHaveLength(4);
+
+    // The discovery service knows only the original members, which are now out of the worker's reach.
+    await cluster.kill('w1');
+    await cluster.refuse('w1', [leader, ...followers]);
+    await cluster.act('w1', 'start');
+    await client.via('w1').put('color', 'green');
+    expect(await client.via(added).get('color')).toBe('green');
+
+    await cluster.heal();
+    await expect.poll(() => listEndpoints(proxy)).toHaveLength(4);
+    await cluster.removeNode(followers[0]);
+    // No request has failed at the removed member, so only a new member list can shorten the list.
+    await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
+    expect(await client.via('w1').get('color')).toBe('green');
+  });
+});
+
+/** The members that the proxy currently sends requests to. */
+async function listEndpoints(proxy: string): Promise<readonly string[]> {
+  const response = await fetch(`${proxy}/v2/config/local/proxy`);
+  return ((await response.json()) as { endpoints: string[] }).endpoints;
+}
+
+/** Sends one request after another, and returns the distinct results. */
+async function repeat<T>(send: () => Promise<T>): Promise<readonly T[]> {
+  const results = new Set<T>();
+  for (let i = 0; i < requestCount; i++) results.add(await send());
+  return [...results];
+}
+
+async function sendForm(method: 'PUT' | 'POST', url: string): Promise<number> {
+  const body = new URLSearchParams({ value: 'red' });
+  return (await describeResponse(await fetch(url, { method, body }))).status;
+}
+
+async function sendJson(url: string, message: object): Promise<number> {
+  const body = JSON.stringify(message);
+  return (await describeResponse(await fetch(url, { method: 'POST', body }))).status;
+}
+
+function toMessage(key: string): object {
+  return { key: btoa(key) };
+}
+
+async function describeResponse(response: Response) {
+  const names = ['content-type', 'x-etcd-cluster-id', 'x-etcd-index'];
+  const headers = names.map((name) => response.headers.get(name));
+  return { status: response.status, headers, body: await response.text() };
+}
