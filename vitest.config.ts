@@ -173,7 +173,12 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   }),
   // These tests can run in parallel with the other projects. Their process clusters are small and
   // mostly idle, and they do not assert timing.
-  project('e2e-process', 'e2e/tests', '{etcd,kubernetes,try}/**/*.test.ts', clusterTestOptions),
+  project(
+    'e2e-process',
+    'e2e/tests',
+    '{etcd,etcd-bugs,kubernetes,try}/**/*.test.ts',
+    clusterTestOptions,
+  ),
   project('packaging', 'e2e/tests', 'packaging/**/*.test.ts', {
     globalSetup: ['./e2e/tests/packaging/support/build-package.ts'],
   }),
