@@ -45,6 +45,8 @@ export async function healBySnapshot(
     await cluster.resetConnections(peers, node);
     await cluster.heal({ node });
   });
+  // A real etcd reports its old applied index until it applies an entry after the snapshot.
+  await appendEntries(cluster, 1);
 }
 
 async function appendEntries(cluster: Cluster, count: number): Promise<void> {
