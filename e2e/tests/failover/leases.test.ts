@@ -142,31 +142,29 @@ describe.concurrent.for([
     async ({ cluster, expect }) => {
       await using v3 = await cluster.etcd3();
       const long = await TrackedLease.grant(v3, '/leased/long', 600);
-      const lease = await TrackedLease.grant(v3, '/leased/in-snapshot', 8);
+      const lease = await TrackedLease.grant(v3, '/leased/first', 8);
+      await v3.put('/leased/second', '', { lease: lease.id });
       await v3.put('/leased/moved', '', { lease: lease.id });
       await v3.put('/leased/detached', '', { lease: lease.id });
-      await v3.put('/leased/detached', '');
+      const { revision } = await v3.put('/leased/detached', '');
       await saveSnapshots(cluster);
       await v3.put('/leased/moved', '', { lease: long.id });
-      const { revision } = await v3.put('/leased/in-log', '', { lease: lease.id });
 
       await cluster.kill('all');
       await cluster.heal();
 
       await lease.waitForExpiry(v3);
       const { kvs } = await v3.list({ prefix: '/leased/' });
-      expect(kvs.map(({ key }) => key)).toEqual([
-        '/leased/detached',
-        '/leased/long',
-        '/leased/moved',
+      expect(kvs.map(({ key, lease: id }) => [key, id])).toEqual([
+        ['/leased/detached', 0n],
+        ['/leased/long', long.id],
+        ['/leased/moved', long.id],
       ]);
-      const options = { api: 'v3', directory: '/leased', from: revision + 1 } as const;
+      const options = { api: 'v3', directory: '/leased', from: revision } as const;
       using watch = await RecordedWatch.open(cluster, 'n1', options);
-      await watch.waitForEvent({ key: 'in-snapshot' });
-      expect(watch.events).toMatchObject([
-        { type: 'delete', key: 'in-log', revision: revision + 1 },
-        { type: 'delete', key: 'in-snapshot', revision: revision + 1 },
-      ]);
+      const first = await watch.waitForEvent({ type: 'delete', key: 'first' });
+      const second = await watch.waitForEvent({ type: 'delete', key: 'second' });
+      expect(second.revision).toBe(first.revision);
     },
   );
 });

@@ -14,7 +14,12 @@ coreos:
     proxy-refresh-interval: 1000
 `;
 const test = failoverTest
-  .extend('spec', { workers: 1, cloudConfigs: { worker: { file: 'worker.yaml', text } } })
+  // With a real etcd, workers run etcd's TCP gateway instead of this proxy.
+  .extend('spec', {
+    store: 'corral',
+    workers: 1,
+    cloudConfigs: { worker: { file: 'worker.yaml', text } },
+  })
   /** The URL of the worker w1, once its proxy uses all three members. */
   .extend('proxy', async ({ cluster }) => {
     const url = await getClientUrl(cluster, 'w1');

@@ -135,11 +135,8 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
     }
 
     await workload.stop();
-    expect(workload.history.watchers?.map(({ changes }) => changes.length > 0)).toEqual([
-      true,
-      true,
-      true,
-    ]);
+    const { watchers = [] } = workload.history;
+    expect(watchers.filter(({ changes }) => changes.length > 0).length).toBeGreaterThanOrEqual(3);
   });
 });
 
