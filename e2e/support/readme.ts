@@ -9,6 +9,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 export type ReadmeMachine = {
   /** The commands to leave out, without their comments. */
   readonly omittedCommands: readonly string[];
+  /** Whether `npx nx e2e -- failover` runs all its tests. Otherwise it runs only the article's cluster, to save minutes. */
+  readonly runsAllFailoverTests?: boolean;
   /** Runs a bash script in `clone`, whose parent is an otherwise empty directory. Returns all output. */
   readonly runScript: (script: string, clone: string) => Promise<string>;
 };
@@ -24,7 +26,12 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
     ...readFileSync(join(repoRoot, 'README.md'), 'utf8').matchAll(/```sh\n(.*?)\n```/gs),
   ]
     .flatMap(([, block = '']) => block.split('\n'))
-    .filter((command) => !machine.omittedCommands.includes(withoutComment(command)));
+    .filter((command) => !machine.omittedCommands.includes(withoutComment(command)))
+    .map((command) =>
+      machine.runsAllFailoverTests === true
+        ? command
+        : command.replace('e2e -- failover', '$&/article'),
+    );
   let dir: string;
   /** Each command's output, followed by its exit code. */
   let results: readonly string[] = [];
@@ -46,7 +53,7 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
     'runs `%s`',
     ([command, index]) => {
       const [output, code] = results.slice(2 * index);
-      expect(code, output?.slice(-10_000)).toBe(command.includes('corral try') ? '9' : '0');
+      expect(code, output?.slice(-10_000)).toBe(findExpectedExitCode(command));
     },
   );
 
@@ -58,6 +65,11 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
     expect(outputOf('endpoint status')?.match(/3\.6\.99/g)).toHaveLength(3);
   });
 
+  it('catches the planted Raft bug with a single test', () => {
+    expect(outputOf('e2e -- elections')).toContain('missed the acknowledged write color=red');
+    expect(outputOf('e2e -- elections')).toMatch(/^0 passed, 1 failed/m);
+  });
+
   it('runs the smoke tests', () => {
     expect(outputOf('npm test')?.match(/^verified: /gm)).toHaveLength(3);
   });
@@ -67,6 +79,11 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
   });
 
   return outputOf;
+}
+
+function findExpectedExitCode(command: string): string {
+  if (command.includes('corral try')) return '9';
+  return command.includes('e2e -- elections') ? '1' : '0';
 }
 
 function withoutComment(command: string): string {

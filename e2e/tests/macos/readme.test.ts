@@ -14,7 +14,11 @@ if (!runsAllE2e)
 describe.skipIf(imitationSkipReason ?? baseImageSkipReason)('the README on macOS', () => {
   useBaseImage();
   const omittedCommands = runsAllE2e ? [] : [allE2eCommand];
-  const outputOf = testReadmeCommands({ omittedCommands, runScript });
+  const outputOf = testReadmeCommands({
+    omittedCommands,
+    runsAllFailoverTests: runsAllE2e,
+    runScript,
+  });
 
   it('explains which tests need Linux', () => {
     expect(outputOf('npm test')).toContain('not tested here, because process nodes');
@@ -22,7 +26,7 @@ describe.skipIf(imitationSkipReason ?? baseImageSkipReason)('the README on macOS
 
   it('tests the failover of container nodes, and explains why it skips process nodes', () => {
     expect(outputOf('e2e -- failover')).toContain('process nodes are not tested here');
-    expect(outputOf('e2e -- failover')).toMatch(/^1 passed, 0 failed$/m);
+    expect(outputOf('e2e -- failover')).toMatch(/^[1-9]\d* passed, 0 failed/m);
   });
 });
 

@@ -35,7 +35,7 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
 
   it('tests the failover of process nodes, and explains why it skips containers', () => {
     expect(outputOf('e2e -- failover')).toContain('containers are not tested here');
-    expect(outputOf('e2e -- failover')).toMatch(/^1 passed, 0 failed$/m);
+    expect(outputOf('e2e -- failover')).toMatch(/^1 passed, 0 failed/m);
   });
 });
 
