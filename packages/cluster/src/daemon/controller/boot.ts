@@ -54,6 +54,7 @@ export async function bootCluster(context: BootContext): Promise<number> {
     const { discovery } = runtime;
     await runtime.setPlan(plan);
     await discovery.prepare?.();
+    signal.throwIfAborted();
     const discoveryStarted = discovery.start();
     if (discovery.canStartAfterNodes) startAll();
     await withBootTimeout(clock, discoveryStarted, 'the discovery service', signal);
