@@ -119,7 +119,10 @@ export class ClusterWaiter<View extends ClusterView> {
         const comparison = await compareMembers(status, api);
         const previous = difference;
         difference = typeof comparison === 'string' ? undefined : comparison;
-        if (difference?.message !== previous?.message) differentSince = systemClock.now();
+        // A compaction changes the hash but not the revision, so a member that only lags may differ too.
+        const isLagging = new Set(votersOf(status.nodes).map(({ raft }) => raft?.applied)).size > 1;
+        if (isLagging || difference?.message !== previous?.message)
+          differentSince = systemClock.now();
         if (difference !== undefined && systemClock.now() - differentSince >= divergenceMs)
           throw difference;
         return comparison === undefined ? status : undefined;
