@@ -3,10 +3,8 @@
 import { test as base } from '@corral/trials/vitest';
 import type { Cluster } from './client/cluster.js';
 import { createFailoverTest } from './testing/failover-test.js';
-import { bootTestCluster } from './testing/test-cluster.js';
+import { bootTestCluster, defaultSpec } from './testing/test-cluster.js';
 import type { TestSpec } from './testing/test-cluster.js';
-
-const defaultSpec: TestSpec = {};
 
 /**
  * vitest's `test` with a `cluster` fixture, which is booted when a test uses it and removed

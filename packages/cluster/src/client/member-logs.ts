@@ -15,6 +15,9 @@ export type Crash = {
 
 /** Both runtimes log this for an exit that they did not request. A kill fault ends the whole node, and logs nothing. */
 const exitPattern = /\.service: Main process exited, (code=\w+, status=[\w/]+)/;
+/** Both runtimes log this for a clean exit. If a stop was requested, the next of `unitStatePattern` is "Stopped". */
+const cleanExitPattern = /\.service: Deactivated successfully/;
+const unitStatePattern = /(Stopped|Starting|Started) etcd2\.service|Scheduled restart job/;
 const lastLineCount = 8;
 
 /** `since` is an ISO 8601 time. */
@@ -34,9 +37,17 @@ export async function readMemberLogs(
 
 export function findCrashes(lines: readonly LogLine[]): readonly Crash[] {
   return lines.flatMap(({ node, text }, index) => {
-    const [, exit] = exitPattern.exec(text) ?? [];
+    const isUnaskedCleanExit = cleanExitPattern.test(text) && !isFollowedByStop(lines, index);
+    const exit = isUnaskedCleanExit ? 'code=exited, status=0' : exitPattern.exec(text)?.[1];
     if (exit === undefined) return [];
     const earlierLines = lines.slice(0, index).filter((line) => line.node === node);
     return { node, exit, lastLines: earlierLines.slice(-lastLineCount).map((line) => line.text) };
   });
+}
+
+function isFollowedByStop(lines: readonly LogLine[], index: number): boolean {
+  const next = lines
+    .slice(index + 1)
+    .find(({ node, text }) => node === lines[index]?.node && unitStatePattern.test(text));
+  return unitStatePattern.exec(next?.text ?? '')?.[1] === 'Stopped';
 }

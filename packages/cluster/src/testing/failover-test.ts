@@ -9,10 +9,7 @@ import type { Environment } from '../model/runtime/provider.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { ClusterPool } from './cluster-pool.js';
-import { bootTestCluster } from './test-cluster.js';
-import type { TestSpec } from './test-cluster.js';
-
-const defaultSpec: TestSpec = {};
+import { bootTestCluster, defaultSpec } from './test-cluster.js';
 
 export function createFailoverTest(testEnvironment: Environment) {
   return (
@@ -51,13 +48,15 @@ export function createFailoverTest(testEnvironment: Environment) {
             skip(`the cluster of this test does not serve the ${api ?? testApis.join(' or ')} API`);
           }
           const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
+          // After a retry, the task still has the errors of its earlier attempts.
+          const earlierErrorCount = task.result?.errors?.length ?? 0;
           let failure: Error | undefined;
           // vitest would report an error from the cleanup twice.
           onTestFinished(() => {
             if (failure !== undefined) throw failure;
           });
           onCleanup(async () => {
-            const verdict = await checkInvariants(monitor, task).catch(
+            const verdict = await checkInvariants(monitor, task, earlierErrorCount).catch(
               (error: unknown) =>
                 new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
             );
@@ -86,9 +85,23 @@ export function createFailoverTest(testEnvironment: Environment) {
 async function checkInvariants(
   monitor: ClusterMonitor,
   task: TestContext['task'],
+  earlierErrorCount: number,
 ): Promise<boolean | Error> {
-  const [testError] = task.result?.errors ?? [];
-  const isSkipped = task.result?.state === 'skip';
+  const { result } = task;
+  const testError = result?.errors?.[earlierErrorCount];
+  if (result !== undefined && testError?.['code'] === 'E_FAULT_UNAVAILABLE') {
+    // Such a test has proven nothing, but the host is the cause.
+    Object.assign(result, {
+      state: 'skip',
+      pending: true,
+      note: testError.message,
+      errors: undefined,
+    });
+    process.stderr.write(`skipped "${task.name}": ${testError.message}\n`);
+    await monitor.finish(false);
+    return false;
+  }
+  const isSkipped = result?.state === 'skip';
   const violations = await monitor.finish(testError === undefined && !isSkipped);
   if (testError === undefined && violations.length === 0) return !isSkipped;
   const { dir, reproduceCommand } = locateTestResults(task.file.filepath, formatTestName(task));

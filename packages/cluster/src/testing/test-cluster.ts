@@ -18,6 +18,8 @@ import { defaultRuntime } from '../nodes/choose-runtime.js';
  */
 export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
 
+export const defaultSpec: TestSpec = {};
+
 /** The CORRAL_HOME of test clusters. All test runs of the current user share it. */
 export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 

@@ -69,6 +69,14 @@ describe('failoverTest', () => {
     expect(paths.map((path) => existsSync(join(dir, path)))).toEqual([true, true]);
   });
 
+  it('checks the invariants after a retry too', () => {
+    expect(findResult('lost write in a retry').status).toBe('failed');
+  });
+
+  it('skips a test whose fault the host cannot inject', () => {
+    expect(findResult('unavailable fault').status).toBe('skipped');
+  });
+
   it('skips a test that needs another store or API than the selected one', () => {
     expect(['needs etcd', 'needs v3'].map((title) => findResult(title).status)).toEqual([
       'skipped',

@@ -1,4 +1,5 @@
 // The input of ../failover-test.slow.test.ts. Most of these tests fail on purpose.
+import { ClusterError } from '@corral/kit';
 import type { Cluster } from '../../../src/client/cluster.js';
 import { expect, failoverTest } from '../../../src/vitest.js';
 
@@ -57,3 +58,14 @@ failoverTest.extend('spec', { store: 'etcd' })('needs etcd', ({ cluster }) =>
 );
 
 test.extend('apis', ['v3'])('needs v3', ({ cluster }) => crashAndRecover(cluster));
+
+test('lost write in a retry', { retry: 1 }, async ({ cluster, client, task }) => {
+  expect(task.result?.retryCount).toBe(1);
+  await client.via('n1').put('color', 'red');
+  await using other = await cluster.client();
+  await other.keys.delete(`${client.directory}/color`);
+});
+
+test('unavailable fault', ({ cluster }) => {
+  throw new ClusterError('E_FAULT_UNAVAILABLE', `${cluster.name} lacks a kernel module`);
+});
