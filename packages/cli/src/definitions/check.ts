@@ -88,7 +88,11 @@ function addWorkloadOptions(run: Command): Command {
     )
     .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
     .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')
-    .option('--clients <number>', 'clients per workload; each sends one request at a time', '4')
+    .option(
+      '--clients <number>',
+      'clients per workload; each sends one request at a time (the default check adds more, to reach every node)',
+      '4',
+    )
     .option(
       '--rate <number>',
       'total requests per second (default: 300; unlimited with --workload, --api or --faults; 50 with --endpoints)',

@@ -22,7 +22,7 @@ export type CheckMetadata = {
   readonly trouble?: string;
   /** The error code that goes with `trouble`. */
   readonly troubleId?: string;
-  /** A violation that no history shows, such as a crash. */
+  /** The violations that no history shows, such as a crash. */
   readonly violation?: string;
   /** What a default check did not test. */
   readonly notCovered?: string;

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
@@ -18,6 +18,34 @@ const check = (...args: readonly string[]): Promise<RunResult> =>
 
 afterAll(async () => {
   await corral('down', '--all');
+});
+
+it('a default check leaves out a read-only worker, and loses quorum if asked', async () => {
+  const file = join(home, 'readonly.yaml');
+  const settings = [
+    'discovery: https://discovery.etcd.io/token',
+    'listen-client-urls: http://$private_ipv4:2379',
+    'proxy: readonly',
+  ];
+  writeFileSync(file, `#cloud-config\ncoreos:\n  etcd2:\n    ${settings.join('\n    ')}\n`);
+  const up = await corral('up', 'readonly', '--runtime', 'process', '--cloud-config', `w1=${file}`);
+  onTestFinished(async () => {
+    await corral('down', 'readonly');
+  });
+  expect(up.code, up.stderr).toBe(0);
+
+  const { code, stdout, stderr } = await check(
+    '--time',
+    '1s',
+    '--lose-quorum',
+    '--out',
+    'readonly',
+  );
+
+  expect(code, stdout + stderr).toBe(0);
+  expect(stderr).toMatch(/ kill +n\d \(leader\) n\d · healthy/);
+  expect(stdout).toMatch(/\n not covered .*read-only workers \(w1\)/);
+  expect(stdout).not.toContain('loss of quorum');
 });
 
 describe('`corral check` without an existing cluster', () => {
@@ -169,9 +197,10 @@ describe('`corral check` on an existing cluster', () => {
 
     expect(crashed.stdout).toMatch(/^FAIL {2}etcd on n1 crashed \(code=killed/);
     expect(crashed.code).toBe(9);
+    expect(readFileSync(join(home, 'crash/timeline.html'), 'utf8')).toContain('etcd on n1 crashed');
     expect(later.code, later.stdout + later.stderr).toBe(0);
     expect(later.stdout).toMatch(
-      /\n not covered +workers \(there are none\), all faults \(the cluster cannot lose a member\)/,
+      /\n not covered +loss of quorum, workers \(there are none\), all faults \(the cluster cannot lose a member\)/,
     );
   });
 

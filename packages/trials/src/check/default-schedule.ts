@@ -1,4 +1,5 @@
-// The schedule of the default check: the aimed sequences, a crash of the leader, then random faults.
+// The schedule of the default check: the aimed sequences, a crash of the leader and, if allowed, of a
+// majority, then random faults.
 import type { BreakableCluster } from './checked-cluster.js';
 import { planInitialFaults } from './fault-schedule.js';
 import type { CheckFaultKind } from './fault-schedule.js';
@@ -22,6 +23,7 @@ export type ScheduleOptions = {
   /** Whether the cluster has three or more voting members, all on its own nodes. */
   readonly canRunSequences: boolean;
   readonly workers: readonly string[];
+  readonly signal?: AbortSignal | undefined;
 };
 
 /** The estimated time for one sequence. It decides how many fit, however slow the host is. */
@@ -35,9 +37,12 @@ export class DefaultSchedule {
   readonly violations: string[] = [];
   readonly #cluster: BreakableCluster & SequenceCluster;
   readonly #client: SequenceClient;
+  readonly #signal: AbortSignal | undefined;
   readonly #violated = new AbortController();
   /** Why each sequence that has not passed or failed yet is not covered. */
   readonly #gaps = new Map<string, string>();
+
+  #hasLostQuorum = false;
 
   constructor(
     cluster: BreakableCluster & SequenceCluster,
@@ -46,16 +51,32 @@ export class DefaultSchedule {
   ) {
     this.#cluster = cluster;
     this.#client = client;
+    this.#signal = options.signal;
     const { timeMs, faults, central, faultyNodesMax, canRunSequences, workers } = options;
     const sequences = canRunSequences ? listSequences(workers[0]) : [];
     for (const [name] of sequences) this.#gaps.set(name, 'did not run');
     const fitting = sequences.slice(0, Math.max(1, Math.floor(timeMs / sequenceMs)));
     const timeLeftMs = timeMs - fitting.length * sequenceMs;
     const initialKinds = canRunSequences ? faults.filter((kind) => crashKinds.has(kind)) : faults;
+    // The fewest nodes whose loss leaves no majority.
+    const victims = Array.from({ length: Math.ceil(central / 2) }, (_, i) => i);
+    const quorumLoss =
+      victims.length > faultyNodesMax
+        ? []
+        : planInitialFaults(faults.slice(0, 1), 0).map((fault) => ({ ...fault, victims }));
+    const plan = createNemesisPlan(cluster, options, faultyNodesMax, central);
     this.plan = {
-      ...createNemesisPlan(cluster, options, faultyNodesMax, central),
+      ...plan,
       steps: fitting.map(([name, sequence]) => ({ name, run: () => this.#run(name, sequence) })),
-      first: timeLeftMs > 0 ? planInitialFaults(initialKinds, timeLeftMs) : [],
+      first: [
+        ...(timeLeftMs > 0 ? planInitialFaults(initialKinds, timeLeftMs) : []),
+        ...quorumLoss,
+      ],
+      strike: async (fault, context) => {
+        const text = await plan.strike(fault, context);
+        this.#hasLostQuorum ||= fault.victims.length >= victims.length;
+        return text;
+      },
     };
   }
 
@@ -65,12 +86,16 @@ export class DefaultSchedule {
   }
 
   get notCovered(): readonly string[] {
-    return [...this.#gaps].map(([name, reason]) => `${name} (${reason})`);
+    const sequences = [...this.#gaps].map(([name, reason]) => `${name} (${reason})`);
+    return this.#hasLostQuorum ? sequences : [...sequences, 'loss of quorum'];
   }
 
   async #run(name: string, sequence: Sequence): Promise<string> {
     this.#gaps.set(name, 'did not finish');
-    const result = await runSequence(sequence, this.#cluster, this.#client, { attempts });
+    const result = await runSequence(sequence, this.#cluster, this.#client, {
+      attempts,
+      signal: this.#signal,
+    });
     if (result.kind === 'not-covered') this.#gaps.set(name, result.reason);
     else this.#gaps.delete(name);
     if (result.kind === 'violation') {

@@ -5,7 +5,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
 
 const shortTtlSeconds = 1;
-/** Outlasts any check. The key is deleted at the end. */
+/** Outlasts any check. The key is deleted at the end, and otherwise expires. */
 const renewedTtlSeconds = 7 * 24 * 3_600;
 /** How long a healthy cluster may take to remove an expired key. The lock checker allows the same. */
 const graceMs = 10_000;

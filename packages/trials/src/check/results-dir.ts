@@ -87,16 +87,22 @@ export function writeResults(
     history.marks.map((event) => JSON.stringify(event)),
   );
   writeFileSync(join(dir, 'repro.sh'), `#!/bin/sh\n${reproduceCommand}\n`, { mode: 0o755 });
-  return writeReport(dir, result, history);
+  return writeReport(dir, result, history, meta);
 }
 
-/** Returns the report's path. */
-export function writeReport(dir: string, result: CheckResult, history: History): string {
+/** Returns the report's path. `violation` in the metadata is one that the history does not show, such as a crash. */
+export function writeReport(
+  dir: string,
+  result: CheckResult,
+  history: History,
+  { violation }: HistoryMetadata = {},
+): string {
   const path = join(dir, reportFileName);
   const { linearizable, watch, locks } = result;
   const violations = [watch, locks].flatMap((verdict) =>
     verdict?.kind === 'violation' ? [verdict.reason] : [],
   );
+  if (typeof violation === 'string') violations.push(violation);
   writeFileSync(path, renderHistory(linearizable, history, violations));
   return path;
 }

@@ -1,6 +1,6 @@
 // Checks a Corral cluster, either an existing one or one that is booted for the check.
 import { randomBytes } from 'node:crypto';
-import { systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { Cluster, recoverClusters } from '@corral/cluster';
 import {
@@ -78,12 +78,14 @@ export async function createCorralTarget(
       const { command, ...run } = isDefault
         ? await runDefault(cluster, { ...options, isDisposable: isFresh }, announce)
         : await runChosen(cluster, options, announce);
+      let { trouble } = run;
       // A member exits on purpose if its disk fails.
       const crashes = faults.includes('disk')
         ? []
         : await describeCrashes(cluster, environment, startedAt).catch((error: unknown) => {
-            // Keep the history of a check that has already failed, for example because the cluster is gone.
-            if (run.trouble === undefined) throw error;
+            // Keep the history, which may prove a violation.
+            const message = `cannot read the members' logs to look for crashes: ${errorMessage(error)}`;
+            trouble ??= new ClusterError('E_FAILED', message, { cause: error });
             return [];
           });
       const reproduceCommand = [
@@ -97,7 +99,7 @@ export async function createCorralTarget(
       ].join(' ');
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
       const violations = [...(run.violations ?? []), ...crashes];
-      return { ...run, violations, reproduceCommand, code: testedCode };
+      return { ...run, trouble, violations, reproduceCommand, code: testedCode };
     },
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async close() {

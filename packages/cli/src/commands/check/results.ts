@@ -46,7 +46,7 @@ export async function reevaluateHistories(
   for (const subdir of listSubdirs(first.meta)) {
     const { history } = subdir === '' ? first : await readResults(join(dir, subdir));
     const result = evaluateHistory(history);
-    writeReport(join(dir, subdir), result, history);
+    writeReport(join(dir, subdir), result, history, first.meta);
     parts.push({ result, subdir });
   }
   return { ...merge(parts), metadata: first.meta };

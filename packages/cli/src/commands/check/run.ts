@@ -104,7 +104,7 @@ async function printVerdict(
 function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
   const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
     outcome;
-  const { apis, notCovered, violations: [violation] = [] } = outcome;
+  const { apis, notCovered, violations = [] } = outcome;
   const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
   const skippedNote =
     skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
@@ -116,7 +116,7 @@ function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
     tookMs: Math.round(tookMs),
     ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
     ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
-    ...(violation === undefined ? {} : { violation }),
+    ...(violations.length === 0 ? {} : { violation: [...new Set(violations)].join('; ') }),
     ...(notCovered === undefined ? {} : { notCovered: notCovered.join(', ') }),
     repeat: reproduceCommand,
     ...(code === undefined ? {} : { code }),

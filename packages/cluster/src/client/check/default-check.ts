@@ -24,6 +24,8 @@ const etcdLeaseTtlSeconds = 6;
 
 /** The errors of a store that is configured to reject the check's requests, as opposed to a broken one. */
 const needsLoginPattern = /requires user authentication|user name is empty|permission denied/;
+/** A read-only proxy responds to a write with 501 Not Implemented. */
+const readOnlyPattern = /\b(HTTP|status) 501\b/;
 
 /**
  * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
@@ -40,9 +42,7 @@ export async function runDefaultCheck(
   const { status, central, faultyNodesMax } = await preflight(cluster, { ...options, faults: [] });
   const members = listStoreAddresses(status, undefined);
   const { apis, gaps: apiGaps } = await findApis(members[0]?.url ?? '');
-  const workers = status.nodes
-    .filter((node) => !isCentral(node) && node.clientUrls.length > 0)
-    .map(({ name }) => name);
+  const { workers, readOnlyWorkers } = await findWorkers(status, apis);
   const faults = chooseFaults(status, options);
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
@@ -51,15 +51,18 @@ export async function runDefaultCheck(
   const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [
-    [workers.length === 0, 'workers (there are none)'],
+    [workers.length + readOnlyWorkers.length === 0, 'workers (there are none)'],
+    [readOnlyWorkers.length > 0, `read-only workers (${readOnlyWorkers.join(' ')})`],
     [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
     [
       faults.length > 0 && !canRunSequences,
       'aimed sequences (they need three members, all on nodes)',
     ],
-    [faults.length > 0 && !hasInjected('kill'), 'kill (did not run)'],
+    // The sequences pause and isolate members.
+    ...faults
+      .filter((kind) => kind === 'kill' || (!canRunSequences && kind !== 'power-loss'))
+      .map((kind) => [!hasInjected(kind), `${kind} (did not run)`] as const),
     [!hasInjected('power-loss'), 'power loss'],
-    [options.loseQuorum !== true, 'loss of quorum'],
     [true, 'disk and clock faults, compaction, membership changes'],
   ];
   const otherGaps = gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
@@ -82,6 +85,22 @@ async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: 
   }
   // If every API needs a login, the first request of the check reports that.
   return { apis: open.length > 0 ? open : served.slice(0, 1), gaps };
+}
+
+async function findWorkers(
+  { nodes }: ClusterStatus,
+  [api = 'v2']: readonly ApiName[],
+): Promise<{ workers: string[]; readOnlyWorkers: string[] }> {
+  const result = { workers: [] as string[], readOnlyWorkers: [] as string[] };
+  for (const {
+    name,
+    clientUrls: [url],
+  } of nodes.filter((node) => !isCentral(node))) {
+    if (url === undefined) continue;
+    const isReadOnly = readOnlyPattern.test(await tryWrite(url, api));
+    result[isReadOnly ? 'readOnlyWorkers' : 'workers'].push(name);
+  }
+  return result;
 }
 
 /** Deletes a key that does not exist, and returns the error message, if any. */

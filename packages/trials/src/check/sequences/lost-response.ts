@@ -43,7 +43,7 @@ export async function loseResponseToWorker(
   const isAcknowledged = await write;
   if (!isApplied) return { kind: 'not-covered', reason: `${name} did not forward the write` };
 
-  if ((await direct.tryGet(key)).includes('first')) {
+  if ((await direct.tryGet(key)).includes('first') || (await direct.get(key)) === 'first') {
     const reason = `a write via ${name} whose response was lost took effect twice, and undid a later write`;
     return { kind: 'violation', reason };
   }

@@ -40,18 +40,21 @@ const autoHealMs = 180_000;
 
 /**
  * Runs a sequence on a healthy cluster, and heals its faults. It starts over, up to `attempts` times
- * in total, while the situation does not arise. A violation is never retried.
+ * in total, while the situation does not arise and `signal` has not aborted. A violation is never retried.
  */
 export async function runSequence(
   sequence: Sequence,
   cluster: SequenceCluster,
   client: SequenceClient,
-  { attempts = 5 }: { readonly attempts?: number } = {},
+  {
+    attempts = 5,
+    signal,
+  }: { readonly attempts?: number; readonly signal?: AbortSignal | undefined } = {},
 ): Promise<SequenceResult> {
   await cluster.waitFor.healthy(sequenceWait);
   const result = await sequence(cluster, client).finally(() => cluster.heal());
-  if (result.kind !== 'not-covered' || attempts <= 1) return result;
-  return runSequence(sequence, cluster, client, { attempts: attempts - 1 });
+  if (result.kind !== 'not-covered' || attempts <= 1 || signal?.aborted === true) return result;
+  return runSequence(sequence, cluster, client, { attempts: attempts - 1, signal });
 }
 
 /** Returns a function that heals the fault. */
