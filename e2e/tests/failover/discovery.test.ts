@@ -1,6 +1,6 @@
 // How nodes find each other through the discovery service. Corral starts real etcd members without it.
 import { expect, failoverTest } from 'corral/vitest';
-import type { Cluster } from './support.js';
+import type { Cluster } from 'corral/vitest';
 
 const test = failoverTest.extend('spec', { store: 'corral', workers: 1 });
 

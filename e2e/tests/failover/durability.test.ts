@@ -90,27 +90,29 @@ failoverTest
     },
   );
 
-failoverTest.concurrent(
-  'no write is lost or applied twice when all members are killed, or restarted one by one',
-  async ({ cluster, startWorkload }) => {
-    const workload = await startWorkload({
-      keys: 'fresh',
-      directory: '/fresh',
-      api: 'v3',
-      rate: 50,
-    });
-    await workload.progress(20, 30_000);
-    await cluster.kill('all');
-    await cluster.heal();
-    for (const node of ['n1', 'n2', 'n3']) {
-      await workload.progress(10, 30_000);
-      await cluster.act(node, 'restart');
-      await cluster.waitFor.roles();
-    }
-    await workload.halt();
-    // Each key was created once, so a higher version shows a write that was applied again.
-    await using etcd = await cluster.etcd3();
-    const { kvs } = await etcd.list({ prefix: '/fresh/' });
-    expect(new Set(kvs.map(({ version }) => version))).toEqual(new Set([1]));
-  },
-);
+failoverTest
+  .extend('apis', ['v3'])
+  .concurrent(
+    'no write is lost or applied twice when all members are killed, or restarted one by one',
+    async ({ cluster, startWorkload }) => {
+      const workload = await startWorkload({
+        keys: 'fresh',
+        directory: '/fresh',
+        api: 'v3',
+        rate: 50,
+      });
+      await workload.progress(20, 30_000);
+      await cluster.kill('all');
+      await cluster.heal();
+      for (const node of ['n1', 'n2', 'n3']) {
+        await workload.progress(10, 30_000);
+        await cluster.act(node, 'restart');
+        await cluster.waitFor.roles();
+      }
+      await workload.halt();
+      // Each key was created once, so a higher version shows a write that was applied again.
+      await using etcd = await cluster.etcd3();
+      const { kvs } = await etcd.list({ prefix: '/fresh/' });
+      expect(new Set(kvs.map(({ version }) => version))).toEqual(new Set([1]));
+    },
+  );

@@ -1,6 +1,12 @@
 // Who may become the leader, and when.
-import { expect, failoverTest as test } from 'corral/vitest';
-import { listByMemberId, restartAndWaitForLeader, waitUntilLeaderless } from './support.js';
+import {
+  expect,
+  failoverTest as test,
+  listByMemberId,
+  repeatSetUp,
+  restartAndWaitForLeader,
+  waitUntilLeaderless,
+} from 'corral/vitest';
 
 test.concurrent('a follower that missed a write cannot become leader', async ({
   cluster,
@@ -14,7 +20,11 @@ test.concurrent('a follower that missed a write cannot become leader', async ({
   await cluster.refuse(stale, [leader, upToDate]);
   await client.via(leader).put('color', 'red');
   await waitUntilLeaderless(cluster, [stale]);
-  expect(await client.via(stale).tryLocalGet('color')).not.toContain('red');
+  const staleValues = await cluster.waitFor.until(`${stale} to answer a local read`, async () => {
+    const values = await client.via(stale).tryLocalGet('color');
+    return values.length > 0 ? values : undefined;
+  });
+  expect(staleValues).not.toContain('red');
 
   // The stale follower is already campaigning when the only other voter returns.
   await cluster.kill([leader, upToDate]);
@@ -54,29 +64,39 @@ test.concurrent('a follower that cannot reach the leader does not depose it whil
   cluster,
 }) => {
   // A busy host may cause an election too, but not in every round.
-  let isDeposed = true;
-  for (let round = 0; round < 3 && isDeposed; round += 1) {
+  await repeatSetUp('the leader to outlast the campaigns of a follower', async () => {
+    await cluster.heal();
     await cluster.waitFor.converged();
     const { leader, followers } = await cluster.waitFor.roles();
     const [follower] = followers;
+    const term = (await cluster.waitFor.leader()).raft?.term;
     await cluster.partition(leader, follower);
     // Without writes, the follower's log stays up to date, so that is no reason to reject it.
-    isDeposed = await cluster.waitFor.until(`${follower} to campaign`, async () => {
-      const hasLeader = await cluster.metric(follower, 'etcd_server_has_leader');
-      if ((await cluster.waitFor.leader()).name !== leader) return true;
-      return hasLeader === 0 ? false : undefined;
-    });
-    await cluster.heal();
-  }
-  expect(isDeposed, 'the leader was deposed in all three rounds').toBe(false);
+    let campaignAt: number | undefined;
+    const outcome = await cluster.waitFor.until(
+      `the campaigns of ${follower} to end`,
+      async () => {
+        if ((await cluster.metric(follower, 'etcd_server_has_leader')) === 0)
+          campaignAt ??= performance.now();
+        // A rejected campaign leaves no trace, but the next one starts within two election timeouts.
+        const hasCampaignedTwice =
+          campaignAt !== undefined && performance.now() - campaignAt > 3_000;
+        const { name, raft } = await cluster.waitFor.leader();
+        if (name !== leader || raft?.term !== term) return 'deposed';
+        return hasCampaignedTwice ? 'kept' : undefined;
+      },
+      { within: '30s' },
+    );
+    return outcome === 'kept';
+  });
 });
 
-test.concurrent('members that campaign at the same time elect only one leader', async ({
+test.concurrent('members that are all without a leader elect only one, even over slow links', async ({
   cluster,
   client,
 }) => {
   const members = await listByMemberId(cluster);
-  // Each member's vote requests are still under way when those of the others arrive.
+  // The delay makes it likely that campaigns overlap.
   // After the test, the fixture checks that no term had two leaders.
   for (const node of members) {
     const peers = members.filter((name) => name !== node);
@@ -91,7 +111,7 @@ test.concurrent('members that campaign at the same time elect only one leader', 
   }
 });
 
-test.concurrent('the leadership moves to a chosen member, even one that lags behind', async ({
+test.concurrent('the leadership moves to a chosen member, even over a slow link and under load', async ({
   cluster,
   startWorkload,
 }) => {

@@ -5,6 +5,7 @@ import {
   TrackedLease,
   failoverTest,
   healBySnapshot,
+  repeatSetUp,
   saveSnapshots,
 } from 'corral/vitest';
 import { describe } from 'vitest';
@@ -142,16 +143,23 @@ describe.concurrent.for([
     async ({ cluster, expect }) => {
       await using v3 = await cluster.etcd3();
       const long = await TrackedLease.grant(v3, '/leased/long', 600);
-      const lease = await TrackedLease.grant(v3, '/leased/first', 8);
-      await v3.put('/leased/second', '', { lease: lease.id });
-      await v3.put('/leased/moved', '', { lease: lease.id });
-      await v3.put('/leased/detached', '', { lease: lease.id });
-      const { revision } = await v3.put('/leased/detached', '');
-      await saveSnapshots(cluster);
-      await v3.put('/leased/moved', '', { lease: long.id });
+      const { lease, revision } = await repeatSetUp(
+        'the members to die before the lease is due',
+        async () => {
+          const short = await TrackedLease.grant(v3, '/leased/first', 8);
+          await v3.put('/leased/second', '', { lease: short.id });
+          await v3.put('/leased/moved', '', { lease: short.id });
+          await v3.put('/leased/detached', '', { lease: short.id });
+          const detached = await v3.put('/leased/detached', '');
+          await saveSnapshots(cluster);
+          await v3.put('/leased/moved', '', { lease: long.id });
 
-      await cluster.kill('all');
-      await cluster.heal();
+          await cluster.kill('all');
+          const { isOverdue } = short;
+          await cluster.heal();
+          return !isOverdue && { lease: short, revision: detached.revision };
+        },
+      );
 
       await lease.waitForExpiry(v3);
       const { kvs } = await v3.list({ prefix: '/leased/' });

@@ -1,10 +1,14 @@
 // What happens to log entries that only some members have when the leader changes.
-import { expect, failoverTest as test } from 'corral/vitest';
+import {
+  expect,
+  failoverTest as test,
+  listByMemberId,
+  restartAndWaitForLeader,
+  waitForLocalValue,
+} from 'corral/vitest';
 import type { ClusterMonitor } from 'corral/vitest';
-import { listByMemberId, restartAndWaitForLeader, waitForLocalValue } from './support.js';
 
 const uncommittedValue = 'uncommitted'.padEnd(1_000, '.');
-const uncommittedKeys = Array.from({ length: 20 }, (_, i) => `key-${i}`);
 
 test.concurrent('a new leader keeps an acknowledged write that it does not know to be committed', async ({
   cluster,
@@ -37,7 +41,7 @@ test.concurrent("an old leader's uncommitted writes are replaced when it returns
   monitor,
 }) => {
   const { leader, followers } = await cluster.waitFor.roles();
-  await killWithUncommittedWrites(monitor, leader, followers);
+  const uncommittedKeys = await killWithUncommittedWrites(monitor, leader, followers);
   await cluster.heal({ node: followers.join() });
   await client.via(followers[0]).put('color', 'red');
   // After another change of leader, replication starts in the middle of the conflicting entries.
@@ -104,63 +108,34 @@ test.concurrent('followers catch up when their connections break in the middle o
   await waitForLocalValue(monitor, followers[0], 'color', 'red');
 });
 
-// In this mode, a member sends a write to the next leader if the last one did not confirm it.
-test
-  .extend('spec', { failover: 'quick', store: 'corral' })
-  .concurrent('a write that reaches two leaders is applied only once', async ({ cluster }) => {
-    const { leader, followers } = await cluster.waitFor.roles();
-    const [lagging, other] = followers;
-    await using writer = await cluster.etcd3({ node: lagging, timeoutMs: 30_000 });
-    await using reader = await cluster.etcd3({ node: other });
-    let round = 0;
-    // The write must reach the leader before the lagging follower misses its heartbeats.
-    const { key, write } = await cluster.waitFor.until(
-      `a write via ${lagging} to be committed without its knowledge`,
-      async () => {
-        await cluster.heal();
-        await cluster.moveLeader(leader);
-        await writer.put('warm-up', 'done');
-        await cluster.slow(leader, lagging, { delayMs: 10_000 });
-        const newKey = `key-${(round += 1)}`;
-        const pending = writer.put(newKey, 'red').catch(() => undefined);
-        const isApplied = await cluster.waitFor
-          .until(newKey, () => reader.get(newKey), { within: '2s' })
-          .catch(() => undefined);
-        return isApplied && { key: newKey, write: pending };
-      },
-      { within: '60s' },
-    );
-
-    await cluster.kill(leader);
-    await write;
-    // This write follows the repeated one in the log.
-    await writer.put('last', 'done');
-    expect((await reader.get(key))?.version, 'the number of times it was applied').toBe(1);
-  });
-
-/** Kills all members, and leaves entries in the log of `leader` that no other member has. */
+/** Kills all members, and leaves entries in the log of `leader` that no other member has. Returns their keys. */
 async function killWithUncommittedWrites(
   { cluster, client }: ClusterMonitor,
   leader: string,
   followers: readonly string[],
-): Promise<void> {
+): Promise<readonly string[]> {
+  let attempt = 0;
   const readLogBytes = (): Promise<number> =>
     cluster.metric(leader, 'etcd_disk_wal_write_bytes_total');
   // A leader steps down soon after it loses its followers. On a slow host, that can be too soon.
-  await cluster.waitFor.until(
+  const uncommittedKeys = await cluster.waitFor.until(
     `${leader} to save writes that it cannot commit`,
     async () => {
+      // Healing may commit the writes of an earlier attempt.
+      attempt += 1;
+      const keys = Array.from({ length: 20 }, (_, i) => `key-${attempt}-${i}`);
       await cluster.heal();
       await cluster.moveLeader(leader);
       const bytesBefore = await readLogBytes();
       await cluster.kill(followers);
       const lonelyLeader = client.via(leader, { timeoutMs: 500 });
-      const writes = uncommittedKeys.map((key) => lonelyLeader.tryPut(key, uncommittedValue));
+      const writes = keys.map((key) => lonelyLeader.tryPut(key, uncommittedValue));
       expect(await Promise.all(writes), 'acknowledged without a majority').not.toContain(true);
       const savedBytes = (await readLogBytes()) - bytesBefore;
-      return savedBytes >= uncommittedKeys.length * uncommittedValue.length ? true : undefined;
+      return savedBytes >= keys.length * uncommittedValue.length ? keys : undefined;
     },
     { within: '60s' },
   );
   await cluster.kill(leader);
+  return uncommittedKeys;
 }

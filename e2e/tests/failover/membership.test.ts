@@ -1,13 +1,14 @@
 // The majority follows the member list as members are added, promoted and removed.
 import { Readable } from 'node:stream';
-import { expect, failoverTest as test } from 'corral/vitest';
 import {
   addLearner,
+  expect,
+  failoverTest as test,
   findUnusedPeerUrl,
   waitForLocalValue,
   waitUntilLeaderless,
-} from './support.js';
-import type { Cluster } from './support.js';
+} from 'corral/vitest';
+import type { Cluster } from 'corral/vitest';
 
 test.concurrent('an added member has all data and raises the majority, also after a restart', async ({
   cluster,
@@ -72,12 +73,15 @@ test.concurrent('a member that was removed during a partition stops when it retu
   await removeMember(cluster, removed);
   await client.via(leader).put('color', 'red');
 
-  await cluster.heal();
-  await cluster.waitFor.until(`${removed} to stop serving`, () =>
+  const isServing = (): Promise<boolean> =>
     fetch(`${clientUrls[0] ?? ''}/version`).then(
-      () => undefined,
       () => true,
-    ),
+      () => false,
+    );
+  expect(await isServing(), `${removed} serves until it learns of its removal`).toBe(true);
+  await cluster.heal();
+  await cluster.waitFor.until(`${removed} to stop serving`, async () =>
+    (await isServing()) ? undefined : true,
   );
   expect(await client.via(remaining).get('color')).toBe('red');
   expect(await listMemberIds(cluster, remaining)).toHaveLength(2);

@@ -1,6 +1,6 @@
 // A worker's proxy looks like a member to its clients. It hides the loss of a member wherever that is
 // safe, and follows the membership of the cluster.
-import { RecordedWatch, connectGrpc, failoverTest, getClientUrl } from 'corral/vitest';
+import { RecordedWatch, connectGrpc, failoverTest, getClientUrl, repeatSetUp } from 'corral/vitest';
 import { describe } from 'vitest';
 
 // The default intervals are 5 s and 30 s.
@@ -54,24 +54,35 @@ describe.concurrent('a proxy', () => {
   for (const { name, api, send } of writes) {
     test.extend('apis', [api])(
       `does not repeat a ${name} whose response is lost`,
-      async ({ cluster, proxy, expect, skip }) => {
-        const { leader, followers } = await cluster.waitFor.roles();
-        // The writes need open connections, because a cut link accepts no new ones.
-        for (let i = 0; i < requestCount; i++) await send(proxy, '/warm-up');
-        using watch = await RecordedWatch.open(cluster, leader, { api, directory: '/once' });
+      async ({ cluster, proxy, expect }) => {
+        // On a slow host, the proxy may notice the cut and avoid the follower.
+        const failures = await repeatSetUp(
+          'the proxy to report a lost response',
+          async (attempt) => {
+            await cluster.heal();
+            await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
+            const directory = `/once-${attempt}`;
+            const { leader, followers } = await cluster.waitFor.roles();
+            // The writes need open connections, because a cut link accepts no new ones.
+            for (let i = 0; i < requestCount; i++) await send(proxy, '/warm-up');
+            using watch = await RecordedWatch.open(cluster, leader, { api, directory });
 
-        await cluster.partition(followers[0], 'w1', { oneWay: true });
-        const statuses = Promise.all(['a', 'b', 'c'].map((key) => send(proxy, `/once/${key}`)));
-        await expect.poll(() => watch.events.length).toBeGreaterThanOrEqual(3);
-        // If the reset does not cross the cut, the proxy gives up after its own timeout.
-        await cluster.resetConnections('w1', followers[0]);
+            await cluster.partition(followers[0], 'w1', { oneWay: true });
+            const statuses = Promise.all(
+              ['a', 'b', 'c'].map((key) => send(proxy, `${directory}/${key}`)),
+            );
+            await expect.poll(() => watch.events.length).toBeGreaterThanOrEqual(3);
+            // If the reset does not cross the cut, the proxy gives up after its own timeout.
+            await cluster.resetConnections('w1', followers[0]);
 
-        const failures = (await statuses).filter((status) => status >= 300);
-        await send(await getClientUrl(cluster, leader), '/once/marker');
-        const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
-        await expect.poll(keys).toContain('marker');
-        expect(keys().toSorted()).toEqual(['a', 'b', 'c', 'marker']);
-        skip(failures.length === 0, 'the host was so slow that the proxy avoided the follower');
+            const errors = (await statuses).filter((status) => status >= 300);
+            await send(await getClientUrl(cluster, leader), `${directory}/marker`);
+            const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
+            await expect.poll(keys).toContain('marker');
+            expect(keys().toSorted()).toEqual(['a', 'b', 'c', 'marker']);
+            return errors.length > 0 && errors;
+          },
+        );
         expect(failures).toEqual([502]);
       },
     );

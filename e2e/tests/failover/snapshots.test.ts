@@ -1,12 +1,16 @@
 // A snapshot holds the whole state, whether a member restarts from its own or receives the leader's.
-import { expect, failoverTest } from 'corral/vitest';
-import { addLearner, findUnusedPeerUrl } from './support.js';
-import type { Cluster } from './support.js';
-
-const snapshotCount = 50;
+import {
+  addLearner,
+  compactLogs,
+  expect,
+  failoverTest,
+  findUnusedPeerUrl,
+  saveSnapshots,
+} from 'corral/vitest';
+import type { Cluster } from 'corral/vitest';
 
 // These tests are not about elections. A long timeout keeps a busy host from causing one.
-const set = { 'snapshot-count': snapshotCount, 'election-timeout': 3_000, 'bcrypt-cost': 4 };
+const set = { 'snapshot-count': 50, 'election-timeout': 3_000, 'bcrypt-cost': 4 };
 const test = failoverTest.extend('spec', { set });
 
 test.concurrent('a follower that is behind the compacted log catches up from a snapshot, restarts from it, and can lead', async ({
@@ -23,12 +27,13 @@ test.concurrent('a follower that is behind the compacted log catches up from a s
   await deleteData(cluster, leader, 'old');
   await createData(cluster, leader, 'new');
   await client.via(leader).put('color', 'green');
-  await compactLogs(cluster, [leader, other]);
+  await compactLogs(cluster, { members: [leader, other] });
+  const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, other]);
 
   const workload = await startWorkload({ through: [leader, other], keys: 'queue', rate: 50 });
   await cluster.heal();
   expect(await client.via(behind).get('color')).toBe('green');
-  await waitForSentSnapshot(cluster, [leader, other]);
+  await waitForSentSnapshot();
   await workload.halt();
   const state = await readState(cluster, leader);
   expect(await readState(cluster, behind), 'after the snapshot').toEqual(state);
@@ -49,10 +54,11 @@ test.concurrent('a new member receives the data and the members from a snapshot'
 }) => {
   const { leader, followers } = await cluster.waitFor.roles();
   await createData(cluster, leader, 'old');
-  await compactLogs(cluster, [leader, ...followers]);
+  await compactLogs(cluster, { members: [leader, ...followers] });
+  const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, ...followers]);
 
   const added = await cluster.addNode('central');
-  await waitForSentSnapshot(cluster, [leader, ...followers]);
+  await waitForSentSnapshot();
   await cluster.moveLeader(added);
   expect(await readState(cluster, added)).toEqual(await readState(cluster, leader));
 
@@ -65,11 +71,7 @@ failoverTest
   .extend('spec', { set, store: 'corral' })
   .concurrent(
     'a snapshot is sent again if its transfer breaks off',
-    async ({ cluster, client, skip }) => {
-      skip(
-        cluster.plan.runtime === 'docker',
-        'a slow link does not reliably hold up a snapshot in containers',
-      );
+    async ({ cluster, client }) => {
       const { leader, followers } = await cluster.waitFor.roles();
       const [behind, other] = followers;
       const faults = [
@@ -79,18 +81,29 @@ failoverTest
       await using etcd = await cluster.etcd3({ node: leader });
       await etcd.put('large', 'x'.repeat(1_000_000));
       await client.via(leader).put('color', 'red');
-      await compactLogs(cluster, [leader, other]);
+      await compactLogs(cluster, { members: [leader, other] });
+      const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, other]);
+
+      const countFailures = (): Promise<number> =>
+        sumMetric(
+          cluster,
+          [leader, other],
+          'etcd_rafthttp_message_sent_failed_total',
+          snapshotLabels,
+        );
+      const failuresBefore = await countFailures();
 
       // At this rate, the transfer takes much longer than the time between two resets.
       await cluster.slow([leader, other], behind, { bytesPerSecond: 20_000 });
+      // In containers, each change of a link briefly lifts the rate limit, which would let the
+      // snapshot through. The leader sends none until the follower responds.
+      faults.push(await cluster.pause(behind));
       for (const fault of faults) await cluster.heal({ id: fault?.id });
       await cluster.waitFor.until(
         'the transfer of a snapshot to fail',
         async () => {
           const sender = (await cluster.waitFor.leader()).name;
-          const labels = { msgType: 'MsgSnap' };
-          if ((await cluster.metric(sender, 'etcd_rafthttp_message_sent_failed_total', labels)) > 0)
-            return true;
+          if ((await countFailures()) > failuresBefore) return true;
           // The transfer starts while this read waits for the follower to catch up.
           await client.via(behind, { timeoutMs: 1_000 }).tryGet('color');
           await cluster.resetConnections(sender, behind);
@@ -103,7 +116,7 @@ failoverTest
       // Data that is already queued would keep its slow rate.
       await cluster.resetConnections([leader, other], behind);
       expect(await client.via(behind).get('color')).toBe('red');
-      await waitForSentSnapshot(cluster, [leader, other]);
+      await waitForSentSnapshot();
     },
   );
 
@@ -119,7 +132,7 @@ test.concurrent('members restart from a snapshot and the log after it with the s
   await using etcd = await cluster.etcd3({ node: leader });
   const alarm = { memberId: 1n, alarm: noSpaceAlarm };
   await etcd.call('alarm', { ...alarm, action: activate });
-  await takeSnapshots(cluster, members);
+  await saveSnapshots(cluster, { members });
   await deleteData(cluster, leader, 'deleted');
   const state = await readState(cluster, leader);
 
@@ -152,7 +165,7 @@ failoverTest
       await admin.call('roleAdd', { name: 'root' });
       await admin.call('userGrantRole', { user: root.username, role: 'root' });
       await admin.call('authEnable', {});
-      await takeSnapshots(cluster, members, root);
+      await saveSnapshots(cluster, { user: root });
 
       await cluster.kill('all');
       await cluster.heal();
@@ -171,8 +184,7 @@ failoverTest
 
 const [activate, deactivate, noSpaceAlarm] = [1, 2, 1];
 const hourSeconds = 3_600;
-
-type Credentials = { readonly username?: string; readonly password?: string };
+const snapshotLabels = { msgType: 'MsgSnap' };
 
 /** Creates one of everything that a member stores, under `name`. */
 async function createData(cluster: Cluster, node: string, name: string): Promise<void> {
@@ -220,6 +232,7 @@ async function readState(cluster: Cluster, node: string) {
   await using etcd = await cluster.etcd3({ node, timeoutMs: 30_000 });
   const { kvs, revision } = await etcd.list({ prefix: '' });
   const { compactRevision } = await etcd.call('hashKv', {});
+  const { version } = await etcd.call('status', {});
   const { leases } = await etcd.call('leaseLeases', {});
   const { users } = await etcd.call('userList', {});
   const { roles } = await etcd.call('roleList', {});
@@ -242,7 +255,10 @@ async function readState(cluster: Cluster, node: string) {
     roles: await Promise.all(
       roles.map(async (role) => [role, (await etcd.call('roleGet', { role })).perm]),
     ),
-    authRevision: (await etcd.call('authStatus', {})).authRevision,
+    // etcd 3.4 lacks this call.
+    authRevision: version.startsWith('3.4.')
+      ? undefined
+      : (await etcd.call('authStatus', {})).authRevision,
     alarms: (await etcd.call('alarm', {})).alarms,
     v2: cluster.plan.etcd === undefined ? await readV2State(cluster, node) : undefined,
   };
@@ -265,64 +281,30 @@ async function readV2State(cluster: Cluster, node: string): Promise<unknown> {
   }
 }
 
-/** Makes the members discard the log entries that they have now. */
-async function compactLogs(cluster: Cluster, members: readonly string[]): Promise<void> {
-  // etcd keeps 5,000 entries for slow followers. Corral also limits them to 32 MiB, which is
-  // quicker to reach.
-  const isCorral = cluster.plan.etcd === undefined;
-  await appendEntries(
-    cluster,
-    isCorral ? { count: 25, bytes: 1_400_000, concurrency: 2 } : { count: 5_000 },
-  );
-  await takeSnapshots(cluster, members);
-}
-
-/** Appends log entries that change nothing. */
-async function appendEntries(
+/** Returns a function that waits until one of the members has sent another snapshot. */
+async function trackSentSnapshots(
   cluster: Cluster,
-  { count, bytes = 1, concurrency = 50 }: { count: number; bytes?: number; concurrency?: number },
-  credentials: Credentials = {},
-): Promise<void> {
-  const { name: node } = await cluster.waitFor.leader();
-  await using etcd = await cluster.etcd3({ node, timeoutMs: 30_000, ...credentials });
-  const absentKey = 'x'.repeat(bytes);
-  let remaining = count;
-  // Concurrent writes share a disk sync.
-  const writers = Array.from({ length: concurrency }, async () => {
-    while (remaining-- > 0) await etcd.delete(absentKey);
-  });
-  await Promise.all(writers);
-}
-
-/** Makes each member save a snapshot of everything that has been written so far. */
-async function takeSnapshots(
-  cluster: Cluster,
-  members: readonly string[],
-  credentials: Credentials = {},
-): Promise<void> {
-  const countSnapshots = (node: string): Promise<number> =>
-    cluster.metric(node, 'etcd_debugging_snap_save_total_duration_seconds_count');
-  const before = await Promise.all(members.map(countSnapshots));
-  await cluster.waitFor.until(
-    'each member to save a snapshot',
-    async () => {
-      await appendEntries(cluster, { count: snapshotCount }, credentials);
-      const counts = await Promise.all(members.map(countSnapshots));
-      // The first one may have started earlier.
-      return counts.every((count, i) => count >= (before[i] ?? 0) + 2) ? true : undefined;
-    },
-    { within: '60s' },
-  );
-}
-
-async function waitForSentSnapshot(cluster: Cluster, senders: readonly string[]): Promise<void> {
-  const countSent = (node: string): Promise<number> =>
+  senders: readonly string[],
+): Promise<() => Promise<unknown>> {
+  const name =
     cluster.plan.etcd === undefined
-      ? cluster.metric(node, 'etcd_rafthttp_message_sent_latency_seconds_count', {
-          msgType: 'MsgSnap',
-        })
-      : cluster.metric(node, 'etcd_network_snapshot_send_success');
-  await cluster.waitFor.until('the leader to have sent a snapshot', async () =>
-    (await Promise.all(senders.map(countSent))).find((count) => count > 0),
-  );
+      ? 'etcd_rafthttp_message_sent_latency_seconds_count'
+      : 'etcd_network_snapshot_send_success';
+  const labels = cluster.plan.etcd === undefined ? snapshotLabels : {};
+  const before = await sumMetric(cluster, senders, name, labels);
+  return () =>
+    cluster.waitFor.until(
+      'the leader to have sent a snapshot',
+      async () => (await sumMetric(cluster, senders, name, labels)) > before || undefined,
+    );
+}
+
+async function sumMetric(
+  cluster: Cluster,
+  nodes: readonly string[],
+  name: string,
+  labels: Readonly<Record<string, string>>,
+): Promise<number> {
+  const samples = await Promise.all(nodes.map((node) => cluster.metric(node, name, labels)));
+  return samples.reduce((sum, sample) => sum + sample, 0);
 }

@@ -1,5 +1,5 @@
 // Transactions and conditional writes are atomic, see the latest data, and are applied at most once.
-import { RecordedWatch, TrackedLease, connectGrpc, failoverTest } from 'corral/vitest';
+import { RecordedWatch, TrackedLease, connectGrpc, failoverTest, repeatSetUp } from 'corral/vitest';
 import { describe } from 'vitest';
 
 const v2Test = failoverTest.extend('apis', ['v2']);
@@ -65,33 +65,38 @@ describe.concurrent.for([
   for (const api of ['v2', 'v3'] as const) {
     const test = failoverTest.extend('spec', spec).extend('apis', [api]);
 
-    test(`is applied once in ${api}`, async ({ cluster, client, skip, expect }) => {
-      const { leader, followers } = await cluster.waitFor.roles();
-      const [forwarder, other] = followers;
-      await using v2 = await cluster.client({ node: forwarder });
-      await using v3 = await cluster.etcd3({ node: forwarder });
-      const write = (keys: readonly string[]): Promise<unknown> =>
-        api === 'v2'
-          ? Promise.all(keys.map((key) => v2.keys.set(`/once/${key}`, '')))
-          : v3.txn({ then: keys.map((key) => ({ put: `/once/${key}`, value: '' })) });
-      using watch = await RecordedWatch.open(cluster, other, { api, directory: '/once' });
+    test(`is applied once in ${api}`, async ({ cluster, client, expect }) => {
+      await repeatSetUp('the leader to die before the follower responds', async (attempt) => {
+        await cluster.heal();
+        const directory = `/once-${attempt}`;
+        const { leader, followers } = await cluster.waitFor.roles();
+        const [forwarder, other] = followers;
+        await using v2 = await cluster.client({ node: forwarder });
+        await using v3 = await cluster.etcd3({ node: forwarder });
+        const write = (keys: readonly string[]): Promise<unknown> =>
+          api === 'v2'
+            ? Promise.all(keys.map((key) => v2.keys.set(`${directory}/${key}`, '')))
+            : v3.txn({ then: keys.map((key) => ({ put: `${directory}/${key}`, value: '' })) });
+        using watch = await RecordedWatch.open(cluster, other, { api, directory });
 
-      // The follower's write reaches the leader, but the leader dies before the follower hears of it.
-      await cluster.slow(leader, forwarder, { delayMs: 600 });
-      const response = Promise.allSettled([write(['a', 'b'])]);
-      await Promise.all([watch.waitForEvent({ key: 'a' }), watch.waitForEvent({ key: 'b' })]);
-      await Promise.all([cluster.resetConnections(leader, forwarder), cluster.kill(leader)]);
-      const isPending = (await Promise.race([response, Promise.resolve('pending')])) === 'pending';
+        // The follower's write reaches the leader, but the leader dies before the follower hears of it.
+        await cluster.slow(leader, forwarder, { delayMs: 600 });
+        const response = Promise.allSettled([write(['a', 'b'])]);
+        await Promise.all([watch.waitForEvent({ key: 'a' }), watch.waitForEvent({ key: 'b' })]);
+        await Promise.all([cluster.resetConnections(leader, forwarder), cluster.kill(leader)]);
+        const isPending =
+          (await Promise.race([response, Promise.resolve('pending')])) === 'pending';
 
-      // The follower finds its write in the new leader's log.
-      expect(await response).toMatchObject([{ status: 'fulfilled' }]);
-      await cluster.waitFor.leader({ not: leader });
-      await client.via(forwarder).get('ready');
-      await write(['marker']);
-      await watch.waitForEvent({ key: 'marker' });
-      expect(watch.events.map(({ key }) => key).toSorted()).toEqual(['a', 'b', 'marker']);
-      if (api === 'v3') expect(watch.events[0]?.revision).toBe(watch.events[1]?.revision);
-      skip(!isPending, 'the host was too slow to kill the leader before the follower responded');
+        // The follower finds its write in the new leader's log.
+        expect(await response).toMatchObject([{ status: 'fulfilled' }]);
+        await cluster.waitFor.leader({ not: leader });
+        await client.via(forwarder).get('ready');
+        await write(['marker']);
+        await watch.waitForEvent({ key: 'marker' });
+        expect(watch.events.map(({ key }) => key).toSorted()).toEqual(['a', 'b', 'marker']);
+        if (api === 'v3') expect(watch.events[0]?.revision).toBe(watch.events[1]?.revision);
+        return isPending;
+      });
     });
   }
 });

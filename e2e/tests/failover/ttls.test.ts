@@ -1,5 +1,5 @@
 // A v2 key with a TTL expires once, at the same index on every member, and not before its time.
-import { RecordedWatch, expect, failoverTest, saveSnapshots } from 'corral/vitest';
+import { RecordedWatch, expect, failoverTest, repeatSetUp, saveSnapshots } from 'corral/vitest';
 
 const test = failoverTest
   .extend('spec', { set: { 'snapshot-count': 100 } })
@@ -57,19 +57,23 @@ test('a key keeps its expiration time across a restart of all members', async ({
   }
 });
 
-test('a follower whose clock is ahead does not expire keys', async ({ cluster, skip }) => {
-  const { leader, followers } = await cluster.waitFor.roles();
-  const [ahead] = followers;
-  await using v2 = await cluster.client({ node: leader });
-  using watch = await RecordedWatch.open(cluster, ahead, watched);
-  await v2.keys.set('/ttl/long', '', { ttl: 600 });
+test('a follower whose clock is ahead does not expire keys', async ({ cluster }) => {
+  // An unplanned election may make the follower the leader, whose clock counts.
+  const follower = await repeatSetUp('the member to remain a follower', async () => {
+    await cluster.heal();
+    const { leader, followers } = await cluster.waitFor.roles();
+    const [ahead] = followers;
+    await using v2 = await cluster.client({ node: leader });
+    using watch = await RecordedWatch.open(cluster, ahead, watched);
+    await v2.keys.set('/ttl/long', '', { ttl: 600 });
 
-  await cluster.shiftClock(ahead, { offsetMs: 3_600_000 });
-  await v2.keys.set('/ttl/short', '', { ttl: 2 });
+    await cluster.shiftClock(ahead, { offsetMs: 3_600_000 });
+    await v2.keys.set('/ttl/short', '', { ttl: 2 });
 
-  await watch.waitForEvent({ type: 'expire', key: 'short' });
-  const { name } = await cluster.waitFor.leader();
-  skip(name === ahead, 'an unplanned election made the follower the leader, whose clock counts');
-  await using member = await cluster.client({ node: ahead });
+    await watch.waitForEvent({ type: 'expire', key: 'short' });
+    const { name } = await cluster.waitFor.leader();
+    return name !== ahead && ahead;
+  });
+  await using member = await cluster.client({ node: follower });
   expect((await member.keys.get('/ttl')).node.nodes).toMatchObject([{ key: '/ttl/long' }]);
 });

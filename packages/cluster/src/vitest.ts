@@ -54,12 +54,22 @@ export {
   writeToIsolatedLeader,
 } from '@corral/trials/check';
 export type { Sequence, SequenceResult } from '@corral/trials/check';
+export type { Cluster } from './client/cluster.js';
 export type { ClusterMonitor } from './testing/cluster-monitor.js';
 export type { ClusterPool } from './testing/cluster-pool.js';
+export {
+  addLearner,
+  findUnusedPeerUrl,
+  listByMemberId,
+  repeatSetUp,
+  restartAndWaitForLeader,
+  waitForLocalValue,
+  waitUntilLeaderless,
+} from './testing/failover-steps.js';
 export { testHome } from './testing/test-cluster.js';
 export type { TestSpec } from './testing/test-cluster.js';
 export { connectGrpc, getClientUrl } from './testing/node-connections.js';
-export { healBySnapshot, saveSnapshots } from './testing/raft-snapshots.js';
+export { compactLogs, healBySnapshot, saveSnapshots } from './testing/raft-snapshots.js';
 export { RecordedWatch } from './testing/recorded-watch.js';
 export type {
   RecordedEvent,

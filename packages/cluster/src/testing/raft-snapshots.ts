@@ -1,4 +1,4 @@
-// Makes members save and install Raft snapshots, and confirms it in their logs. The cluster needs a
+// Makes members save and install Raft snapshots, and confirms that they did. The cluster needs a
 // `snapshot-count` of at most 100. The filler entries change no key, revision or index.
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
@@ -13,19 +13,48 @@ const snapshotEntries = 400;
 const batchSize = 100;
 const timeoutMs = 60_000;
 
-const savedPattern = /saved snapshot/;
 /** The messages of Corral, etcd 3.4 and etcd 3.5. */
 const installedPattern =
   /restored snapshot of the leader|finished applying incoming snapshot|applied snapshot/;
 
-/** Makes all members save a snapshot, from which they load the current data at their next start. */
+export type SnapshotOptions = {
+  /** The members that must save a snapshot. By default, all of them. */
+  readonly members?: readonly string[];
+  /** A user who may write any key, if authentication is enabled. */
+  readonly user?: { readonly username: string; readonly password: string };
+};
+
+/** Makes members save a snapshot, from which they load the current data at their next start. */
 export async function saveSnapshots(
   cluster: Cluster,
-  environment: Environment = {},
+  { members, user }: SnapshotOptions = {},
 ): Promise<void> {
-  const { leader, followers } = await cluster.waitFor.roles();
-  const log = { cluster, environment, nodes: [leader, ...followers], pattern: savedPattern };
-  await expectInLog(log, 'save a snapshot', () => appendEntries(cluster, snapshotEntries));
+  const nodes = members ?? (await listMembers(cluster));
+  const countSnapshots = (node: string): Promise<number> =>
+    cluster.metric(node, 'etcd_debugging_snap_save_total_duration_seconds_count');
+  const before = await Promise.all(nodes.map(countSnapshots));
+  await cluster.waitFor.until(
+    `${nodes.join(', ')} to save a snapshot, which needs a snapshot-count of at most 100`,
+    async () => {
+      await appendEntries(cluster, batchSize, { user });
+      const counts = await Promise.all(nodes.map(countSnapshots));
+      // The first one may have started earlier.
+      return counts.every((count, i) => count >= (before[i] ?? 0) + 2) || undefined;
+    },
+    { within: timeoutMs },
+  );
+}
+
+/** Makes members discard the log entries that they have now. */
+export async function compactLogs(
+  cluster: Cluster,
+  options: Pick<SnapshotOptions, 'members'> = {},
+): Promise<void> {
+  // Corral also limits the retained entries to 32 MiB, which is quicker to reach.
+  if (cluster.plan.etcd === undefined)
+    await appendEntries(cluster, 26, { bytes: 1_400_000, concurrency: 2 });
+  else await appendEntries(cluster, retainedEntries);
+  await saveSnapshots(cluster, options);
 }
 
 /**
@@ -49,7 +78,23 @@ export async function healBySnapshot(
   await appendEntries(cluster, 1);
 }
 
-async function appendEntries(cluster: Cluster, count: number): Promise<void> {
+async function listMembers(cluster: Cluster): Promise<readonly string[]> {
+  const { leader, followers } = await cluster.waitFor.roles();
+  return [leader, ...followers];
+}
+
+type AppendOptions = {
+  readonly bytes?: number;
+  readonly concurrency?: number;
+  readonly user?: SnapshotOptions['user'];
+};
+
+async function appendEntries(
+  cluster: Cluster,
+  count: number,
+  { bytes = 0, concurrency = batchSize, user }: AppendOptions = {},
+): Promise<void> {
+  const key = 'corral-absent-key'.padEnd(bytes, 'x');
   const deadline = systemClock.now() + timeoutMs;
   let appended = 0;
   while (appended < count) {
@@ -58,11 +103,14 @@ async function appendEntries(cluster: Cluster, count: number): Promise<void> {
       throw new ClusterError('E_TIMEOUT', message);
     }
     using connection = await connectGrpc(cluster, (await cluster.waitFor.leader()).name);
-    const append = (): Promise<unknown> =>
-      connection.call('deleteRange', { key: 'corral-absent-key' }, { 'grpc-timeout': '10S' });
+    const session =
+      user &&
+      (await connection.call('authenticate', { name: user.username, password: user.password }));
+    const headers = { 'grpc-timeout': '10S', ...(session && { token: session.token }) };
+    const append = (): Promise<unknown> => connection.call('deleteRange', { key }, headers);
     // After a failure, look for the leader again.
-    for (let succeeded = batchSize; succeeded === batchSize && appended < count;) {
-      const results = await Promise.allSettled(Array.from({ length: batchSize }, append));
+    for (let succeeded = concurrency; succeeded === concurrency && appended < count;) {
+      const results = await Promise.allSettled(Array.from({ length: concurrency }, append));
       succeeded = results.filter(({ status }) => status === 'fulfilled').length;
       appended += succeeded;
     }

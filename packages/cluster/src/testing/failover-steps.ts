@@ -1,7 +1,25 @@
-// Steps that several failover tests share.
-import type { ClusterMonitor } from 'corral/vitest';
+// Steps that failover tests use to bring about a situation.
+import { ClusterError } from '@corral/kit';
+import type { Cluster } from '../client/cluster.js';
+import type { ClusterMonitor } from './cluster-monitor.js';
 
-export type Cluster = ClusterMonitor['cluster'];
+const attemptsMax = 4;
+
+/**
+ * Repeats a set-up that a slow host or an unplanned election can defeat, until it returns something
+ * other than undefined or false. Errors are not retried. Rejects after four attempts.
+ */
+export async function repeatSetUp<T>(
+  situation: string,
+  setUp: (attempt: number) => Promise<T | undefined | false>,
+): Promise<T> {
+  for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+    const result = await setUp(attempt);
+    if (result !== undefined && result !== false) return result;
+  }
+  const message = `expected ${situation}, but that did not happen in ${attemptsMax} attempts`;
+  throw new ClusterError('E_FAILED', message);
+}
 
 /** Returns the names of the voting members, lowest ID first. */
 export async function listByMemberId(
