@@ -124,7 +124,7 @@ const quickProjects = (): TestProjectInlineConfiguration[] => [
 ];
 
 /** The sample of the fault matrix that runs with the other end-to-end tests. */
-const sampledFaultsGlob = 'faults/{disk-errors,quorum-loss}.test.ts';
+const sampledFaultsGlob = 'faults/{disk-errors,quorum-loss,support/measurements}.test.ts';
 
 const faultsProject = (include: string): TestProjectInlineConfiguration =>
   project('faults', 'e2e/tests', include, {
@@ -135,14 +135,9 @@ const faultsProject = (include: string): TestProjectInlineConfiguration =>
 
 /** The projects of `npm run matrix`. */
 function matrixProjects(): TestProjectInlineConfiguration[] {
-  // These files take an hour, so they run only if an argument names them.
-  const unnamedFiles = ['soak', 'million']
-    .filter((name) => !process.argv.slice(2).some((arg) => arg.includes(name)))
-    .map((name) => `**/${name}.test.ts`);
   return [
     faultsProject('faults/**/*.test.ts'),
     project('long', 'e2e/tests', 'long/*.test.ts', {
-      exclude: [...defaults.exclude, ...unnamedFiles],
       // CORRAL_MINUTES sets the duration, and each wait has its own timeout.
       testTimeout: 0,
       fileParallelism: false,

@@ -1,8 +1,8 @@
 // Translates the flags of `npm run matrix` into the variables that its tests read.
 
 /**
- * `--api v3` becomes CORRAL_API=v3, and likewise for the runtime, store, seed and minutes. All other
- * arguments are for vitest.
+ * `--api v3` becomes CORRAL_API=v3, and likewise for the runtime, store, failover, seed and minutes.
+ * All other arguments are for vitest.
  *
  * @param {readonly string[]} args
  */
@@ -12,7 +12,8 @@ export function parseMatrixFlags(args) {
   const vitestArgs = [];
   for (let i = 0; i < args.length; i += 1) {
     const arg = args[i] ?? '';
-    const [, name, value] = /^--(runtime|api|store|seed|minutes)(?:=(.*))?$/.exec(arg) ?? [];
+    const [, name, value] =
+      /^--(runtime|api|store|failover|seed|minutes)(?:=(.*))?$/.exec(arg) ?? [];
     if (name === undefined) vitestArgs.push(arg);
     else variables[`CORRAL_${name.toUpperCase()}`] = value ?? args[(i += 1)] ?? '';
   }

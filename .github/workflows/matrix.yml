@@ -13,15 +13,18 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        api: [v2, v3]
+        include:
+          - { api: v2, failover: etcd }
+          - { api: v3, failover: etcd }
+          - { api: v3, failover: quick }
     steps:
       - uses: actions/checkout@v5
       - run: tools/in-debian.sh npm ci
-      - run: tools/in-debian.sh npm run matrix
+      - run: tools/in-debian.sh npm run matrix -- --failover ${{ matrix.failover }}
         env:
           CORRAL_API: ${{ matrix.api }}
       - uses: actions/upload-artifact@v4
         if: ${{ failure() }}
         with:
-          name: test-results-${{ matrix.api }}
+          name: test-results-${{ matrix.api }}-${{ matrix.failover }}
           path: test-results

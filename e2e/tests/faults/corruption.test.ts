@@ -14,7 +14,13 @@ import {
   zeroRange,
 } from './support/data-dir.js';
 import { interrupt, recover } from './support/faults.js';
-import { corralTest, eventually, listMembers, test, waitForWrites } from './support/matrix-test.js';
+import {
+  corralTest,
+  eventually,
+  listMembers,
+  testWith,
+  waitForWrites,
+} from './support/matrix-test.js';
 
 const lostEntriesPattern = /entries that (it|this member) had acknowledged are gone/;
 
@@ -36,7 +42,7 @@ corralTest(
   },
 );
 
-test.extend('spec', { store: 'corral', set: { 'snapshot-count': 500 } })(
+testWith({ store: 'corral', set: { 'snapshot-count': 500 } })(
   'a member whose newest snapshot is corrupted or deleted falls back to the previous one',
   async ({ cluster, startLoad }) => {
     const [, follower] = await listMembers(cluster);

@@ -14,11 +14,12 @@ import {
   longTimeout,
   shortTimeout,
   test,
+  testWith,
   waitForWrites,
 } from './support/matrix-test.js';
 import { limitMemory, memoryLimitSkipReason } from './support/memory-limit.js';
 
-test('a killed leader is replaced within 3 s, unless the vote is split', async ({
+test('a killed leader is replaced in time, and usually within 3 s', async ({
   cluster,
   startLoad,
   limits,
@@ -39,7 +40,7 @@ test('a killed leader is replaced within 3 s, unless the vote is split', async (
   limits.expectDuration('the longest write gap', Math.max(...gapsMs), failoverMsMax);
 });
 
-test.extend('spec', { central: 5 })(
+testWith({ central: 5 })(
   'killing two followers of five fails no request to the others, and at most doubles p99 latency',
   async ({ cluster, startLoad, limits }) => {
     const [leader, first, second, ...survivors] = await listMembers(cluster);
@@ -63,7 +64,7 @@ test.extend('spec', { central: 5 })(
   },
 );
 
-test.extend('spec', {
+testWith({
   store: 'corral',
   cloudConfigs: { central: centralConfig({ service: ['RestartSec=1s'] }) },
 })(

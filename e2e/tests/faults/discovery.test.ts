@@ -18,11 +18,12 @@ import {
   eventually,
   listMembers,
   test,
+  testWith,
   usesContainers,
   waitForWrites,
 } from './support/matrix-test.js';
 
-test.extend('spec', { workers: 1 })(
+testWith({ workers: 1 })(
   'no node needs the discovery service after the first boot',
   async ({ cluster, startLoad }) => {
     const nodes = [...(await listMembers(cluster)), 'w1'];

@@ -10,13 +10,13 @@ import {
   failoverMsMax,
   listMembers,
   shortTimeout,
-  test,
+  testWith,
   waitForWrites,
 } from './support/matrix-test.js';
 
 const central = centralConfig({ service: ['RestartSec=1s', 'StartLimitInterval=0'] });
 
-test.extend('spec', { store: 'corral', cloudConfigs: { central } })(
+testWith({ store: 'corral', cloudConfigs: { central } })(
   'a leader whose log write fails with EIO exits within 1 s, is replaced, and restarts intact',
   async ({ cluster, monitor, startLoad, limits }) => {
     const [leader] = await listMembers(cluster);

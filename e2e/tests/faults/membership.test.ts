@@ -6,9 +6,9 @@ import { longestGapMs } from './support/latency.js';
 import {
   corralTest,
   eventually,
-  failoverMsMax,
   listMembers,
   shortTimeout,
+  slowFailoverMsMax,
   test,
   waitForWrites,
 } from './support/matrix-test.js';
@@ -45,7 +45,7 @@ test('members, including the leader, can be replaced while others are killed, pa
   limits.expectDuration(
     'the longest write gap',
     longestGapMs(workload.history, { from }),
-    failoverMsMax,
+    slowFailoverMsMax,
   );
 });
 

@@ -7,13 +7,15 @@ import { recover, waitForLag } from './support/faults.js';
 import { longestGapMs, measureMs } from './support/latency.js';
 import {
   corralTest,
-  electionMsMax,
+  deafLeaderMsMax,
   eventually,
   failoverMsMax,
   listMembers,
   readDurationMs,
   shortTimeout,
+  slowFailoverMsMax,
   test,
+  testWith,
   waitForWrites,
 } from './support/matrix-test.js';
 
@@ -35,7 +37,7 @@ corralTest(
     limits.expectDuration(
       'the longest write gap',
       longestGapMs(workload.history, { from }),
-      failoverMsMax,
+      slowFailoverMsMax,
     );
     const rejectionMs = await measureMs(() =>
       Promise.all([
@@ -83,7 +85,7 @@ test.for(['send', 'receive'])(
     await waitForWrites(workload, 200);
 
     // A leader that can send keeps its followers until it notices that it has lost its quorum.
-    const gapMsMax = failoverMsMax + (ability === 'send' ? electionMsMax : 0);
+    const gapMsMax = ability === 'send' ? deafLeaderMsMax : failoverMsMax;
     limits.expectDuration(
       'the longest write gap',
       longestGapMs(workload.history, { from }),
@@ -112,7 +114,7 @@ const topologies: readonly [string, number, (members: string[]) => readonly Dire
 ];
 
 for (const [topology, central, listCutLinks] of topologies) {
-  test.extend('spec', { central })(
+  testWith({ central })(
     `writes continue in ${topology}, with at most three leader changes per minute`,
     async ({ cluster, monitor, startLoad, limits }) => {
       const members = await listMembers(cluster);

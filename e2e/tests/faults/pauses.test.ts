@@ -11,6 +11,7 @@ import {
   listMembers,
   shortTimeout,
   test,
+  testWith,
   waitForWrites,
 } from './support/matrix-test.js';
 
@@ -39,7 +40,7 @@ test.for([0.5, 2, 3, 20])(
   },
 );
 
-test.extend('spec', { store: 'corral', set: { 'snapshot-count': 200 } })(
+testWith({ store: 'corral', set: { 'snapshot-count': 200 } })(
   "a follower that is paused during a log compaction catches up from a snapshot, and the leader's memory stays bounded",
   async ({ cluster, startLoad }) => {
     const [leader, follower, other] = await listMembers(cluster);

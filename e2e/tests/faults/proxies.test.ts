@@ -3,9 +3,9 @@ import { systemClock } from '@corral/kit';
 import { expect } from 'corral/vitest';
 import { interrupt } from './support/faults.js';
 import { failedOperations, measureMs } from './support/latency.js';
-import { listMembers, longTimeout, test, waitForWrites } from './support/matrix-test.js';
+import { listMembers, longTimeout, testWith, waitForWrites } from './support/matrix-test.js';
 
-test.extend('spec', { store: 'corral', workers: 1 })(
+testWith({ store: 'corral', workers: 1 })(
   'a proxy sends reads past a flapping member, and responds with an error only when no member is left',
   async ({ cluster, startLoad, prng, limits }) => {
     const members = await listMembers(cluster);
@@ -35,7 +35,7 @@ test.extend('spec', { store: 'corral', workers: 1 })(
   },
 );
 
-test.extend('spec', { workers: 1 })(
+testWith({ workers: 1 })(
   'a proxy that was down finds new members through the only one that it still knows',
   async ({ cluster, startLoad, limits }) => {
     const workload = await startLoad({ clients: 2, through: ['w1'] });

@@ -11,6 +11,7 @@ import {
   listMembers,
   shortTimeout,
   test,
+  testWith,
   waitForWrites,
 } from './support/matrix-test.js';
 
@@ -39,7 +40,7 @@ const partitions: readonly [string, number, (cluster: Cluster) => readonly Direc
 ];
 
 for (const [situation, central, listLinks] of partitions) {
-  test.extend('spec', { central })(
+  testWith({ central })(
     `no write succeeds while ${situation}, and writes resume after an election`,
     async ({ cluster, startLoad, limits }) => {
       const workload = await startLoad({

@@ -9,9 +9,9 @@ import { longestGapMs, measureMs } from './support/latency.js';
 import {
   corralTest,
   eventually,
-  failoverMsMax,
   listMembers,
   shortTimeout,
+  slowFailoverMsMax,
   test,
   waitForWrites,
 } from './support/matrix-test.js';
@@ -50,7 +50,7 @@ corralTest.for(['leader', 'follower'])(
     limits.expectDuration(
       'the longest write gap',
       longestGapMs(workload.history, { from }),
-      failoverMsMax,
+      slowFailoverMsMax,
     );
     volumes.byNode.get(node)!.freeSpace();
     limits.expectDuration(

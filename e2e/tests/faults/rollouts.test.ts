@@ -9,12 +9,12 @@ import {
   listMembers,
   longTimeout,
   shortTimeout,
-  test,
+  testWith,
   waitForWrites,
 } from './support/matrix-test.js';
 import { RebootMonitor } from './support/reboot-monitor.js';
 
-test.extend('spec', { store: 'corral', failover: 'quick' })(
+testWith({ store: 'corral', failover: 'quick' })(
   'with quick failover, a rolling restart fails no request, and causes at most one election per restart',
   async ({ cluster, monitor, startLoad, limits }) => {
     const members = await listMembers(cluster);
@@ -34,7 +34,7 @@ test.extend('spec', { store: 'corral', failover: 'quick' })(
   },
 );
 
-test.extend('spec', { store: 'corral', central: 5 })(
+testWith({ store: 'corral', central: 5 })(
   'an upgrade takes down one node at a time, and no node keeps a system whose store does not start',
   async ({ cluster, monitor, startLoad, connect, limits }) => {
     const workload = await startLoad(shortTimeout);

@@ -3,7 +3,7 @@ import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { expect } from 'corral/vitest';
 import { longestGapMs, writeLatencyMs } from './support/latency.js';
-import { corralTest, listMembers, test, waitForWrites } from './support/matrix-test.js';
+import { corralTest, listMembers, testWith, waitForWrites } from './support/matrix-test.js';
 
 const faultMs = 4_000;
 
@@ -26,7 +26,7 @@ corralTest.for([100, 2_000, 600_000])(
   },
 );
 
-test.extend('spec', { store: 'corral', failover: 'quick' }).for([100, 2_000])(
+testWith({ store: 'corral', failover: 'quick' }).for([100, 2_000])(
   "with quick failover, writes continue while the leader's syncs take %s ms",
   async (delayMs, { cluster, startLoad, limits }) => {
     const [leader] = await listMembers(cluster);
@@ -49,11 +49,8 @@ async function slowDownDisk(
   node: string,
   delayMs: number,
 ): Promise<{ from: number; to: number }> {
-  const { clientUrls } = await cluster.resolve(node);
-  const readSyncTimeMs = async (): Promise<number> => {
-    const metrics = await (await fetch(`${clientUrls[0]!}/metrics`)).text();
-    return 1_000 * Number(/^etcd_disk_wal_fsync_duration_seconds_sum (.+)$/m.exec(metrics)?.[1]);
-  };
+  const readSyncTimeMs = async (): Promise<number> =>
+    1_000 * (await cluster.metric(node, 'etcd_disk_wal_fsync_duration_seconds_sum'));
   const syncTimeBeforeMs = await readSyncTimeMs();
   await cluster.slowDisk(node, { delayMs });
   const from = systemClock.now();

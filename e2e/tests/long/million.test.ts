@@ -2,12 +2,12 @@ import { systemClock } from '@corral/kit';
 import { listMembers, readDurationMs, test } from '../faults/support/matrix-test.js';
 import { countCompleted, planFaults, runFault } from './support/random-faults.js';
 
-test('a million operations under random faults are linearizable', async ({
+test('up to a million operations under random faults are linearizable', async ({
   cluster,
   startLoad,
   prng,
 }) => {
-  const deadline = systemClock.now() + readDurationMs(Infinity);
+  const deadline = systemClock.now() + readDurationMs(2);
   // Many clients keep all members busy. Many keys keep the linearizability check fast, because each
   // write without a response stays pending forever.
   const workload = await startLoad({

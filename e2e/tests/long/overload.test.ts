@@ -16,7 +16,7 @@ import {
   eventually,
   listMembers,
   longTimeout,
-  test,
+  testWith,
   usesContainers,
   waitForWrites,
 } from '../faults/support/matrix-test.js';
@@ -79,7 +79,7 @@ corralTest(
 /** By default, a member accepts 10 MB request bodies as etcd does, and is slowed down by them. */
 const central = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
 
-test.extend('spec', { store: 'corral', cloudConfigs: { central } })(
+testWith({ store: 'corral', cloudConfigs: { central } })(
   'a leader with 1,000 slow and 100,000 idle connections rejects oversized bodies, and serves other clients',
   async ({ cluster, monitor, startLoad, limits }) => {
     const [leader] = await listMembers(cluster);

@@ -7,6 +7,7 @@ import { bootTestCluster } from '../../support/test-cluster.js';
 import { findDataDir } from '../faults/support/data-dir.js';
 import { compareThirds, writeLatencyMs } from '../faults/support/latency.js';
 import {
+  failoverMode,
   listMembers,
   readDurationMs,
   test,
@@ -33,7 +34,7 @@ test('with a random fault every minute, memory, open files, files on disk and la
   const workload = await startLoad(load);
   const faults = planFaults(prng, 3);
   const samples: Sample[] = [];
-  const deadline = systemClock.now() + readDurationMs(60);
+  const deadline = systemClock.now() + readDurationMs(3);
 
   while (systemClock.now() < deadline) {
     const nextFaultAt = Math.min(systemClock.now() + minuteMs, deadline);
@@ -53,7 +54,7 @@ test('with a random fault every minute, memory, open files, files on disk and la
   await using newCluster = await bootTestCluster({
     workers: 0,
     runtime: usesContainers ? 'docker' : 'process',
-    ...(process.env['CORRAL_STORE'] === 'etcd' ? { store: 'etcd' } : { failover: 'etcd' }),
+    ...(process.env['CORRAL_STORE'] === 'etcd' ? { store: 'etcd' } : { failover: failoverMode }),
   });
   const [api] = client.histories.keys();
   await using newWorkload = newCluster.workload({ ...load, api, seed });
