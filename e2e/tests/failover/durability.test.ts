@@ -116,3 +116,19 @@ failoverTest
       expect(new Set(kvs.map(({ version }) => version))).toEqual(new Set([1]));
     },
   );
+
+failoverTest.concurrent(
+  'a restarted member does not mistake new writes for those of its last run',
+  async ({ cluster, client }) => {
+    const { followers } = await cluster.waitFor.roles();
+    const member = client.via(followers[0]);
+    // More writes than `put` has time to retry.
+    for (let count = 1; count <= 30; count += 1) await member.put('count', String(count));
+
+    await cluster.kill(followers[0]);
+    await cluster.heal();
+
+    await member.put('count', 'restarted');
+    expect(await client.via(followers[1]).get('count')).toBe('restarted');
+  },
+);

@@ -173,7 +173,8 @@ describe.concurrent('a proxy', () => {
       using connection = await connectGrpc(cluster, 'w1');
       return (await connection.call('range', { key: 'a', serializable: true })).header?.memberId;
     };
-    expect(await repeat(findMember)).toHaveLength(3);
+    // On a reused cluster, the proxy may still avoid a member after the previous test's fault.
+    await expect.poll(() => repeat(findMember)).toHaveLength(3);
 
     await cluster.kill(followers[0]);
 

@@ -68,6 +68,27 @@ test.concurrent('a new member receives the data and the members from a snapshot'
 });
 
 failoverTest
+  .extend('spec', { set, central: 4 })
+  .concurrent(
+    'a follower learns from a snapshot that a member was removed',
+    async ({ cluster, client }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      const [behind, other, removed = ''] = followers;
+      await cluster.kill(behind);
+      await cluster.removeNode(removed);
+      await compactLogs(cluster, { members: [leader, other] });
+      const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, other]);
+      await cluster.heal();
+      await waitForSentSnapshot();
+
+      // Two are a majority of three, but not of four.
+      await cluster.kill(leader);
+      await cluster.moveLeader(behind);
+      await client.via(behind).put('color', 'red');
+    },
+  );
+
+failoverTest
   .extend('spec', { set, store: 'corral' })
   .concurrent(
     'a snapshot is sent again if its transfer breaks off',
