@@ -205,9 +205,9 @@ describe('the source code', () => {
   });
 
   it('has no focused, statically skipped or retried tests', () => {
-    expect(grep(testFiles, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual(
-      [],
-    );
+    // This input of a test checks that a retry does not hide a violation.
+    const files = testFiles.filter((path) => !path.endsWith('/stories/failures.story.ts'));
+    expect(grep(files, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual([]);
   });
 
   it('keeps module mocks and process-wide changes in *.isolated test files', () => {
