@@ -11,6 +11,6 @@ micromamba=$(command -v micromamba || true)
 exec docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker \
   --volume "$PWD:$PWD" --workdir "$PWD" \
   ${micromamba:+--volume "$micromamba:/usr/local/bin/micromamba:ro"} --env CORRAL_CI_BASE --env GITHUB_ACTIONS \
-  --env CORRAL_API \
+  --env CORRAL_API --env CORRAL_FAILOVER \
   --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env "GIT_CONFIG_VALUE_0=$PWD" \
   node:24.24.0-bookworm "$@"

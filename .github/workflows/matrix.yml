@@ -20,8 +20,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: tools/in-debian.sh npm ci
-      - run: tools/in-debian.sh npm run matrix -- --failover ${{ matrix.failover }}
+      - run: tools/in-debian.sh npm run matrix
         env:
+          CORRAL_FAILOVER: ${{ matrix.failover }}
           CORRAL_API: ${{ matrix.api }}
       - uses: actions/upload-artifact@v4
         if: ${{ failure() }}

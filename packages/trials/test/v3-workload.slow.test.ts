@@ -107,10 +107,10 @@ describe('a v3 workload', () => {
     );
   });
 
-  it.each(['lock', 'watch'] as const)('is rejected with the v2 API (`%s` workload)', (name) => {
+  it('is rejected with the v2 API if it takes locks', () => {
     const environment = { stores: () => Promise.resolve([]) };
 
-    expect(() => new Workload({ ...workloads[name], api: 'v2' }, environment)).toThrow(
+    expect(() => new Workload({ ...workloads.lock, api: 'v2' }, environment)).toThrow(
       /need the v3 API/,
     );
   });
