@@ -1,6 +1,6 @@
 // Runs a process cluster's discovery service. Also runs a proxy that lets the nodes reach it as
 // discovery.etcd.io, with a certificate from the cluster's CA.
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installedService from '@corral/discovery-service';
 import type { RunningDiscoveryService } from '@corral/discovery-service';
@@ -24,7 +24,15 @@ export type ClusterDiscoveryOptions = {
   readonly pid: number;
 };
 
+const dataDirName = 'discovery';
+
 export class ClusterDiscovery implements DiscoveryHandle {
+  /**
+   * In a new cluster, nodes that use the proxy start first, which saves time: the proxy holds their
+   * requests. Otherwise the service starts first, because it may take or free space on a full disk,
+   * and would delay the handling of a member that exits at once.
+   */
+  readonly canStartAfterNodes: boolean;
   readonly #options: ClusterDiscoveryOptions;
   #service: RunningDiscoveryService | undefined;
   #publicProxy: DiscoveryProxy | undefined;
@@ -35,15 +43,13 @@ export class ClusterDiscovery implements DiscoveryHandle {
 
   constructor(options: ClusterDiscoveryOptions) {
     this.#options = options;
+    const { plan, clusterDir } = options;
+    const usesProxy = plan.portBlock === undefined && plan.etcd === undefined;
+    this.canStartAfterNodes = usesProxy && !existsSync(join(clusterDir, dataDirName));
   }
 
   get devDir(): string {
     return join(this.#options.clusterDir, 'dev');
-  }
-
-  /** Nodes that use the proxy may start first, which saves time: the proxy holds their requests. */
-  get canStartAfterNodes(): boolean {
-    return this.#options.plan.portBlock === undefined;
   }
 
   /** Undefined while the service is stopped. */
@@ -102,7 +108,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
       listen: { host: '127.0.0.1', port },
       // Unlike the public host name, this address also works without the discovery proxy.
       host: `http://127.0.0.1:${port}`,
-      dataDir: join(clusterDir, 'discovery'),
+      dataDir: join(clusterDir, dataDirName),
       tokens: [token, ...publicTokens].map((name) => ({ name, size })),
       strict: false,
       clock,
