@@ -130,8 +130,13 @@ export class BootRoster {
    * Throws ClusterError E_NO_QUORUM if too few members are left.
    */
   async refresh(): Promise<ClusterStatus> {
-    const { status: getStatus, hasBooted = false } = this.#context;
-    const status = await getStatus();
+    const { status: getStatus, hasBooted = false, detectRemoval } = this.#context;
+    let status = await getStatus();
+    // A real etcd that was removed may report that it is ready before it exits, which looks like damage.
+    for (const { name, damage } of status.nodes) {
+      if (damage === undefined || !this.includes(name)) continue;
+      if (await detectRemoval(name).catch(() => false)) status = await getStatus();
+    }
     for (const { name, damage, unreachable, clientUrls } of status.nodes) {
       if (!this.includes(name)) continue;
       if (damage !== undefined && hasBooted) this.#leftOut.add(name);
