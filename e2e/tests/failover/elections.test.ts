@@ -1,4 +1,4 @@
-// Who may become the leader, and when.
+// Leader election, pre-vote and leadership transfer.
 import {
   expect,
   failoverTest as test,

@@ -66,13 +66,32 @@ export async function healBySnapshot(
   node: string,
   environment: Environment = {},
 ): Promise<void> {
-  const log = { cluster, environment, nodes: [node], pattern: installedPattern };
-  await expectInLog(log, 'install a snapshot', async () => {
-    await appendEntries(cluster, retainedEntries + snapshotEntries);
-    // A cut link only holds data back, and would deliver the entries that the leader has sent into it.
-    const peers = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node);
-    await cluster.resetConnections(peers, node);
-    await cluster.heal({ node });
+  const countInstalled = async (): Promise<number> =>
+    (await readMemberLogs(cluster, environment)).filter(
+      (line) => line.node === node && installedPattern.test(line.text),
+    ).length;
+  const before = await countInstalled();
+  await appendEntries(cluster, retainedEntries + snapshotEntries);
+  // A cut link only holds data back, and would deliver the entries that the leader has sent into it.
+  const peers = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node);
+  await cluster.resetConnections(peers, node);
+  await cluster.heal({ node });
+
+  const hasInstalled = async (): Promise<true | undefined> =>
+    (await countInstalled()) > before || undefined;
+  const options = {
+    clock: systemClock,
+    what: 'install a snapshot',
+    timeoutMs: 30_000,
+    intervalMs: 50,
+  };
+  await poll(hasInstalled, { ...options, intervalMaxMs: 500 }).catch((error: unknown) => {
+    if (!(error instanceof PollTimeoutError)) throw error;
+    const message = `${node} did not install a snapshot within ${options.timeoutMs} ms`;
+    throw new ClusterError('E_TIMEOUT', message, {
+      cause: error,
+      remedies: ["check that the test's spec has set: { 'snapshot-count': 100 }"],
+    });
   });
   // A real etcd reports its old applied index until it applies an entry after the snapshot.
   await appendEntries(cluster, 1);
@@ -115,38 +134,4 @@ async function appendEntries(
       appended += succeeded;
     }
   }
-}
-
-type LogSearch = {
-  readonly cluster: Cluster;
-  readonly environment: Environment;
-  readonly nodes: readonly string[];
-  readonly pattern: RegExp;
-};
-
-/** Runs `action`, and waits until each node has logged another line that matches. */
-async function expectInLog(
-  { cluster, environment, nodes, pattern }: LogSearch,
-  what: string,
-  action: () => Promise<void>,
-): Promise<void> {
-  const countLines = async (): Promise<readonly number[]> => {
-    const matches = (await readMemberLogs(cluster, environment)).filter(({ text }) =>
-      pattern.test(text),
-    );
-    return nodes.map((name) => matches.filter(({ node }) => node === name).length);
-  };
-  const before = await countLines();
-  await action();
-  const attempt = async (): Promise<true | undefined> =>
-    (await countLines()).every((count, i) => count > (before[i] ?? 0)) || undefined;
-  const options = { clock: systemClock, what, timeoutMs: 30_000, intervalMs: 50 };
-  await poll(attempt, { ...options, intervalMaxMs: 500 }).catch((error: unknown) => {
-    if (!(error instanceof PollTimeoutError)) throw error;
-    const message = `${nodes.join(', ')} did not ${what} within ${options.timeoutMs} ms`;
-    throw new ClusterError('E_TIMEOUT', message, {
-      cause: error,
-      remedies: ["check that the test's spec has set: { 'snapshot-count': 100 }"],
-    });
-  });
 }
