@@ -106,7 +106,7 @@ export class RunningService {
    */
   async start(): Promise<JobResult> {
     this.#isStartRequested = true;
-    const { name, service, clock, startLimit, activeStatusNote, journal } = this.#options;
+    const { name, service, clock, startLimit, journal } = this.#options;
     if (!startLimit.tryStart(clock.now(), service)) {
       // Include the last exit reason, which explains why the service kept restarting.
       const prefix = this.#lastExitReason === undefined ? '' : `${this.#lastExitReason}; `;
@@ -115,7 +115,7 @@ export class RunningService {
       return 'failed';
     }
     const firstSubState = service.execStartPre.length > 0 ? 'start-pre' : 'start';
-    this.state.set('activating', firstSubState, { reason: activeStatusNote });
+    this.state.set('activating', firstSubState, { reason: undefined });
     await this.#cleanup;
     if (!this.#shouldRun()) return 'canceled';
     if (service.type === 'oneshot') journal.info(`Starting ${name}...`);
