@@ -41,6 +41,8 @@ export type CheckClients = {
   readonly startTimeoutMs?: number;
   /** Makes the final requests of other clients, while the workloads make theirs. */
   readonly finish?: (withinMs: number) => Promise<unknown>;
+  /** Whether the verdict is already FAIL. The check then does not wait for a recovery that may never come. */
+  readonly hasViolation?: () => boolean;
 };
 
 /** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
@@ -68,7 +70,7 @@ export async function runClients(
   cluster: CheckedCluster,
   options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal'>,
   plan: NemesisPlan,
-  { workloads: running, apis, startTimeoutMs, finish }: CheckClients,
+  { workloads: running, apis, startTimeoutMs, finish, hasViolation }: CheckClients,
 ): Promise<Omit<CheckRun, 'history' | 'directory'>> {
   const { clients, onProgress = () => undefined } = options;
   const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
@@ -86,14 +88,15 @@ export async function runClients(
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used. Skip this after a failure, so that the failed step stays last in the progress
   // output.
-  if (failure === undefined) {
+  const checksRecovery = hasViolation?.() !== true;
+  if (checksRecovery && failure === undefined) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await forEach((workload) => workload.progress(clients, recoveryTimeoutMs)).catch(recordFailure);
   }
   await forEach((workload) => workload.halt());
   // Compare the members before the final reads, whose watchers would wait in vain for a diverged
   // member. At most one wait takes the full recovery timeout.
-  let isBroken = hasErrorCode(failure, 'E_TIMEOUT');
+  let isBroken = !checksRecovery || hasErrorCode(failure, 'E_TIMEOUT');
   if (!isBroken) {
     const converge = (api: ApiName | undefined): Promise<unknown> =>
       cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch((error: unknown) => {
@@ -109,14 +112,15 @@ export async function runClients(
     finish?.(withinMs).catch(recordFailure),
   ]);
   // On failure, leave the step unfinished, which the progress output shows as failed.
-  if (failure === undefined) {
+  const hasRecovered = checksRecovery && failure === undefined;
+  if (hasRecovered) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
   return {
     faults: nemesis.counts,
     tookMs: healedAt - startedAt,
-    equalAfterMs: failure === undefined ? ms : undefined,
+    equalAfterMs: hasRecovered ? ms : undefined,
     trouble: failure,
   };
 }

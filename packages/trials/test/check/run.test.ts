@@ -1,10 +1,31 @@
-// After a fault's recovery has timed out, a check must not wait for the cluster again.
+// After a violation, or after a fault's recovery has timed out, a check must not wait for the cluster again.
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { expect, it } from 'vitest';
 import type { CheckedCluster } from '../../src/check/checked-cluster.js';
-import { runCheck } from '../../src/check/run.js';
+import { runCheck, runClients } from '../../src/check/run.js';
 import type { Workload } from '../../src/workload/workload.js';
+
+function createBrokenCluster(): {
+  readonly waits: readonly string[];
+  readonly cluster: CheckedCluster;
+} {
+  const waits: string[] = [];
+  const workload = {
+    directory: '/check',
+    history: { operations: [], marks: [] },
+    start: () => Promise.resolve(),
+    progress: () => Promise.resolve(void waits.push('progress')),
+    stop: (ms: number) => Promise.resolve(void waits.push(`stop within ${ms}`)),
+    halt: () => Promise.resolve(),
+  };
+  const cluster = {
+    workload: () => workload as unknown as Workload,
+    heal: () => Promise.resolve(),
+    waitFor: { converged: () => Promise.reject(new Error(String(waits.push('converged')))) },
+  } satisfies CheckedCluster;
+  return { waits, cluster };
+}
 
 it.each([
   ['E_TIMEOUT', ['stop within 10000']],
@@ -12,21 +33,8 @@ it.each([
 ] as const)(
   'after a fault cycle fails with %s, performs only these waits: %j',
   async (code, expected) => {
-    const waits: string[] = [];
+    const { waits, cluster } = createBrokenCluster();
     const steps: string[] = [];
-    const workload = {
-      directory: '/check',
-      history: { operations: [], marks: [] },
-      start: () => Promise.resolve(),
-      progress: () => Promise.resolve(void waits.push('progress')),
-      stop: (ms: number) => Promise.resolve(void waits.push(`stop within ${ms}`)),
-      halt: () => Promise.resolve(),
-    };
-    const cluster = {
-      workload: () => workload as unknown as Workload,
-      heal: () => Promise.resolve(),
-      waitFor: { converged: () => Promise.reject(new Error(String(waits.push('converged')))) },
-    } satisfies CheckedCluster;
     const error = new ClusterError(code, 'b did not come back');
     const plan = {
       first: [{ kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 }],
@@ -43,3 +51,18 @@ it.each([
     expect(steps).toEqual(['nemesis started']);
   },
 );
+
+it('after a violation, only reads the keys back, and does not claim that the cluster recovered', async () => {
+  const { waits, cluster } = createBrokenCluster();
+  const plan = { first: [], nameOf: () => 'nemesis', strike: () => Promise.resolve('') };
+  const clients = {
+    workloads: [cluster.workload({})],
+    apis: [undefined],
+    hasViolation: () => true,
+  };
+
+  const run = await runClients(cluster, { clients: 1, timeMs: 0 }, plan, clients);
+
+  expect(waits).toEqual(['stop within 10000']);
+  expect(run).toMatchObject({ equalAfterMs: undefined, trouble: undefined });
+});
