@@ -71,6 +71,7 @@ import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
 import { fetchMetrics, moveLeader, sumMetric } from './member-requests.js';
 import type { MetricLabels } from './member-requests.js';
+import { withNodeTimeout } from './node-timeout.js';
 import { killAsLeader } from '../daemon/controller/kill-as-leader.js';
 import { RequestFaultClient } from './request-fault-client.js';
 import { explainDaemonExit } from '../daemon/exit-log.js';
@@ -109,6 +110,11 @@ export class Cluster extends FaultShorthands {
     () => canUseQuickFailover(this.plan),
     () => this.status(),
   );
+  /**
+   * How long `heal`, `act` and `addNode` wait for a node before they throw ClusterError E_TIMEOUT.
+   * Without it, they wait as long as a boot does, which is two minutes.
+   */
+  nodeTimeoutMs: number | undefined;
   #workloads: readonly Workload[] = [];
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
   /**
@@ -438,7 +444,8 @@ export class Cluster extends FaultShorthands {
     onProgress?: (progress: Progress) => void,
   ): Promise<ClusterStatus> {
     const node = await this.nameOf(target);
-    const status = await this.#daemon.call('act', { node, action }, { onEvent: onProgress });
+    const call = this.#daemon.call('act', { node, action }, { onEvent: onProgress });
+    const status = await withNodeTimeout(this, `${action} ${node}`, call);
     await this.#eventReader.syncTimeline(false);
     return status;
   }
@@ -499,9 +506,8 @@ export class Cluster extends FaultShorthands {
       node === undefined || node === clientEndpoint ? [node] : await this.#namesOf(node);
     // One call for each node, which old daemons understand too. The calls run concurrently, because
     // a member that starts waits for a quorum.
-    const [first, ...others] = await Promise.all(
-      names.map((name) => this.#daemon.call('heal', { ...target, node: name })),
-    );
+    const calls = names.map((name) => this.#daemon.call('heal', { ...target, node: name }));
+    const [first, ...others] = await withNodeTimeout(this, 'heal', Promise.all(calls));
     const status = first !== undefined && others.length === 0 ? first : await this.status();
     await this.#eventReader.syncTimeline(false);
     return status;
@@ -569,13 +575,16 @@ export class Cluster extends FaultShorthands {
     const { signal, user, cloudConfig, ignoreUnknown = false, onProgress: onEvent } = options;
     const nodeCountBefore = this.plan.nodes.length;
     try {
-      if (cloudConfig === undefined)
-        return await this.#daemon.call('addNode', { role, user }, { signal, onEvent });
+      if (cloudConfig === undefined) {
+        const call = this.#daemon.call('addNode', { role, user }, { signal, onEvent });
+        return await withNodeTimeout(this, 'add a node', call);
+      }
       // The daemon has another working directory.
       const { path } = cloudConfig;
       const file = { ...cloudConfig, ...(path && { path: resolve(path) }) };
       const params = { role, user, cloudConfig: file, ignoreUnknown };
-      return await this.#daemon.call('addNodeWithCloudConfig', params, { signal, onEvent });
+      const call = this.#daemon.call('addNodeWithCloudConfig', params, { signal, onEvent });
+      return await withNodeTimeout(this, 'add a node', call);
     } catch (error) {
       if (signal?.aborted === true) {
         await waitForTeardown('the new node to be removed', () =>

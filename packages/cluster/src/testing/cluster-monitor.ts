@@ -41,6 +41,8 @@ export class ClusterMonitor {
 
   constructor(cluster: Cluster, options: MonitorOptions) {
     this.cluster = cluster;
+    // A container also has to boot systemd.
+    cluster.nodeTimeoutMs = cluster.plan.runtime === 'docker' ? 60_000 : 30_000;
     this.client = cluster.recordingClient({ apis: options.apis });
     this.#options = options;
     this.#initialNodes = JSON.stringify(cluster.plan.nodes);

@@ -69,6 +69,12 @@ describe('failoverTest', () => {
     expect(paths.map((path) => existsSync(join(dir, path)))).toEqual([true, true]);
   });
 
+  it('stops waiting for a member that does not become ready', () => {
+    expect(findResult('member without a quorum').message).toMatch(
+      /cannot heal: a node did not serve clients within 0.2 s \(n1 is [^,]+, n2 is killed/,
+    );
+  });
+
   it('checks the invariants after a retry too', () => {
     expect(findResult('lost write in a retry').status).toBe('failed');
   });

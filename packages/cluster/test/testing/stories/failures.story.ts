@@ -69,3 +69,9 @@ test('lost write in a retry', { retry: 1 }, async ({ cluster, client, task }) =>
 test('unavailable fault', ({ cluster }) => {
   throw new ClusterError('E_FAULT_UNAVAILABLE', `${cluster.name} lacks a kernel module`);
 });
+
+failoverTest('member without a quorum', async ({ cluster }) => {
+  cluster.nodeTimeoutMs = 200;
+  await cluster.kill('all');
+  await cluster.heal({ node: 'n1' });
+});
