@@ -2,14 +2,13 @@
 // affected since a base commit. A push can contain several commits, so `HEAD~1` is not a safe base.
 // Without a base, CI runs all tests.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSelected, packagesByTestFile } from './test-selection.js';
 
 /** @typedef {{ readonly commit: string, readonly source: string }} Base */
 
 /**
- * Selects the affected tests and prints the decision. `filters` lists the test files for vitest,
+ * Selects the affected tests and prints the decision. `filters` lists their directories for vitest,
  * and is empty if all tests must run. `skipNotes` describes the skipped tests for the summary.
  *
  * @param {string} clone
@@ -29,15 +28,8 @@ export function selectAffected(clone, baseOverride) {
     `Affected ${since} (${base.source}, ${commitCount} commits back): ${affected.join(', ')}\n`,
   );
 
-  const gitLines = (/** @type {string[]} */ ...args) => git(clone, ...args)?.split('\n') ?? [];
-  const untracked = gitLines('ls-files', '--others', '--exclude-standard');
-  const changed = [...gitLines('diff', '--name-only', '--no-renames', base.commit), ...untracked];
-  const tests = [...gitLines('ls-files'), ...untracked].filter((file) => file.endsWith('.test.ts'));
-  const filters = tests.filter((test) => isSelected(test, { affected, changed }));
-  const unaffected = [
-    ...listProjectDirs(clone).filter((dir) => !affected.includes(dir)),
-    ...Object.keys(packagesByTestFile).filter((test) => !filters.includes(test)),
-  ];
+  const filters = affected.map((dir) => join(clone, dir, '/'));
+  const unaffected = listProjectDirs(clone).filter((dir) => !affected.includes(dir));
   return {
     filters,
     skipNotes:
@@ -48,31 +40,20 @@ export function selectAffected(clone, baseOverride) {
 }
 
 /**
- * Chooses the base commit from the first of these that applies:
- * 1. The commit in CORRAL_CI_BASE.
- * 2. The commit where this branch diverged from origin/main.
- * 3. The commit in .ci/base. In a clean clone of main, git cannot tell which commits are new.
- * Returns undefined if the clone lacks the named commit, as after a force push or in a shallow
- * clone.
+ * Chooses the base commit: the one in CORRAL_CI_BASE, or else the one where this branch diverged from
+ * origin/main. Returns undefined if that is HEAD, as in a clean clone of main, or if the clone lacks
+ * the commit, as after a force push or in a shallow clone.
  *
  * @param {string} clone
  * @param {string | undefined} baseOverride the value of CORRAL_CI_BASE
  * @returns {Base | undefined}
  */
 export function chooseBase(clone, baseOverride) {
-  /** @param {string} revision @param {string} source */
-  const resolveBase = (revision, source) => {
-    const commit = git(clone, 'merge-base', '--end-of-options', revision, 'HEAD');
-    // With HEAD as the base, no project would be affected and nothing would be tested.
-    const isBeforeHead = commit !== undefined && commit !== git(clone, 'rev-parse', 'HEAD');
-    return isBeforeHead ? { commit, source } : undefined;
-  };
-  if (baseOverride !== undefined) return resolveBase(baseOverride, 'CORRAL_CI_BASE');
-  const file = join(clone, '.ci/base');
-  const recordedCommit = existsSync(file)
-    ? /^[0-9a-f]+$/m.exec(readFileSync(file, 'utf8'))?.[0]
-    : '';
-  return resolveBase('origin/main', 'origin/main') ?? resolveBase(recordedCommit ?? '', '.ci/base');
+  const revision = baseOverride ?? 'origin/main';
+  const commit = git(clone, 'merge-base', '--end-of-options', revision, 'HEAD');
+  // With HEAD as the base, no project would be affected and nothing would be tested.
+  if (commit === undefined || commit === git(clone, 'rev-parse', 'HEAD')) return undefined;
+  return { commit, source: baseOverride === undefined ? revision : 'CORRAL_CI_BASE' };
 }
 
 /**

@@ -1,6 +1,6 @@
 // Tests how CI chooses its base commit, and the project graph that nx derives from nx.json.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builtinPrograms, packageNames } from '@corral/kit';
@@ -25,25 +25,21 @@ function commit(repository: string): string {
   return git(repository, 'rev-parse', 'HEAD');
 }
 
-/** The origin's main branch has four commits, and its .ci/base names the first. */
+/** The origin's main branch has four commits. */
 function createClone(...options: string[]): { clone: string; commits: readonly string[] } {
   const directory = mkdtempSync(join(tmpdir(), 'corral-base-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const origin = join(directory, 'origin');
-  mkdirSync(join(origin, '.ci'), { recursive: true });
+  mkdirSync(origin);
   git(origin, 'init', '--initial-branch=main');
-  const first = commit(origin);
-  writeFileSync(join(origin, '.ci/base'), `# A comment\n${first}\n`);
-  const commits = [first, commit(origin), commit(origin), commit(origin)];
+  const commits = [commit(origin), commit(origin), commit(origin), commit(origin)];
   git(directory, 'clone', ...options, `file://${origin}`, 'clone');
   return { clone: join(directory, 'clone'), commits };
 }
 
 describe('chooseBase', () => {
-  it('uses the commit in .ci/base in a clean clone of main', () => {
-    const { clone, commits } = createClone();
-
-    expect(chooseBase(clone, undefined)).toEqual({ commit: commits[0], source: '.ci/base' });
+  it('returns no base in a clean clone of main', () => {
+    expect(chooseBase(createClone().clone, undefined)).toBeUndefined();
   });
 
   it('uses the merge base with origin/main when the clone has new commits', () => {
@@ -67,12 +63,10 @@ describe('chooseBase', () => {
     },
   );
 
-  it('returns no base in a shallow clone or without .ci/base', () => {
-    const { clone } = createClone();
-    rmSync(join(clone, '.ci/base'));
+  it('returns no base if a shallow clone lacks the commit', () => {
+    const { clone, commits } = createClone('--depth=2');
 
-    expect(chooseBase(clone, undefined)).toBeUndefined();
-    expect(chooseBase(createClone('--depth=2').clone, undefined)).toBeUndefined();
+    expect(chooseBase(clone, commits[0])).toBeUndefined();
   });
 });
 
@@ -213,6 +207,10 @@ describe('the nx project graph', () => {
     ['packages/raft/src/index.ts', ['packages/etcd-client', 'packages/proxy'], ['packages/units']],
     ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
+    ['packages/search/src/index.ts', ['packages/cli', 'e2e'], ['packages/kv-raft']],
+    // End-to-end tests run the commands of these pages.
+    ['README.md', ['e2e'], ['packages/cli']],
+    ['docs/runbooks.md', ['e2e'], ['packages/cli']],
     ['docs/store.md', ['tools'], ['e2e']],
   ])('reports which projects are affected by a change to %s', (file, affected, unaffected) => {
     const dirs = listProjectDirs(root, '--affected', `--files=${file}`);
