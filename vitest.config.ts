@@ -10,10 +10,10 @@ import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 import { packageNames } from './packages/kit/src/programs/package-names.js';
-import { excludedTestGlobs } from './tools/linux-only-tests.js';
-import './tools/test-temp-dir.js';
+import { excludedTestGlobs } from './tools/testing/linux-only-tests.js';
+import './tools/testing/test-temp-dir.js';
 
-/** The group of tests that `tools/test.js` or nx requests: quick, others, e2e, matrix or all. */
+/** The group of tests that `tools/testing/test.js` or nx requests: quick, others, e2e, matrix or all. */
 const testGroup = process.env['CORRAL_TESTS'] ?? 'all';
 /** Resolves Corral's packages to their sources, both in tests and in the code under test. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
@@ -108,7 +108,7 @@ function project(
 
 const isolatedOptions = { isolate: true, exclude: excludedGlobs };
 /** Makes a quick test fail if it starts Node or one of Corral's programs. */
-const quickTestOptions = { setupFiles: ['./tools/quick-tests.ts'] };
+const quickTestOptions = { setupFiles: ['./tools/testing/quick-tests.ts'] };
 const clusterTestOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };
 const hasDocker = (): boolean => spawnSync('docker', ['version']).status === 0;
 
@@ -202,7 +202,7 @@ function selectProjects(): TestProjectInlineConfiguration[] {
 
 export default defineConfig({
   test: {
-    reporters: ['default', './tools/summary-reporter.js'],
+    reporters: ['default', './tools/testing/summary-reporter.js'],
     // Cache compiled modules on disk, so that a module is compiled once even if many projects load
     // it. The projects can share the cache because they have the same root.
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },

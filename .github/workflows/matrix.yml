@@ -19,8 +19,8 @@ jobs:
           - { api: v3, failover: quick }
     steps:
       - uses: actions/checkout@v5
-      - run: tools/in-debian.sh npm ci
-      - run: tools/in-debian.sh npm run matrix
+      - run: tools/ci/in-debian.sh npm ci
+      - run: tools/ci/in-debian.sh npm run matrix
         env:
           CORRAL_FAILOVER: ${{ matrix.failover }}
           CORRAL_API: ${{ matrix.api }}

@@ -9,7 +9,7 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
-      - run: tools/publish.sh name
+      - run: tools/release/publish.sh name
   test:
     uses: ./.github/workflows/test.yml
   archives:
@@ -23,7 +23,7 @@ jobs:
         with:
           node-version: 24.24.0
       - run: npm ci
-      - run: tools/publish.sh archives
+      - run: tools/release/publish.sh archives
         env:
           GH_TOKEN: ${{ github.token }}
   image:
@@ -41,7 +41,7 @@ jobs:
         with:
           node-version: 24.24.0
       - run: npm ci
-      - run: tools/publish.sh image
+      - run: tools/release/publish.sh image
         env:
           GH_TOKEN: ${{ github.token }}
   images:
@@ -52,7 +52,7 @@ jobs:
       packages: write
     steps:
       - uses: actions/checkout@v5
-      - run: tools/publish.sh images
+      - run: tools/release/publish.sh images
         env:
           GH_TOKEN: ${{ github.token }}
   package:
@@ -70,4 +70,4 @@ jobs:
           # Trusted publishing needs npm 11.5.1, which Node 20 and 22 do not include.
           node-version: 24.24.0
       - run: npm ci
-      - run: tools/publish.sh package
+      - run: tools/release/publish.sh package

@@ -22,7 +22,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: tools/in-debian.sh .ci/run
+      - run: tools/ci/in-debian.sh .ci/run
         env:
           # Scheduled runs, manual runs and releases have no base, and test everything.
           CORRAL_CI_BASE: ${{ github.event.pull_request.base.sha || (github.ref_type == 'branch' && github.event.before) || 'none' }}

@@ -9,7 +9,7 @@ import { corralServers, realEtcd } from '../../tools/conformance/servers.js';
 
 /**
  * The etcd version that the responses were recorded from. To record them again, download it with
- * tools/newer-etcd.sh and run `npm run answers -- --record`.
+ * tools/host/newer-etcd.sh and run `npm run answers -- --record`.
  */
 const recordedVersion = '3.5.30';
 

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createTempDir } from './support/distributions.js';
 
 const run = promisify(execFile);
-const releaseScript = join(import.meta.dirname, '../../../tools/release.js');
+const releaseScript = join(import.meta.dirname, '../../../tools/release/release.js');
 const skipPrefix = 'the archive for machines without Node is not tested';
 
 let tempDir: Awaited<ReturnType<typeof createTempDir>>;

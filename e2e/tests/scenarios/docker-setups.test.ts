@@ -1,5 +1,5 @@
 // Tests Corral on a Docker daemon with cgroup v2, and on rootless Docker with and without cgroups.
-// tools/other-engine.sh starts the daemons.
+// tools/host/other-engine.sh starts the daemons.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { runtimes } from '../../support/fixtures.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
-/** The exit code of tools/other-engine.sh when the host lacks a prerequisite. */
+/** The exit code of tools/host/other-engine.sh when the host lacks a prerequisite. */
 const missingPrerequisiteCode = 77;
 
 type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
@@ -27,7 +27,7 @@ function runWithEngine(kind: string, script: string, image = ''): Promise<RunRes
   const env = { ...process.env, PATH, CORRAL_HOME: home, CORRAL_ENGINE_IMAGE: image };
   return new Promise((resolve) => {
     const args = [kind, 'sh', '-c', script];
-    const file = join(repoRoot, 'tools/other-engine.sh');
+    const file = join(repoRoot, 'tools/host/other-engine.sh');
     const child = execFile(file, args, { env }, (_error, stdout, stderr) => {
       resolve({ code: child.exitCode ?? -1, stdout, stderr });
     });

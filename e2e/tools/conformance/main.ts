@@ -27,7 +27,7 @@ e2e/tools/conformance/known.txt.
   --all           also list the known differences
   --record        save etcd's responses, which a test uses on machines without etcd
 
-tools/newer-etcd.sh DIRECTORY unpacks a newer etcd than the one that is installed.
+tools/host/newer-etcd.sh DIRECTORY unpacks a newer etcd than the one that is installed.
 `;
 
 async function main(): Promise<number> {
@@ -51,7 +51,7 @@ async function main(): Promise<number> {
       : [parseChoice('--server', values.server, serverNames)];
   const { version, path } = findNewestEtcd(process.env['PATH']);
   if (!isComparable(version)) {
-    const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below DIRECTORY/usr/bin';
+    const remedy = 'tools/host/newer-etcd.sh DIRECTORY unpacks a newer one below DIRECTORY/usr/bin';
     throw new Error(`etcd ${version} is too old to compare with: ${remedy}`);
   }
   const toolDir = resolve('e2e/tools/conformance');

@@ -1,4 +1,4 @@
-// Types for dist/built-page.js, which tools/bundle-page.js generates from src/page.
+// Types for dist/built-page.js, which tools/build/bundle-page.js generates from src/page.
 export const page: {
   /** The complete HTML document. It loads no other files. */
   readonly html: string;

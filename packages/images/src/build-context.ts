@@ -32,7 +32,7 @@ const minimalSystemFiles = {
 const programsDirName = 'programs';
 
 /**
- * A directory whose `programs` subdirectory holds the bundles made by tools/bundle.js. Disposing
+ * A directory whose `programs` subdirectory holds the bundles made by tools/build/bundle.js. Disposing
  * removes the directory, unless it belongs to a packaged installation.
  */
 export type Bundles = { readonly dir: string } & Disposable;
@@ -54,7 +54,7 @@ export async function bundlePrograms(
   }
   const outDir = makeTempDir();
   const remove = (): void => rmSync(outDir, { recursive: true, force: true });
-  const bundlerPath = join(options.installDir, 'tools', 'bundle.js');
+  const bundlerPath = join(options.installDir, 'tools/build/bundle.js');
   const args = [bundlerPath, '--out', join(outDir, programsDirName), ...names];
   const { code, log } = await startTool({ ...options, program: process.execPath, args }).exited;
   if (code === 0) return { dir: outDir, [Symbol.dispose]: remove };

@@ -90,7 +90,7 @@ export function contentHash(target: ImageTarget, installDir: string): string {
 
 /** A packaged install includes prebuilt bundles, whereas a Git clone has to build them. */
 export function isPackagedInstall(installDir: string): boolean {
-  return !existsSync(join(installDir, 'tools', 'bundle.js'));
+  return !existsSync(join(installDir, 'tools/build/bundle.js'));
 }
 
 function listCodeFiles(target: ImageTarget, installDir: string): readonly string[] {

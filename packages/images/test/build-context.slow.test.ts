@@ -106,7 +106,7 @@ describe('bundling programs', () => {
   it("includes the bundler's output in the error when bundling fails", async () => {
     using installation = createTestInstallation();
     installation.writeFile(
-      'tools/bundle.js',
+      'tools/build/bundle.js',
       "console.error('no such module'); process.exitCode = 1;\n",
     );
 

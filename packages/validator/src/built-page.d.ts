@@ -1,4 +1,4 @@
-// Types for dist/built-page.js, which tools/bundle-page.js builds from src/page.
+// Types for dist/built-page.js, which tools/build/bundle-page.js builds from src/page.
 export const page: {
   /** The self-contained page, which loads no other resources. */
   readonly html: string;

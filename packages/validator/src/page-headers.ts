@@ -8,7 +8,7 @@ export const securityHeaders = {
   'X-Content-Type-Options': 'nosniff',
 };
 
-/** Returns the Content-Security-Policy for a page built by tools/bundle-page.js. */
+/** Returns the Content-Security-Policy for a page built by tools/build/bundle-page.js. */
 export function buildContentSecurityPolicy(
   page: { readonly scriptSource: string; readonly styleSource: string },
   extraDirectives: readonly string[] = [],

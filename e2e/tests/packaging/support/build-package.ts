@@ -4,6 +4,6 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
 export function setup(): void {
-  const tool = join(import.meta.dirname, '../../../../tools/package.js');
+  const tool = join(import.meta.dirname, '../../../../tools/build/package.js');
   execFileSync(process.execPath, [tool], { stdio: 'inherit' });
 }

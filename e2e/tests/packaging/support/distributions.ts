@@ -117,7 +117,7 @@ export function useDistributions(
 ): readonly (readonly [string, Distribution])[] {
   const bundleDir = mkdtempSync(join(tmpdir(), 'corral-shipped-'));
   beforeAll(() => {
-    const tool = join(repoRoot, 'tools/bundle.js');
+    const tool = join(repoRoot, 'tools/build/bundle.js');
     execFileSync(process.execPath, [tool, '--out', bundleDir, ...programs]);
   });
   afterAll(() => rmSync(bundleDir, { recursive: true, force: true }));

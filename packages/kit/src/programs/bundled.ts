@@ -1,4 +1,4 @@
-// Loads a program from its bundle and the bundle's V8 code cache. tools/bundle.js generates both.
+// Loads a program from its bundle and the bundle's V8 code cache. tools/build/bundle.js generates both.
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';

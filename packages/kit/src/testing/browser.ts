@@ -9,7 +9,7 @@ const chromiumPath = chromiumPaths.find((path) => existsSync(path));
 
 /** Launch options under which the browser can reach only this machine, as if the network were off. */
 export const browserOptions = {
-  executablePath: join(import.meta.dirname, '../../../../tools/browser.js'),
+  executablePath: join(import.meta.dirname, '../../../../tools/testing/browser.js'),
   args: [
     `--program=${chromiumPath ?? ''}`,
     '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',

@@ -1,4 +1,4 @@
-// Finds the Go toolchain and Ginkgo 2 that tools/newer-go.sh unpacks. CORRAL_TEST_GO names their
+// Finds the Go toolchain and Ginkgo 2 that tools/host/newer-go.sh unpacks. CORRAL_TEST_GO names their
 // directory.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -23,7 +23,7 @@ export function findNewerGo(subject: string): Variables | undefined {
   const root = process.env['CORRAL_TEST_GO'] ?? '';
   if (root === '' || !existsSync(join(root, 'usr/bin/go'))) {
     reportNotTested(
-      `${subject} is not tested: run tools/newer-go.sh DIRECTORY, and set CORRAL_TEST_GO to that directory`,
+      `${subject} is not tested: run tools/host/newer-go.sh DIRECTORY, and set CORRAL_TEST_GO to that directory`,
     );
     return undefined;
   }

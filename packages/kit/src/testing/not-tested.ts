@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Under tools/summary-reporter.js, the line is printed at the end of the run. Otherwise it is
+ * Under tools/testing/summary-reporter.js, the line is printed at the end of the run. Otherwise it is
  * printed immediately.
  */
 export function reportNotTested(line: string): void {

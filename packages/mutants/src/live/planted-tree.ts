@@ -80,7 +80,7 @@ export async function plantAndBuild(
     }
     if (changedFiles.length > 0) utimesSync(stamp, new Date(), new Date());
   }
-  const { exitCode, stderr } = await sandbox.runNode([join(tree, 'tools/bundle.js')]);
+  const { exitCode, stderr } = await sandbox.runNode([join(tree, 'tools/build/bundle.js')]);
   return exitCode === 0 ? undefined : summarizeBuildError(stderr);
 }
 

@@ -1,0 +1,207 @@
+// Creates the V8 code cache for a bundled program, so that later starts skip compilation. It runs
+// the program through a typical workload, and the cache holds only the functions that this run
+// compiled.
+//
+//   node tools/build/compile-program.js NAME BUNDLE_DIR DATA_DIR
+//
+// DATA_DIR is an empty directory for the program's files. tools/build/bundle.js runs this script.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import v8 from 'node:v8';
+import { poll, systemClock } from '../../packages/kit/dist/index.js';
+import { freePorts } from '../../packages/kit/dist/testing/free-port.js';
+import { ClusterState } from '../../packages/cluster/dist/model/state/cluster-state.js';
+import { makePlan } from '../../packages/cluster/dist/model/planner/plan.js';
+import { encodeCodeCache, readBundle } from '../../packages/kit/dist/programs/bundled.js';
+
+/**
+ * The warm-up workload of each program. The process exits when the program or the workload
+ * finishes. A program that is not listed runs with `--help`, which caches only its startup code.
+ *
+ * @type {Record<string, () => unknown>}
+ */
+const workloads = {
+  etcd2: () => runMember(sendV2Requests),
+  etcd: () => runMember(sendV3Requests),
+  'coreos-cloudinit': applyConfig,
+  'discovery-service': runDiscoveryService,
+  etcdctl: runKeyCommands,
+  corral: listClusters,
+  daemon: runDaemon,
+};
+
+/**
+ * A typical cloud-config, with one unknown key to exercise the warning code. It uses only common
+ * YAML syntax, so that the parser for rare syntax stays out of the cache.
+ */
+const typicalConfig = `#cloud-config
+hostname: a
+unknown: true
+coreos:
+  etcd2:
+    name: a
+  units:
+    - name: a.service
+      command: start
+      content: |
+        [Service]
+        ExecStart=/bin/true
+write_files:
+  - path: "/etc/a"
+    permissions: '0644'
+    content: text
+users:
+  - name: a
+    groups:
+      - sudo
+`;
+
+const [name = '', bundleDir = '', dataDir = ''] = process.argv.slice(2);
+const bundle =
+  readBundle(pathToFileURL(`${bundleDir}/`)) ?? assert.fail(`no bundle in ${bundleDir}`);
+// Ignore the program's changes to V8 flags, because V8 rejects a cache that was created with other
+// flags. A real start loads the cache before the program sets its flags.
+v8.setFlagsFromString = () => undefined;
+process.on('exit', () => {
+  const code = bundle.script.createCachedData();
+  writeFileSync(join(bundleDir, 'main.compiled'), encodeCodeCache(bundle.source, code));
+});
+await (workloads[name] ?? (() => run(['--help'])))();
+
+/** @param {(clientUrl: string) => Promise<void>} sendRequests */
+async function runMember(sendRequests) {
+  const [clientUrl = '', peerUrl = ''] = (await freePorts(2)).map(
+    (port) => `http://127.0.0.1:${port}`,
+  );
+  run([
+    '--name',
+    'compile',
+    '--data-dir',
+    dataDir,
+    '--listen-client-urls',
+    clientUrl,
+    '--advertise-client-urls',
+    clientUrl,
+    '--listen-peer-urls',
+    peerUrl,
+    '--initial-advertise-peer-urls',
+    peerUrl,
+    '--initial-cluster',
+    `compile=${peerUrl}`,
+  ]);
+  await sendRequests(clientUrl);
+  process.exit();
+}
+
+/** @param {string} clientUrl */
+async function sendV2Requests(clientUrl) {
+  await retryUntilOk('PUT', `${clientUrl}/v2/keys/a`);
+  await retryUntilOk('GET', `${clientUrl}/v2/keys/a`);
+}
+
+/** @param {string} clientUrl */
+async function sendV3Requests(clientUrl) {
+  await retryUntilOk('POST', `${clientUrl}/v3/kv/put`, '{"key":"YQ=="}');
+  await retryUntilOk('POST', `${clientUrl}/v3/kv/range`, '{"key":"YQ=="}');
+}
+
+async function runDiscoveryService() {
+  const [port] = await freePorts(1);
+  run(['--addr', `127.0.0.1:${port}`, '--data-dir', dataDir, '--token', 'a=1']);
+  const tokenUrl = `http://127.0.0.1:${port}/a`;
+  await retryUntilOk('GET', `${tokenUrl}/_config/size`);
+  await retryUntilOk('PUT', `${tokenUrl}/1`, 'a=http://127.0.0.1:1');
+  await retryUntilOk('GET', tokenUrl);
+  process.exit();
+}
+
+async function applyConfig() {
+  const file = join(dataDir, 'user_data');
+  writeFileSync(file, typicalConfig);
+  const exit = process.exit.bind(process);
+  for (const report of ['reference', 'pretty']) {
+    await new Promise((resolve) => {
+      Object.assign(process, { exit: resolve });
+      run([`-from-file=${file}`, `-root=${dataDir}`, `-report=${report}`]);
+    });
+  }
+  exit();
+}
+
+/** Runs the most common commands of both APIs against a stub, which sends one response to all of them. */
+async function runKeyCommands() {
+  const body = JSON.stringify({
+    members: [],
+    action: 'get',
+    node: { key: '/a', value: 'b', modifiedIndex: 1, createdIndex: 1 },
+    header: { cluster_id: '1', member_id: '1', revision: '1', raft_term: '1' },
+    kvs: [{ key: 'YQ==', value: 'Yg==', create_revision: '1', mod_revision: '1', version: '1' }],
+    count: '1',
+  });
+  const server = createServer((_, response) => {
+    response.setHeader('Content-Type', 'application/json').end(body);
+  });
+  const [port] = await freePorts(1);
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  process.env['ETCDCTL_ENDPOINTS'] = `http://127.0.0.1:${port}`;
+  for (const line of ['put a b', 'get --prefix a', 'del a', 'set a b', 'get a']) {
+    process.exitCode = undefined;
+    run(line.split(' '));
+    await poll(() => process.exitCode, { clock: systemClock, what: line, timeoutMs: 10_000 });
+    assert.equal(process.exitCode, 0, `etcdctl ${line} failed`);
+  }
+  process.exit();
+}
+
+/** An empty CORRAL_HOME and an unreachable Docker socket keep the host's clusters untouched. */
+function listClusters() {
+  Object.assign(process.env, { CORRAL_HOME: dataDir, DOCKER_HOST: `unix://${dataDir}/none` });
+  run(['list']);
+}
+
+/** The daemon exits on its own, because no client tells it to boot the cluster. */
+function runDaemon() {
+  const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
+  const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
+  const state = new ClusterState(dataDir, 'k');
+  state.createPlan(makePlan(spec, planOptions).plan, process.pid);
+  run([state.dir, 'up', '1']);
+}
+
+/** @param {readonly string[]} args */
+function run(args) {
+  process.argv = [process.execPath, name, ...args];
+  bundle.run();
+}
+
+/** @param {string} method @param {string} url */
+async function retryUntilOk(method, url, value = '1') {
+  while ((await sendRequest(method, url, value)) >= 300)
+    await new Promise((resolve) => setTimeout(resolve, 5));
+}
+
+/**
+ * Resolves to the HTTP status code, or to Infinity if the request fails.
+ *
+ * @param {string} method
+ * @param {string} url
+ * @param {string} value
+ * @returns {Promise<number>}
+ */
+function sendRequest(method, url, value) {
+  return new Promise((resolve) => {
+    const clientRequest = request(url, { method });
+    clientRequest.on('response', (response) =>
+      response.resume().on('end', () => resolve(response.statusCode ?? Infinity)),
+    );
+    clientRequest.on('error', () => resolve(Infinity));
+    clientRequest.setHeader('Content-Type', 'application/x-www-form-urlencoded');
+    /** @type {Record<string, string>} */
+    const bodies = { PUT: `value=${value}`, POST: value };
+    clientRequest.end(bodies[method] ?? '');
+  });
+}

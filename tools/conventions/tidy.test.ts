@@ -1,0 +1,534 @@
+// Checks the repository conventions that a scan of the tracked files can verify. Rules that need
+// types or a syntax tree are in .oxlintrc.json.
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, normalize } from 'node:path';
+import { packageNames } from '@corral/kit';
+import { checkNodeVersion, nodeVersionMin } from '@corral/kit/needed-node';
+import { subset } from 'semver';
+import { describe, expect, it } from 'vitest';
+import { findCycles, toDirectoryGraph, buildImportGraph } from './import-cycles.js';
+
+const root = join(import.meta.dirname, '../..');
+const trackedFiles = execFileSync(
+  'git',
+  ['ls-files', '--cached', '--others', '--exclude-standard'],
+  {
+    cwd: root,
+    encoding: 'utf8',
+  },
+)
+  .split('\n')
+  .filter((path) => path !== '' && existsSync(join(root, path)));
+const packages = packageNames(root);
+const sourceFiles = trackedFiles.filter((path) => /\.tsx?$/.test(path));
+const productionFiles = sourceFiles.filter((path) => /^packages\/[^/]+\/src\//.test(path));
+const testFiles = sourceFiles.filter((path) => /\/test\/|^e2e\/|^tools\//.test(path));
+
+function read(path: string): string {
+  return readFileSync(join(root, path), 'utf8');
+}
+
+function readJson(path: string): Record<string, unknown> {
+  return JSON.parse(read(path)) as Record<string, unknown>;
+}
+
+function readLines(path: string): string[] {
+  return read(path).trimEnd().split('\n');
+}
+
+function grep(paths: readonly string[], pattern: RegExp): string[] {
+  return paths.flatMap((path) =>
+    readLines(path)
+      .map((text, index) => `${path}:${index + 1}: ${text.trim()}`)
+      .filter((line) => pattern.test(line.slice(line.indexOf(': ') + 2))),
+  );
+}
+
+describe('repository files', () => {
+  it('every production file starts with a header comment', () => {
+    const withoutHeader = productionFiles.filter((path) => !/^(\/\/|\/\*)/.test(read(path)));
+    expect(withoutHeader).toEqual([]);
+  });
+
+  it('every production file is imported somewhere or is an entry point', () => {
+    const imported = new Set<string>();
+    for (const path of sourceFiles) {
+      for (const match of read(path).matchAll(/(?:from|import\(|new URL\()\s*'(\.[^']+)\.js'/g)) {
+        const file = normalize(join(dirname(path), match[1] ?? ''));
+        imported.add(`${file}.ts`).add(`${file}.tsx`);
+      }
+    }
+    for (const name of packages) {
+      const manifest = read(`packages/${name}/package.json`);
+      for (const [, path = ''] of manifest.matchAll(/"\.\/(src\/[^"]+)"/g)) {
+        imported.add(`packages/${name}/${path}`);
+      }
+    }
+    const entryPattern = /\/(main|index)\.tsx?$|\.worker\.ts$|-main\.ts$/;
+    expect(
+      productionFiles.filter((path) => !imported.has(path) && !entryPattern.test(path)),
+    ).toEqual([]);
+  });
+
+  it('no source directory starts with "bundle", which the content hash of images skips', () => {
+    expect(productionFiles.filter((path) => /\/bundle[^/]*\//.test(path))).toEqual([]);
+  });
+
+  describe('the supported Node versions', () => {
+    const { node: range } = readJson('package.json')['engines'] as { readonly node: string };
+
+    it('are the same in every package.json, the docs and the error messages', () => {
+      for (const name of packages)
+        expect(readJson(`packages/${name}/package.json`)['engines'], name).toEqual({ node: range });
+      const versions = range.split(' || ').map((part) => part.replace(/^\D+(.*?)(\.0)?$/, '$1+'));
+      const phrase = `Node ${versions.slice(0, -1).join(', ')} or ${versions.at(-1)}`;
+      for (const path of ['README.md', 'CONTRIBUTING.md', 'packages/cli/bin/corral'])
+        expect(read(path), path).toContain(phrase);
+      expect(checkNodeVersion('18.0.0')).toContain(phrase);
+      expect(versions[0]).toBe(`${nodeVersionMin}+`);
+    });
+
+    it('are accepted by every package that `npm ci` installs', () => {
+      type LockEntry = { readonly engines?: { readonly node?: string }; readonly optional?: true };
+      const entries = readJson('package-lock.json')['packages'] as Record<string, LockEntry>;
+      // npm leaves out an optional package that rejects the Node version.
+      const narrower = Object.entries(entries).filter(
+        ([, { engines, optional }]) => optional !== true && !subset(range, engines?.node ?? '*'),
+      );
+      expect(narrower.map(([path, { engines }]) => `${path}: ${engines?.node}`)).toEqual([]);
+    });
+  });
+
+  it('every built file that a tool imports has a source file', () => {
+    const tools = trackedFiles.filter((path) => /^(tools\/\w+|bench)\/[^/]+\.js$/.test(path));
+    const importedSources = tools.flatMap((path) =>
+      [...read(path).matchAll(/packages\/([\w-]+)\/dist\/([\w/-]+)\.js'/g)].map(
+        ([, name = '', file = '']) => `packages/${name}/src/${file}.ts`,
+      ),
+    );
+    expect(importedSources.length).toBeGreaterThan(0);
+    expect(importedSources.filter((path) => !trackedFiles.includes(path))).toEqual([]);
+  });
+
+  it('bins are executable, and JavaScript bins are only launcher stubs', () => {
+    const bins = trackedFiles.filter((path) =>
+      /^packages\/[^/]+\/bin\/(?!package\.json)/.test(path),
+    );
+    expect(bins.length).toBeGreaterThan(0);
+    for (const path of bins) {
+      expect(statSync(join(root, path)).mode & 0o100, path).toBe(0o100);
+      // Only JavaScript bins must be stubs. A shell wrapper has its own logic, to detect startup
+      // conditions that Node cannot see.
+      if (!path.endsWith('.js')) continue;
+      const text = readLines(path).slice(1).join('\n');
+      const isCommonJs = trackedFiles.includes(join(dirname(path), 'package.json'));
+      expect(text, path).toMatch(
+        isCommonJs
+          ? /^require\('..\/dist\/(\w+\/)?launch-[\w-]+.cjs'\);$/
+          : /^import \{ requireNode \} from '@corral\/kit\/needed-node';\nrequireNode\(\);\nawait import\('.*'\);$/,
+      );
+    }
+  });
+});
+
+describe('Markdown files', () => {
+  const markdownFiles = trackedFiles.filter((path) => path.endsWith('.md'));
+
+  it('link only to existing files and headings', () => {
+    const deadLinks = markdownFiles.flatMap((markdownFile) =>
+      [...read(markdownFile).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].flatMap(
+        ([link, path = '', heading]) => {
+          const target = path === '' ? markdownFile : normalize(join(dirname(markdownFile), path));
+          const exists =
+            existsSync(join(root, target)) &&
+            (heading === undefined || listHeadingAnchors(read(target)).includes(heading));
+          return exists ? [] : [`${markdownFile}: ${link.slice(1)}`];
+        },
+      ),
+    );
+    expect(deadLinks).toEqual([]);
+  });
+
+  it('in docs/ are all linked from the README, which has at most 100 lines', () => {
+    const readme = read('README.md');
+    const inDocs = markdownFiles.filter((path) => path.startsWith('docs/'));
+    expect(inDocs.filter((path) => !readme.includes(`(${path})`))).toEqual([]);
+    expect(readLines('README.md').length).toBeLessThanOrEqual(100);
+  });
+
+  it('document which etcd metrics a member lacks, and which metrics it adds', () => {
+    const [, section = ''] = read('docs/store.md').split('## Metrics of a member');
+    const documentedMetrics = [...section.matchAll(/`((?:etcd|process|corral)_[a-z_]+)`/g)].map(
+      ([, name = '']) => name,
+    );
+    const differingMetrics = ['metric-names', 'metric-names-v3']
+      .flatMap((file) => readLines(`packages/kv-raft/test/${file}.txt`))
+      .filter((line) => /^(- |corral_)/.test(line))
+      .map((line) => line.replace('- ', ''));
+    // A documented name that ends in "_" is a prefix that covers several metrics.
+    const matches = (name: string, pattern: string): boolean =>
+      pattern.endsWith('_') ? name.startsWith(pattern) : name === pattern;
+    expect(
+      differingMetrics.filter(
+        (name) => !documentedMetrics.some((pattern) => matches(name, pattern)),
+      ),
+    ).toEqual([]);
+    expect(
+      documentedMetrics.filter(
+        (pattern) => !differingMetrics.some((name) => matches(name, pattern)),
+      ),
+    ).toEqual([]);
+  });
+});
+
+/** Follows GitHub's rules for turning a heading into an anchor. */
+function listHeadingAnchors(text: string): readonly string[] {
+  return [...text.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}\s_-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+describe('the source code', () => {
+  it('reports the same etcd version in the server, etcdctl and the CLI help', () => {
+    const files = [
+      'packages/kv-raft/src/config/version.ts',
+      'packages/etcd-client/src/etcdctl3/cli/help.ts',
+      'packages/cli/src/commands/help/help.ts',
+    ];
+    const versions = files.map((file) => /'(3\.\d+\.\d+)'/.exec(read(file))?.[1]);
+    expect(new Set(versions).size).toBe(1);
+    expect(versions[0]).toBeDefined();
+  });
+
+  it('has no focused, statically skipped or retried tests', () => {
+    // This input of a test checks that a retry does not hide a violation.
+    const files = testFiles.filter((path) => !path.endsWith('/stories/failures.story.ts'));
+    expect(grep(files, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual([]);
+  });
+
+  it('keeps module mocks and process-wide changes in *.isolated test files', () => {
+    const nonIsolatedTests = sourceFiles.filter((path) =>
+      /^packages\/.*(?<!\.isolated|\.isolated\.slow)\.test\.ts$/.test(path),
+    );
+    const globalChangePattern = /\bvi\.(do)?mock\(|\bprocess\.(set\w*id|setgroups|chdir)\b/;
+    expect(grep(nonIsolatedTests, globalChangePattern)).toEqual([]);
+  });
+
+  it('has no to-do markers, suppressed checks or `any` types', () => {
+    const forbiddenPattern =
+      /\b(TODO|FIXME|XXX)\b|@ts-(ignore|nocheck)|(es|ox)lint-disable|\bas any\b|: any\b/;
+    const files = sourceFiles.filter((path) => path !== 'tools/conventions/tidy.test.ts');
+    expect(grep(files, forbiddenPattern)).toEqual([]);
+  });
+
+  it("uses /proc only in kit's Linux implementation, in Linux-only code, or with a fallback", () => {
+    const allowedPrefixes = [
+      'kit/src/index.ts',
+      'kit/src/system/linux-',
+      'kit/src/system/procfs.ts',
+      // These run only inside a node, or for process nodes.
+      'cloudinit/',
+      'flannel/',
+      'units/',
+      'cluster/src/nodes/docker/archive/migration-plan.ts',
+      'cluster/src/nodes/docker/container/member-routes.ts',
+      'cluster/src/nodes/docker/exec/streaming-exec.ts',
+      'cluster/src/nodes/process/sandbox/',
+      'cluster/src/nodes/process/store-observer.ts',
+      // These run only with strace.
+      'cli/src/foreign-servers/connect-tracer.ts',
+      'cli/src/foreign-servers/untraced-processes.ts',
+      // These also work without /proc.
+      'cli/src/commands/try/default-jobs.ts',
+      'cli/src/protocols/etcd/shim/server-process.ts',
+      'cluster/src/nodes/machine/preload/node-disk.ts',
+      'kit/src/files/mount-table.ts',
+      'kit/src/machine/identity.ts',
+      'kit/src/machine/metrics.ts',
+      'kit/src/machine/raw-args.ts',
+      'kubernetes/src/envtest/advertise-address.ts',
+      'kv-raft/src/api/v2/admin/status-routes.ts',
+      'kv-raft/src/disk/liveness-marker.ts',
+      'kv-raft/src/disk/pid-lock.ts',
+      'kv-raft/src/etcd-data/file-locks.ts',
+    ];
+    const files = productionFiles.filter(
+      (path) => !allowedPrefixes.some((prefix) => path.startsWith(`packages/${prefix}`)),
+    );
+    const usePattern = /^(?!\/\/|\/?\*).*(\/proc[/'"`]|\b(listPids|readProcFile|readProcStat)\b)/;
+    expect(grep(files, usePattern)).toEqual([]);
+  });
+
+  it('deletes recursively only where it has proof that Corral created the target', () => {
+    // Before you add a delete here, read "What Corral deletes" in docs/cli.md.
+    const deleteCounts = {
+      // The target comes from mkdtemp or an exclusive mkdir in the same command.
+      'cli/src/foreign-servers/connect-tracer.ts': 1,
+      'cluster/src/client/dev/type-check.ts': 1,
+      'cluster/src/client/export/data.ts': 1,
+      'cluster/src/client/rollouts.ts': 2,
+      'cluster/src/daemon/upgrade/upgrade-manager.ts': 1,
+      'cluster/src/model/state/temp-dir.ts': 1,
+      'cluster/src/nodes/dry-run/units.ts': 1,
+      'fleet/src/fleetctl/connection/tunnel.ts': 1,
+      'images/src/build-context.ts': 1,
+      'images/src/root-image.ts': 2,
+      'kit/src/system/portable-unix-sockets.ts': 1,
+      'kv-raft/src/etcd-data/import-data.ts': 1,
+      'kv-raft/src/etcd-data/restore.ts': 1,
+      'kv-raft/src/testing/index.ts': 1,
+      'mutants/src/live/sandbox.ts': 1,
+      'mutants/src/survivors/run-mutation-tests.ts': 1,
+      'mutants/src/trial/run-mutant.ts': 1,
+      'search/src/search.ts': 1,
+      // The target is recognized by a marker or by its content.
+      'cluster/src/client/garbage-collection.ts': 2,
+      'cluster/src/model/state/cluster-state.ts': 5,
+      'kv-raft/src/disk/unfinished-member.ts': 1,
+      // The target is inside the directory of a cluster, a node or a member, or in a container.
+      'cli/src/temporary-cluster/output-variables.ts': 1,
+      'cluster/src/client/export/member-dirs.ts': 2,
+      'cluster/src/nodes/docker/container/change-image.ts': 1,
+      'cluster/src/nodes/docker/runtime.ts': 1,
+      'cluster/src/nodes/machine/preload/undo-log.ts': 1,
+      'cluster/src/nodes/process/configure.ts': 1,
+      'cluster/src/nodes/process/runtime.ts': 1,
+      'cluster/src/nodes/process/sandbox/shim-rejections.ts': 2,
+      'kubernetes/src/pool/pooled-server.ts': 1,
+      'kv-raft/src/disk/disk-fs.ts': 1,
+      'units/src/options/service-directories.ts': 1,
+      // The caller has the proof.
+      'kit/src/files/remove-tree.ts': 1,
+      'kit/src/files/temporary.ts': 1,
+    };
+    const deletePattern =
+      /\brm(Sync)?\([^;]*?\brecursive\b|(?<!function )\bremove(Tree|TempDir)\(|\brm(', '| )-[a-z]*r|\brmtree\(|\bRemoveAll\(/g;
+    const counts = trackedFiles
+      .filter((path) => /^packages\/[^/]+\/(src|plugins)\//.test(path))
+      .map((path) => [path.slice('packages/'.length), read(path).match(deletePattern)?.length])
+      .filter(([, count]) => count !== undefined);
+    expect(Object.fromEntries(counts)).toEqual(deleteCounts);
+  });
+
+  it("opens TLS connections only through kit's helpers, which set the TCP options", () => {
+    const rawImportPattern =
+      /^import (\* as \w+|\w+|\{[^}]*\b(connect|Agent|globalAgent)\b[^}]*\}) from 'node:(tls|https)'|import\('node:tls'\)/m;
+    const requestImportPattern =
+      /^import \{[^}]*\b(request|get)\b[^}]*\} from 'node:https'|\bhttpsModule\.request\b/m;
+    const exempt = [
+      'packages/kit/src/net/tls-connect.ts',
+      // Its request options, including the agent, come from api-server-client.ts.
+      'packages/witness/src/kubernetes/connections/tunnel.ts',
+    ];
+    const bypassesHelpers = (text: string): boolean =>
+      rawImportPattern.test(text) ||
+      (requestImportPattern.test(text) && !text.includes('createHttpsAgent('));
+
+    expect(
+      productionFiles.filter((path) => !exempt.includes(path) && bypassesHelpers(read(path))),
+    ).toEqual([]);
+  });
+
+  it('uses neither `export *` nor enums', () => {
+    expect(grep(sourceFiles, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
+  });
+
+  it('never spreads an inline object or array literal', () => {
+    const files = trackedFiles.filter(
+      (path) => /\.[jt]sx?$/.test(path) && path !== 'tools/conventions/tidy.test.ts',
+    );
+    expect(grep(files, /\.\.\.(\{|\[[^[\]]*\][,)\]])/)).toEqual([]);
+  });
+
+  it('imports other packages by name, never by relative path', () => {
+    expect(grep(sourceFiles, /from '(\.\.\/)+(packages\/)?[a-z-]+\/src\//)).toEqual([]);
+  });
+
+  it('has no import cycles between files or between directories', () => {
+    const files = sourceFiles.filter((path) => /^(packages\/[^/]+\/src|e2e)\//.test(path));
+    const graph = buildImportGraph(files, read);
+    expect(findCycles(graph)).toEqual([]);
+    expect(findCycles(toDirectoryGraph(graph))).toEqual([]);
+
+    const texts: Readonly<Record<string, string>> = {
+      'src/a.ts': "import type { B } from './b.js';\n",
+      'src/b.ts': "export const c = import('./c/c.js');\n",
+      'src/c/c.ts': "export { a } from '../a.js';\n",
+    };
+    const imports = buildImportGraph(Object.keys(texts), (path) => texts[path] ?? '');
+    expect(findCycles(imports)).toEqual(['src/a.ts -> src/b.ts -> src/c/c.ts -> src/a.ts']);
+    expect(findCycles(toDirectoryGraph(imports))).toEqual(['src -> src/c -> src']);
+  });
+
+  it('has no import from a lower to a higher layer of the cluster package', () => {
+    const layers = ['client', 'daemon', 'nodes', 'model'];
+    const layerIndex = (path: string): number => layers.indexOf(path.split('/')[3] ?? '');
+    const files = productionFiles.filter((path) => layerIndex(path) >= 0);
+    const upwardImports = [...buildImportGraph(files, read)].flatMap(([file, targets]) =>
+      [...targets]
+        .filter((target) => layerIndex(target) < layerIndex(file))
+        .map((target) => `${file} -> ${target}`),
+    );
+    expect(files.length).toBeGreaterThan(0);
+    expect(upwardImports).toEqual([]);
+  });
+
+  it('mentions only existing TypeScript files in comments and Markdown', () => {
+    const markdownFiles = trackedFiles.filter((path) => path.endsWith('.md'));
+    const isComment = /^\s*(\/\/|\/?\*)|\s\/\/ /;
+    const missingFiles = [...productionFiles, ...markdownFiles].flatMap((path) =>
+      readLines(path)
+        .filter((line) => path.endsWith('.md') || isComment.test(line))
+        .flatMap((line) => line.match(/(?<![\w./*-])\w[\w./-]*\.tsx?\b/g) ?? [])
+        // Skip bare file names in Markdown, because they may name files that the reader creates.
+        .filter((name) => name.includes('/') || !path.endsWith('.md'))
+        .filter((name) => !trackedFiles.some((file) => file === name || file.endsWith(`/${name}`)))
+        .map((name) => `${path}: ${name}`),
+    );
+    expect(missingFiles).toEqual([]);
+  });
+
+  it('contains no paths from the development machine', () => {
+    const files = trackedFiles.filter((path) => path !== 'package-lock.json');
+    expect(grep(files, /(^|[^\w.])\/work\/|\.\.\/shared\//)).toEqual([]);
+  });
+
+  it('has no registry URLs in the lock file', () => {
+    expect(read('package-lock.json')).not.toContain('"resolved": "http');
+  });
+});
+
+describe("the project's terminology", () => {
+  /**
+   * Maps each banned word to the standard term. Text in backticks is exempt, so that comments can
+   * still mention released names.
+   */
+  const standardTerms = {
+    '(?<!zoo )keepers?': 'daemon',
+    'doors?': 'client proxy',
+    'stand[- ]?ins?': 'shim or fake',
+    'folders?': 'directory',
+    'name spaces?': 'namespace',
+    'plain runs?': 'baseline run',
+    'mend(s|ed)?': 'fix or heal',
+    'refusals?': 'rejection or error',
+    'turn(s|ed)? away': 'reject',
+    patience: 'timeout',
+    'wish(es)?': 'option or request',
+    surroundings: 'environment',
+    anew: 'again',
+  };
+  const files = trackedFiles.filter(
+    (path) => !/^e2e\/corpus\/released\/|^tools\/conventions\/tidy\.test\.ts$/.test(path),
+  );
+  const codeFiles = files.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
+
+  const rules = Object.entries(standardTerms).map(([pattern, term]) => ({
+    pattern: new RegExp(`\\b${pattern}\\b`, 'i'),
+    term,
+  }));
+
+  /** Also finds words inside camelCase names. */
+  function findNonstandardWords(path: string, text: string): string[] {
+    const words = text.replace(/`[^`]*`/g, '').replace(/([a-z])([A-Z])/g, '$1 $2');
+    return rules.flatMap(({ pattern, term }) => {
+      const [word] = pattern.exec(words) ?? [];
+      return word === undefined ? [] : [`${path}: ${word} (write ${term})`];
+    });
+  }
+
+  function findNonstandardWordsInCode(pattern: RegExp, paths = codeFiles): string[] {
+    return paths.flatMap((path) =>
+      findNonstandardWords(path, read(path).match(pattern)?.join('\n') ?? ''),
+    );
+  }
+
+  it('is standard in file names', () => {
+    // Exempt this directory, because its path in the cluster image is part of earlier releases and
+    // cannot change.
+    const paths = files.filter(
+      (path) => !path.startsWith('docker/cluster/usr/lib/corral/stand-ins/'),
+    );
+    expect(paths.flatMap((path) => findNonstandardWords(path, path))).toEqual([]);
+  });
+
+  it('is standard in comments', () => {
+    expect(findNonstandardWordsInCode(/^ *\/\*[^]*?\*\/|(^| )\/\/ .*/gm)).toEqual([]);
+  });
+
+  it('is standard in the comments of scripts, images, examples and stylesheets', () => {
+    const paths = files.filter((path) => /^(\.ci|docker)\/|\.(sh|ya?ml|py|go|css)$/.test(path));
+    const comment = /^ *(#|\/\/) .*|^ *\/\*[^]*?\*\//gm;
+    expect(
+      findNonstandardWordsInCode(
+        comment,
+        paths.filter((path) => !path.includes('/test/')),
+      ),
+    ).toEqual([]);
+  });
+
+  it('is standard in test titles', () => {
+    // A title follows `it(` and its variants, or the `)(` after the table of `it.each`.
+    const title = /(\b(it|test|describe)(\.\w+)*|Test|\))\(\s*(['"]).*\4/g;
+    expect(findNonstandardWordsInCode(title)).toEqual([]);
+  });
+
+  it('is standard in the names of variables, functions, types and private fields', () => {
+    expect(
+      findNonstandardWordsInCode(
+        /\b(const|let|function\*?|class|interface) \w+|^(export )?type \w+|\.#\w+/gm,
+      ),
+    ).toEqual([]);
+  });
+
+  it('is standard in the prose of Markdown files', () => {
+    const pages = files.filter((path) => path.endsWith('.md'));
+    const stripCode = (page: string): string => read(page).replace(/```[^]*?```/g, '');
+    expect(pages.flatMap((page) => findNonstandardWords(page, stripCode(page)))).toEqual([]);
+  });
+});
+
+describe.each(packages)('package %s', (name) => {
+  const packageDir = `packages/${name}`;
+
+  it('has the standard files and directories', () => {
+    for (const entry of ['package.json', 'README.md', 'tsconfig.json', 'src/index.ts', 'test']) {
+      expect(existsSync(join(root, packageDir, entry)), entry).toBe(true);
+    }
+  });
+
+  it('has a README with an example, a guarantees section and a link to the docs', () => {
+    const text = read(`${packageDir}/README.md`);
+    expect(text.startsWith(`# @corral/${name}\n`) || text.startsWith(`# ${name}\n`)).toBe(true);
+    expect(text).toContain('```');
+    expect(text).toMatch(/## .*(guarantee|promise)/i);
+    expect(text).toMatch(/\]\(\.\.\/\.\.\/docs\/[a-z-]+\.md/);
+  });
+
+  it('references exactly its Corral dependencies in tsconfig.build.json', () => {
+    const manifest = readJson(`${packageDir}/package.json`) as {
+      dependencies: Record<string, string>;
+    };
+    const expectedReferences = Object.keys(manifest.dependencies)
+      .filter((dependency) => dependency.startsWith('@corral/'))
+      .map((dependency) => `../${dependency.slice('@corral/'.length)}/tsconfig.build.json`);
+    const build = readJson(`${packageDir}/tsconfig.build.json`) as {
+      references: { path: string }[];
+    };
+    expect(build.references.map((reference) => reference.path).sort()).toEqual(
+      expectedReferences.sort(),
+    );
+  });
+
+  it('has a test for each of its error codes', () => {
+    const files = productionFiles.filter((path) => path.startsWith(`${packageDir}/src/`));
+    const codes = new Set(files.flatMap((path) => read(path).match(/'E_[A-Z0-9_]+'/g) ?? []));
+    const testSource = testFiles.map(read).join('\n');
+    const missing = [...codes].filter((code) => !testSource.includes(code.slice(1, -1)));
+    expect(missing).toEqual([]);
+  });
+});

@@ -1,0 +1,18 @@
+// Records the public interface of a release, with which later versions must stay compatible.
+//
+//   node tools/released/record-release.js NAME [DIRECTORY]
+//
+// DIRECTORY is a built checkout of the release. It defaults to this checkout.
+import { join } from 'node:path';
+import { runnerImport } from 'vite';
+
+const [name, root = join(import.meta.dirname, '../..')] = process.argv.slice(2);
+if (name === undefined) {
+  process.stderr.write('usage: node tools/released/record-release.js NAME [DIRECTORY]\n');
+  process.exit(2);
+}
+// Transpile the `using` declarations, which Node 20 does not support.
+const { module } = await runnerImport(join(import.meta.dirname, 'contract.ts'), {
+  oxc: { target: 'node20' },
+});
+process.stdout.write(`${await module.recordContract(root, name)}\n`);

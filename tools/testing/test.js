@@ -1,0 +1,101 @@
+// Runs the tests, and prints a summary at the end.
+//
+//   npm test                     the quick tests, which need no build, and the smoke tests
+//   npm run test:all             all tests, but only a sample of the fault matrix
+//   npm run matrix               the fault matrix, which also accepts the flags of tools/testing/matrix-flags.js
+//   node tools/testing/test.js others    the tests that `npm test` leaves out
+//   node tools/testing/test.js affected  the same, but only in affected projects (see tools/ci/affected.js)
+//   node tools/testing/test.js total     prints the combined summary of the last `npm test` and `others` runs
+//   npm test -- packages/raft    passes further arguments to vitest
+//
+// Set CORRAL_IS_BUILT=yes to skip the build.
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { selectAffected } from '../ci/affected.js';
+import { parseMatrixFlags } from './matrix-flags.js';
+import { formatSummary, readResult, mergeResults, writeResult } from './test-results.js';
+
+const root = join(import.meta.dirname, '../..');
+// Run vitest's script directly, because a signal sent to npx would not reach vitest.
+const vitest = join(root, 'node_modules/vitest/vitest.mjs');
+const [mode = 'quick', ...modeArgs] = process.argv.slice(2);
+const { variables, vitestArgs } =
+  mode === 'matrix' ? parseMatrixFlags(modeArgs) : { variables: {}, vitestArgs: modeArgs };
+const testGroup = mode === 'affected' ? 'others' : mode;
+/** @param {string} name */
+const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
+
+/** @type {NodeJS.Signals | undefined} */
+let receivedSignal;
+for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
+  process.on(signal, () => (receivedSignal = signal));
+}
+
+/**
+ * Runs a program and returns its exit code. Forwards SIGTERM to the program.
+ *
+ * @param {string} program
+ * @param {readonly string[]} args
+ */
+async function run(program, args) {
+  const env = {
+    ...process.env,
+    ...variables,
+    CORRAL_TESTS: testGroup,
+    CORRAL_TEST_RESULTS: resultPath(testGroup),
+  };
+  const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
+  const stop = () => child.kill();
+  process.once('SIGTERM', stop);
+  const [code] = await once(child, 'exit');
+  process.off('SIGTERM', stop);
+  if (receivedSignal !== undefined) cleanUpAndExit();
+  return code;
+}
+
+/**
+ * Cleans up after an interrupt, and exits. `corral gc` recognizes the leftover clusters and
+ * processes by the names of their temporary directories.
+ */
+function cleanUpAndExit() {
+  process.stderr.write(
+    'interrupted: cleaning up the clusters and processes that the tests started\n',
+  );
+  // Use an empty CORRAL_HOME, so that `corral gc` does not touch the user's clusters.
+  const home = mkdtempSync(join(tmpdir(), 'corral-no-clusters-'));
+  const corral = join(root, 'packages/cli/bin/corral.js');
+  spawnSync(process.execPath, [corral, 'gc'], { env: { ...process.env, CORRAL_HOME: home } });
+  rmSync(home, { recursive: true, force: true });
+  process.exit(receivedSignal === 'SIGINT' ? 130 : 143);
+}
+
+if (testGroup === 'total') {
+  printSummary(mergeResults(['quick', 'others'].map(resultPath).map(readResult)), false);
+} else {
+  rmSync(resultPath(testGroup), { force: true });
+  // Build first, because some tests run the built programs, which must match the current sources.
+  const isBuilt =
+    process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
+  const { filters = [], skipNotes = [] } =
+    mode === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
+  const hasPassed =
+    isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...vitestArgs])) === 0;
+  const result = readResult(resultPath(testGroup));
+  // Count one failure if the run failed without a failing test, or if no test passed.
+  const failed = result.failed === 0 && (!hasPassed || result.passed === 0) ? 1 : result.failed;
+  writeResult(resultPath(testGroup), {
+    ...result,
+    failed,
+    notTested: [...result.notTested, ...skipNotes],
+  });
+  printSummary(readResult(resultPath(testGroup)), testGroup === 'quick');
+}
+
+/** @param {import('./test-results.js').Result} result @param {boolean} isPartialRun */
+function printSummary(result, isPartialRun) {
+  process.stdout.write(formatSummary(result, isPartialRun));
+  process.exitCode = result.failed === 0 ? 0 : 1;
+}
