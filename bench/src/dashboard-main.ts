@@ -1,8 +1,8 @@
 // Benchmarks the dashboard. It measures its CPU cost for a cluster, how quickly it shows a
 // failover, and whether it stays responsive with 60 nodes and 10,000 events.
 //
-//   npm run bench:page -- [--seconds 20] [--failovers 5] [--runtime docker]
-//   npm run bench:page -- --picture docs/dashboard.png      takes a screenshot instead of measuring
+//   npx nx run bench:page -- [--seconds 20] [--failovers 5] [--runtime docker]
+//   npx nx run bench:page -- --picture docs/dashboard.png      takes a screenshot instead of measuring
 //
 // Requires Debian's Chromium.
 import { spawn } from 'node:child_process';

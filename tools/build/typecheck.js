@@ -10,10 +10,9 @@ import { dirname, join, relative } from 'node:path';
 
 const root = join(import.meta.dirname, '../..');
 const shadowRoot = join(root, '.cache/types');
-const [directory] = process.argv.slice(2);
-const configNames = directory
-  ? [join(directory, 'tsconfig.json')]
-  : ['tsconfig.json', 'tsconfig.test.json'];
+const [directory = '.'] = process.argv.slice(2);
+const configNames =
+  directory === '.' ? ['tsconfig.json', 'tsconfig.test.json'] : [join(directory, 'tsconfig.json')];
 const rootConfigs = configNames.map((name) => join(root, name));
 
 const visited = new Set();

@@ -72,7 +72,9 @@ export function listProjectDirs(clone, ...options) {
   });
   /** @type {readonly string[]} */
   const names = JSON.parse(output);
+  // The root project has no tests of its own.
   return names
+    .filter((name) => name !== 'corral')
     .map((name) => (existsSync(join(clone, 'packages', name)) ? `packages/${name}` : name))
     .sort();
 }

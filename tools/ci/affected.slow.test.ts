@@ -132,10 +132,11 @@ describe('the nx project graph', () => {
     expect(listProjectsWithTarget('e2e')).toEqual(['e2e']);
   });
 
-  it('disables caching for all targets, because results could be stale', () => {
-    const targets = Object.values(graph.nodes).flatMap(({ data }) => Object.values(data.targets));
+  it('caches only the targets whose result depends on nothing but the sources', () => {
+    const targets = Object.values(graph.nodes).flatMap(({ data }) => Object.entries(data.targets));
+    const cached = targets.filter(([, { cache }]) => cache === true).map(([name]) => name);
 
-    expect(targets.filter(({ cache }) => cache === true)).toEqual([]);
+    expect(new Set(cached)).toEqual(new Set(['lint', 'typecheck']));
   });
 
   it('assigns every test file to a project', () => {
@@ -148,8 +149,8 @@ describe('the nx project graph', () => {
   });
 
   it('has a dependency for every import of one Corral package by another', () => {
-    // Skip the tools project, because every change affects it anyway.
-    const projects = Object.entries(graph.nodes).filter(([name]) => name !== 'tools');
+    const alwaysAffected = new Set(['corral', 'tools']);
+    const projects = Object.entries(graph.nodes).filter(([name]) => !alwaysAffected.has(name));
     const missing = projects.flatMap(([name, { data }]) => {
       const dependencies = transitiveDependencies(name);
       const files = git(

@@ -13,11 +13,12 @@ import { basename, dirname } from 'node:path';
 
 /** @type {import('nx/src/devkit-exports').CreateNodes<Record<string, TestDependencies>>} */
 export const createNodesV2 = [
-  '{{packages/*,bench,e2e,examples,tools}/tsconfig.json,docker/Dockerfile}',
+  '{{packages/*,bench,e2e,examples,tools}/tsconfig.json,docker/Dockerfile,nx.json}',
   (files, options, { nxJsonConfiguration: { namedInputs = {}, targetDefaults = {} } }) =>
     files.map((file) => {
       const root = dirname(file);
-      const name = basename(root);
+      // The root project has the tasks that cover the whole repository.
+      const name = root === '.' ? 'corral' : basename(root);
       const { runs = [], reads = [] } = options?.[name] ?? {};
       const targets = Object.entries(targetDefaults)
         .filter(([, defaults]) =>

@@ -3,7 +3,7 @@
 # It installs nothing, does not need root, and does not change the system's package lists.
 #
 #   tools/host/newer-etcd.sh DIRECTORY [SUITE]         SUITE is the Debian release (default: forky)
-#   PATH="DIRECTORY/usr/bin:$PATH" npm run answers
+#   PATH="DIRECTORY/usr/bin:$PATH" npx nx answers
 set -euo pipefail
 if [ $# -lt 1 ] || [ "${1#-}" != "$1" ]; then
   sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"

@@ -28,6 +28,9 @@ const testGroup = mode === 'affected' ? 'others' : mode;
 /** @param {string} name */
 const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
 
+// nx sets this variable, which would put color codes into logs.
+delete process.env['FORCE_COLOR'];
+
 /** @type {NodeJS.Signals | undefined} */
 let receivedSignal;
 for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
@@ -78,7 +81,8 @@ if (testGroup === 'total') {
   rmSync(resultPath(testGroup), { force: true });
   // Build first, because some tests run the built programs, which must match the current sources.
   const isBuilt =
-    process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
+    process.env['CORRAL_IS_BUILT'] === 'yes' ||
+    (await run('sh', ['tools/build/build.sh', 'package'])) === 0;
   const { filters = [], skipNotes = [] } =
     mode === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
   const hasPassed =

@@ -1,4 +1,4 @@
-// Compares Corral's responses with etcd's, as `npm run answers` does. Uses the newest etcd on the
+// Compares Corral's responses with etcd's, as `npx nx answers` does. Uses the newest etcd on the
 // host, or recorded responses if no suitable etcd is installed.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { corralServers, realEtcd } from '../../tools/conformance/servers.js';
 
 /**
  * The etcd version that the responses were recorded from. To record them again, download it with
- * tools/host/newer-etcd.sh and run `npm run answers -- --record`.
+ * tools/host/newer-etcd.sh and run `npx nx answers -- --record`.
  */
 const recordedVersion = '3.5.30';
 

@@ -1,4 +1,4 @@
-// Tests two parts of `npm run outages`: comparing what the clients of etcd and Corral observed
+// Tests two parts of `npx nx outages`: comparing what the clients of etcd and Corral observed
 // during an outage, and choosing the etcd binary.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

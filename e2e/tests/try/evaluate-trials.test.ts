@@ -1,4 +1,4 @@
-// Tests how `npm run trial:programs` and `npm run trial:operators` evaluate the reports of
+// Tests how `npx nx trial-programs` and `npx nx trial-operators` evaluate the reports of
 // `corral try`.
 import { describe, expect, it } from 'vitest';
 import { isSuccess, evaluateTrials, formatTrial } from '../../tools/programs/evaluate.js';

@@ -1,4 +1,4 @@
-// Runs `corral try` on some of the programs that `npm run trial:programs` uses. To save time, it
+// Runs `corral try` on some of the programs that `npx nx trial-programs` uses. To save time, it
 // injects only the fault that exposes each program's bug.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

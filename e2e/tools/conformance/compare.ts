@@ -140,7 +140,7 @@ function readRecordedResponses(
     const [request, ...responseLines] = (responses[index] ?? '').trimEnd().split('\n');
     if (request !== text)
       throw new Error(
-        `${location} differs from the recorded request: run npm run answers -- --record`,
+        `${location} differs from the recorded request: run npx nx answers -- --record`,
       );
     return responseLines.join('\n');
   });

@@ -1,4 +1,4 @@
-// The `npm run answers` command. It lists the requests to which Corral and the newest real etcd on
+// The `npx nx answers` command. It lists the requests to which Corral and the newest real etcd on
 // PATH respond differently.
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -16,7 +16,7 @@ import {
 import type { Comparison } from './compare.js';
 import { corralServers, realEtcd } from './servers.js';
 
-const usage = `npm run answers -- [options]
+const usage = `npx nx answers -- [options]
 
 Sends the same requests to the newest real etcd on PATH and to Corral, and lists those whose responses differ: for
 Corral's etcd program, and for the cluster of a bare corral up. Exits with 1 when a difference is not in
@@ -101,6 +101,6 @@ function printReport(
 try {
   process.exitCode = await main();
 } catch (error) {
-  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run answers -- --help\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npx nx answers -- --help\n`);
   process.exitCode = 2;
 }

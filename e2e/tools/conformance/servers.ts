@@ -1,4 +1,4 @@
-// Starts the three servers that `npm run answers` compares: a real etcd, Corral's etcd, and
+// Starts the three servers that `npx nx answers` compares: a real etcd, Corral's etcd, and
 // Corral's default cluster. The first two each run as a new single-member cluster with the same
 // flags.
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-// The `npm run trial:kubernetes` command.
+// The `npx nx trial-kubernetes` command.
 import { parseArgs } from 'node:util';
 import { ClusterError, parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
@@ -7,7 +7,7 @@ import { outageKinds } from './outage.js';
 import { findBinaries } from '@corral/kubernetes';
 import { runTrial } from './trial.js';
 
-const usage = `npm run trial:kubernetes -- [options]
+const usage = `npx nx trial-kubernetes -- [options]
 
 Runs the Kubernetes control plane on a cluster while its leader is killed, paused and partitioned.
 
@@ -59,7 +59,7 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  const [remedy = 'See npm run trial:kubernetes -- --help'] =
+  const [remedy = 'See npx nx trial-kubernetes -- --help'] =
     error instanceof ClusterError ? error.remedies : [];
   process.stderr.write(`${parseArgsErrorMessage(error)}\n${remedy}\n`);
   process.exitCode = 2;

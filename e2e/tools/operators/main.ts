@@ -1,10 +1,10 @@
-// The `npm run trial:operators` command. It checks that `corral try --kubernetes` finds the bug in
+// The `npx nx trial-operators` command. It checks that `corral try --kubernetes` finds the bug in
 // each sample controller, and nothing in the fixed version.
 import { findTool } from '@corral/kit';
 import { runSeries } from '../programs/series.js';
 import { operators } from './operators.js';
 
-const usage = `npm run trial:operators -- [NAME...]
+const usage = `npx nx trial-operators -- [NAME...]
 
 Runs \`corral try --kubernetes\` on sample controllers that each have a bug, and on their fixed versions.
 NAME is one of ${operators.map(({ name }) => name).join(', ')}; the default is all of them.

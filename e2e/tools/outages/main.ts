@@ -1,4 +1,4 @@
-// The `npm run outages` command. It injects the same outages into two stores and compares what
+// The `npx nx outages` command. It injects the same outages into two stores and compares what
 // their clients observe.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -22,7 +22,7 @@ type Options = {
   readonly outputFile: string | undefined;
 };
 
-const usage = `npm run outages -- [options]
+const usage = `npx nx outages -- [options]
 
 Injects each kind of fault into the leader of three members, leaves them without a leader for 5 s, or slows down their
 disks with strace, and compares what the clients of two stores observed.
@@ -114,6 +114,6 @@ try {
   if (options === 'help') process.stdout.write(usage);
   else await main({ ...options, outages: selectRunnableOutages(options.outages) });
 } catch (error) {
-  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run outages -- --help\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npx nx outages -- --help\n`);
   process.exitCode = 2;
 }

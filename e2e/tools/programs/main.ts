@@ -1,9 +1,9 @@
-// The `npm run trial:programs` command. It checks that `corral try` finds the bug in each sample
+// The `npx nx trial-programs` command. It checks that `corral try` finds the bug in each sample
 // program, and nothing in the fixed version.
 import { programs } from './programs.js';
 import { runSeries } from './series.js';
 
-const usage = `npm run trial:programs -- [PROGRAM...]
+const usage = `npx nx trial-programs -- [PROGRAM...]
 
 Runs \`corral try\` on sample applications that each have a bug, and on their fixed versions.
 PROGRAM is one of ${programs.map(({ name }) => name).join(', ')}; the default is all of them.

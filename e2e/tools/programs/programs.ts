@@ -1,4 +1,4 @@
-// The sample applications of `npm run trial:programs`. Each has a bug that is common in etcd
+// The sample applications of `npx nx trial-programs`. Each has a bug that is common in etcd
 // clients, and links to a report of that bug in a real project. Its directory contains the program,
 // its test, and a `fix.diff` that fixes only that bug.
 

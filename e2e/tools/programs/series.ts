@@ -1,4 +1,4 @@
-// The runner behind `npm run trial:programs` and `npm run trial:operators`. It runs `corral try` on
+// The runner behind `npx nx trial-programs` and `npx nx trial-operators`. It runs `corral try` on
 // the buggy and the fixed version of each sample program, and prints a table.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

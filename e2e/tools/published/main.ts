@@ -1,4 +1,4 @@
-// The `npm run trial:published` command. It runs `corral try` on real, published applications and
+// The `npx nx trial-published` command. It runs `corral try` on real, published applications and
 // recipes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { checkInstallation, publishedPrograms, findDeviations } from './publishe
 import type { PublishedProgram } from './published.js';
 
 const names = publishedPrograms.map(({ name }) => name);
-const usage = `npm run trial:published -- [--store etcd] [PROGRAM...]
+const usage = `npx nx trial-published -- [--store etcd] [PROGRAM...]
 
 Runs \`corral try\` on published applications and recipes for locks and elections.
 PROGRAM is one of ${names.join(', ')}; the default is all of them.
@@ -104,6 +104,6 @@ try {
   if (options === 'help') process.stdout.write(usage);
   else process.exitCode = await main(options);
 } catch (error) {
-  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run trial:published -- --help\n`);
+  process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npx nx trial-published -- --help\n`);
   process.exitCode = 2;
 }

@@ -1,4 +1,4 @@
-// The published applications and recipes that `npm run trial:published` tests. Each has an ordinary
+// The published applications and recipes that `npx nx trial-published` tests. Each has an ordinary
 // test in a directory under e2e/corpus/published.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

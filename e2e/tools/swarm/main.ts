@@ -1,4 +1,4 @@
-// The `npm run trial:swarm` command. It deploys an exported stack to a Docker Swarm and checks it
+// The `npx nx trial-swarm` command. It deploys an exported stack to a Docker Swarm and checks it
 // under faults, using only commands that a user could type.
 import { chmodSync, cpSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -134,7 +134,7 @@ function saveReport(dir: string): void {
 
 if (process.argv.length > 2) {
   process.stdout.write(
-    'npm run trial:swarm\n\nDeploys an exported stack to a Swarm of container nodes, and kills machines under it. Takes no arguments.\n',
+    'npx nx trial-swarm\n\nDeploys an exported stack to a Swarm of container nodes, and kills machines under it. Takes no arguments.\n',
   );
   process.exit(['--help', '-h'].includes(process.argv[2] ?? '') ? 0 : 2);
 }

@@ -1,4 +1,4 @@
-// Runs mutation testing end to end on a small source file, as `npm run mutation` does.
+// Runs mutation testing end to end on a small source file, as `npx nx run mutants:mutation` does.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -14,7 +14,7 @@ const acceptedFile = 'packages/mutants/accepted-survivors.txt';
 export const usage = `Mutation testing: make hundreds of small changes to source files, and list those that no test detects
 
 Usage:
-  npm run mutation -- FILE...     such as packages/raft/src/follower.ts
+  npx nx run mutants:mutation -- FILE...     such as packages/raft/src/follower.ts
 
 Options:
   --tests PATH   A test file or directory. Repeatable. The default is the test directory that matches the
