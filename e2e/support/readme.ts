@@ -9,8 +9,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 export type ReadmeMachine = {
   /** The commands to leave out, without their comments. */
   readonly omittedCommands: readonly string[];
-  /** Whether `npx nx e2e -- failover` runs all its tests. Otherwise it runs only the article's cluster, to save minutes. */
-  readonly runsAllFailoverTests?: boolean;
+  /** Text to append to some commands, which narrows down their tests to save minutes. */
+  readonly suffixes: Readonly<Record<string, string>>;
   /** Runs a bash script in `clone`, whose parent is an otherwise empty directory. Returns all output. */
   readonly runScript: (script: string, clone: string) => Promise<string>;
 };
@@ -27,11 +27,10 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
   ]
     .flatMap(([, block = '']) => block.split('\n'))
     .filter((command) => !machine.omittedCommands.includes(withoutComment(command)))
-    .map((command) =>
-      machine.runsAllFailoverTests === true
-        ? command
-        : command.replace('e2e -- failover', '$&/article'),
-    );
+    .map((command) => {
+      const suffix = machine.suffixes[withoutComment(command)];
+      return suffix === undefined ? command : withoutComment(command) + suffix;
+    });
   let dir: string;
   /** Each command's output, followed by its exit code. */
   let results: readonly string[] = [];

@@ -11,12 +11,20 @@ const runsAllE2e = process.env['CORRAL_TEST_MACOS'] === 'all';
 if (!runsAllE2e)
   reportNotTested(`\`${allE2eCommand}\` runs on the imitated Mac only with CORRAL_TEST_MACOS=all`);
 
+const suffixes = {
+  // The tests that depend on the operating system. The macOS workflow runs all quick tests.
+  'npm test':
+    ' -- smoke tools/ kv-raft/test/{disk,etcd-data,process}/' +
+    ' packages/{cli,cloudinit,cluster,etcd-client,images,kit,kubernetes,search,trials,witness}/',
+  'npx nx e2e -- failover': '/article',
+};
+
 describe.skipIf(imitationSkipReason ?? baseImageSkipReason)('the README on macOS', () => {
   useBaseImage();
   const omittedCommands = runsAllE2e ? [] : [allE2eCommand];
   const outputOf = testReadmeCommands({
     omittedCommands,
-    runsAllFailoverTests: runsAllE2e,
+    suffixes: runsAllE2e ? {} : suffixes,
     runScript,
   });
 

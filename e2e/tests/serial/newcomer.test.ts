@@ -27,7 +27,8 @@ if (!canImitate) {
 describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`, () => {
   // The README says to skip the image without Docker. The other end-to-end tests run as root.
   const omittedCommands = ['corral image build node', 'npx nx e2e'];
-  const outputOf = testReadmeCommands({ omittedCommands, runScript });
+  const suffixes = { 'npx nx e2e -- failover': '/article' };
+  const outputOf = testReadmeCommands({ omittedCommands, suffixes, runScript });
 
   it('runs without privileges or user namespaces, with umask 002 and that Node', () => {
     expect(outputOf('npm ci')).toContain(`newcomer 0002 ${nodeVersion}\nunshare: unshare failed`);
