@@ -186,25 +186,32 @@ describe.concurrent('a proxy', () => {
     test.extend('apis', [api])(
       `ends the ${api} watches of a dead leader, and serves the others`,
       async ({ cluster, client, startWorkload, proxy, expect }) => {
-        // The proxy rotates, so each member gets one of the three watches.
-        expect(await listEndpoints(proxy)).toHaveLength(3);
-        const { leader } = await cluster.waitFor.roles();
-        const options = { api, directory: client.directory };
-        using first = await RecordedWatch.open(cluster, 'w1', options);
-        using second = await RecordedWatch.open(cluster, 'w1', options);
-        using third = await RecordedWatch.open(cluster, 'w1', options);
         const workload = await startWorkload({ through: ['w1'], watchers: 2, rate: 60 });
         await workload.progress(20, 30_000);
 
-        await cluster.kill(leader);
-        await cluster.waitFor.leader({ not: leader });
-        await client.via('w1').put('color', 'green');
+        // The proxy rotates, so each member gets one of three watches, unless a slow one is skipped.
+        await repeatSetUp("only the leader's watch to end", async (attempt) => {
+          await cluster.heal();
+          await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
+          const { leader } = await cluster.waitFor.roles();
+          const options = { api, directory: client.directory };
+          using first = await RecordedWatch.open(cluster, 'w1', options);
+          using second = await RecordedWatch.open(cluster, 'w1', options);
+          using third = await RecordedWatch.open(cluster, 'w1', options);
+          const countWatches = (state: string): number =>
+            [first, second, third].filter(
+              (w) => (w.endReason ? 'ended' : w.values.at(-1)) === state,
+            ).length;
 
-        await expect
-          .poll(() =>
-            [first, second, third].map((w) => (w.endReason ? 'ended' : w.values[0])).sort(),
-          )
-          .toEqual(['ended', 'green', 'green']);
+          await cluster.kill(leader);
+          await cluster.waitFor.leader({ not: leader });
+          const value = `green-${attempt}`;
+          await client.via('w1').put('color', value);
+
+          const message = 'the watches that ended or delivered the write';
+          await expect.poll(() => countWatches('ended') + countWatches(value), { message }).toBe(3);
+          return countWatches('ended') === 1;
+        });
         await workload.progress(20, 30_000);
       },
     );

@@ -28,6 +28,7 @@ type History = Parameters<typeof evaluateHistory>[0];
 
 /** Enough for a restart and an election on a busy machine. The first timeout ends the checks. */
 const recoveryTimeoutMs = 40_000;
+const processStartTimeoutMs = 30_000;
 
 export class ClusterMonitor {
   readonly cluster: Cluster;
@@ -41,8 +42,8 @@ export class ClusterMonitor {
 
   constructor(cluster: Cluster, options: MonitorOptions) {
     this.cluster = cluster;
-    // A container also has to boot systemd.
-    cluster.nodeTimeoutMs = cluster.plan.runtime === 'docker' ? 60_000 : 30_000;
+    // On a busy machine, a healthy container can take a minute to boot.
+    if (cluster.plan.runtime === 'process') cluster.nodeTimeoutMs = processStartTimeoutMs;
     this.client = cluster.recordingClient({ apis: options.apis });
     this.#options = options;
     this.#initialNodes = JSON.stringify(cluster.plan.nodes);
