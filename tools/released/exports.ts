@@ -11,7 +11,9 @@ type Manifest = {
   readonly exports?: Readonly<Record<string, string | { readonly '@corral/source'?: string }>>;
 };
 
-/** Lists the exports of the sources in `root` by entry point, such as "@corral/kit/testing". */
+const isInternal = (path: string): boolean => /^\.\/internal(\/|$)/.test(path);
+
+/** Lists the exports of the sources in `root` by public entry point, such as "@corral/kit/testing". */
 export function listExports(root: string): Exports {
   const entries = new Map(
     packageNames(root).flatMap((packageName): [string, string][] => {
@@ -20,7 +22,9 @@ export function listExports(root: string): Exports {
       const { name, exports = {} } = JSON.parse(text) as Manifest;
       return Object.entries(exports).flatMap(([path, target]): [string, string][] => {
         const source = typeof target === 'string' ? undefined : target['@corral/source'];
-        return source === undefined ? [] : [[join(name, path), join(packageDir, source)]];
+        return source === undefined || isInternal(path)
+          ? []
+          : [[join(name, path), join(packageDir, source)]];
       });
     }),
   );

@@ -1,8 +1,8 @@
 // Implements `corral exec`, `shell` and `ssh`, which run a program on a node. The program uses
 // Corral's terminal, and its exit code is passed through.
 import type { Cluster, NodeAccess } from '@corral/cluster';
+import { withNoProxy } from '@corral/cluster/internal';
 import type { Context } from '../context/context.js';
-import { withNoProxy } from '../context/no-proxy.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 

@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Environment } from '@corral/cluster/internal';
 import {
   findTool,
   isExecutable,
@@ -13,7 +14,6 @@ import {
 } from '@corral/kit';
 import type { ProcessIdentity, SocketAddress } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
-import type { Environment } from '../context/no-proxy.js';
 
 export type ConnectCall = SocketAddress & { readonly pid: number };
 

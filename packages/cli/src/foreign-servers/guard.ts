@@ -1,11 +1,11 @@
 // Keeps Corral from repeating tests that connect to one of the user's own servers, whose data they may delete. It
 // cannot prevent the first connection, but no run starts after it.
+import type { Environment } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import { withUserPath } from '@corral/kit/internal';
 import { printErr } from '../context/context.js';
 import type { Context } from '../context/context.js';
-import type { Environment } from '../context/no-proxy.js';
-import { withUserPath } from '../context/user-path.js';
 import { ConnectTracer } from './connect-tracer.js';
 import { ConnectionScanner } from './connection-scanner.js';
 import { ForeignServers } from './foreign-servers.js';

@@ -1,7 +1,7 @@
 // Parses `--env NAME=TEMPLATE`, which passes etcd's address in a variable that the user's project
 // already reads.
 import { shellQuote } from '@corral/kit';
-import { UsageError } from '../render/error.js';
+import { UsageError } from '@corral/kit/internal';
 
 export type EnvTemplate = { readonly name: string; readonly template: string };
 

@@ -10,6 +10,8 @@ import type { ProgressOptions } from '../render/progress.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from './output-format.js';
 
+export { readInteger } from '@corral/kit/internal';
+
 const nameVariable = 'CORRAL_NAME';
 
 /** Returns the name for a cluster that may not exist yet. Throws UsageError. */
@@ -210,11 +212,6 @@ export function readChoice<T extends string>(
   const choice = choices.find((candidate) => candidate === text);
   if (choice !== undefined) return choice;
   throw new UsageError(`${option} ${text}: expected one of: ${choices.join(', ')}`);
-}
-
-export function readInteger(option: string, text: string): number {
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new UsageError(`${option} ${text}: expected a whole number`);
 }
 
 export function readSettings(list: readonly string[] = []): ClusterSpec['set'] {

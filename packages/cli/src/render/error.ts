@@ -5,11 +5,7 @@ import type { Context } from '../context/context.js';
 import { createColors, withNpxPrefix, escapeForTerminal, printErr } from '../context/context.js';
 import { printObject } from './objects.js';
 
-export class UsageError extends CodedError<'E_USAGE'> {
-  constructor(message: string, details: Readonly<Record<string, unknown>> = {}) {
-    super('E_USAGE', message, { details });
-  }
-}
+export { UsageError } from '@corral/kit/internal';
 
 export type ErrorStyle = {
   readonly format?: string | undefined;

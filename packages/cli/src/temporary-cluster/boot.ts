@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import { isCentral, Cluster, homeAllowsPrograms } from '@corral/cluster';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
+import { withUserPath, readPorts, UsageError } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
-import { withUserPath } from '../context/user-path.js';
 import { readEnvTemplates } from '../options/env-templates.js';
 import type { CommonOptions } from '../options/output-format.js';
 import {
@@ -15,9 +15,7 @@ import {
   readStore,
   readInteger,
 } from '../options/options.js';
-import { readPorts } from '../options/ports.js';
 import { resolveRuntime } from '../options/runtime.js';
-import { UsageError } from '../render/error.js';
 
 export type BootFlags = CommonOptions & {
   readonly central?: string;

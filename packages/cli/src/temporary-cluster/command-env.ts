@@ -1,9 +1,9 @@
 // Builds the environment variables through which the test command finds its temporary cluster.
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
+import { withNoProxy } from '@corral/cluster/internal';
+import type { Environment } from '@corral/cluster/internal';
 import { withMarkerVariables } from '@corral/kit';
-import { withNoProxy } from '../context/no-proxy.js';
-import type { Environment } from '../context/no-proxy.js';
 import { installEtcdctlWrapper } from './etcdctl-wrapper.js';
 import { uncachedGoFlags } from './go-flags.js';
 

@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { Environment } from '@corral/cluster/internal';
 import { findTool, prependToSearchPath, shellQuote } from '@corral/kit';
-import type { Environment } from '../context/no-proxy.js';
 
 const conflictingFlags = ['endpoints', 'cacert', 'cert', 'key'];
 

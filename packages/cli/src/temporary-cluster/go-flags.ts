@@ -1,8 +1,8 @@
 // Adds `-count=1` to GOFLAGS. Without it, `go test` prints a cached result as long as the
 // environment variables are unchanged.
 import { join } from 'node:path';
+import type { Environment } from '@corral/cluster/internal';
 import { readLimitedSync } from '@corral/kit';
-import type { Environment } from '../context/no-proxy.js';
 
 const fileBytesMax = 1024 * 1024;
 

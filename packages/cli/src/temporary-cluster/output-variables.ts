@@ -2,7 +2,7 @@
 // of a search have faults, or execute only one test, so their output must not replace the user's.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../context/no-proxy.js';
+import type { Environment } from '@corral/cluster/internal';
 
 const coverageDirVariables = ['GOCOVERDIR', 'NODE_V8_COVERAGE'];
 const snapshotVariables = ['UPDATE_SNAPSHOT', 'UPDATE_SNAPSHOTS', 'UPDATE_SNAPS', 'UPDATE_EXPECT'];

@@ -2,7 +2,9 @@
 // one cluster and runs the test command against it.
 import { delimiter, join, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
+import type { Environment } from '@corral/cluster/internal';
 import type { RunProcesses } from '@corral/kit';
+import { withUserPath } from '@corral/kit/internal';
 import type {
   CommandResult,
   Invocation,
@@ -10,8 +12,6 @@ import type {
   TestEnvironment as SearchEnvironment,
 } from '@corral/search';
 import type { Context } from '../context/context.js';
-import type { Environment } from '../context/no-proxy.js';
-import { withUserPath } from '../context/user-path.js';
 import type { ForeignServerGuard } from '../foreign-servers/guard.js';
 import { emptyDirectory, withoutOutputs } from './output-variables.js';
 import type { RecordedOutput } from './recorded-output.js';

@@ -15,12 +15,12 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
+import { noProxyWithoutNodes, noProxyChanges } from '@corral/cluster/internal';
 import { etcdctlCommandVariable, unprotectedKeyWarnings } from '@corral/etcd-client/open-keys';
 import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { noProxyWithoutNodes, noProxyChanges } from '../../context/no-proxy.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import { extractClusterName, readChoice, openCluster } from '../../options/options.js';
 import { suggestOtherApi } from './other-api.js';

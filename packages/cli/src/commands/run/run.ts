@@ -13,9 +13,9 @@ import {
   escapeControls,
 } from '@corral/kit';
 import type { ProcessEntry } from '@corral/kit';
+import { withUserPath } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { withUserPath } from '../../context/user-path.js';
 import { ForeignServerGuard } from '../../foreign-servers/guard.js';
 import { loadProtocol } from '../../protocols/load-protocol.js';
 import { UsageError } from '../../render/error.js';

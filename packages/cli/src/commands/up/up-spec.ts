@@ -9,9 +9,9 @@ import {
   inferNodeCounts,
 } from '@corral/cluster';
 import type { ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
+import { readPorts } from '@corral/kit/internal';
 import { UsageError } from '../../render/error.js';
 import { readChoice, readFailover, readSettings, readStore } from '../../options/options.js';
-import { readPorts } from '../../options/ports.js';
 import { readCloudConfigs } from '../../options/cloud-configs.js';
 
 export type SpecFlags = {

@@ -23,9 +23,9 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import type { ChosenRuntime, ClusterPlan, ClusterSpec, ClusterStatus } from '@corral/cluster';
+import { noProxyChanges, findProxyVariable } from '@corral/cluster/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
-import { noProxyChanges, findProxyVariable } from '../../context/no-proxy.js';
 import { diskUsage } from '../../context/disk-usage.js';
 import { printObject } from '../../render/objects.js';
 import { renderStatus } from '../../render/status.js';

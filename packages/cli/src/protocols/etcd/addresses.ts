@@ -1,6 +1,7 @@
 // Determines from `--port` and `--env` the addresses at which the test command expects etcd.
+import type { Environment } from '@corral/cluster/internal';
+import { readPorts, UsageError } from '@corral/kit/internal';
 import { findFreePort } from '@corral/witness';
-import type { Environment } from '../../context/no-proxy.js';
 import {
   fillTemplates,
   lacksPort,
@@ -8,8 +9,6 @@ import {
   readEnvTemplates,
 } from '../../options/env-templates.js';
 import type { EnvTemplate } from '../../options/env-templates.js';
-import { readPorts } from '../../options/ports.js';
-import { UsageError } from '../../render/error.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 export type Addresses = {

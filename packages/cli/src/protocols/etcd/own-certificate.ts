@@ -11,8 +11,8 @@ import {
   readPemFile,
   systemClock,
 } from '@corral/kit';
+import { UsageError } from '@corral/kit/internal';
 import type { ProxyTlsOptions } from '@corral/witness';
-import { UsageError } from '../../render/error.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /** The extended key usages that allow a server: serverAuth and anyExtendedKeyUsage (RFC 5280). */

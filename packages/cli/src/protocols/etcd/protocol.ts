@@ -1,8 +1,6 @@
 // Implements the etcd protocol for `corral run` and `corral try`.
+import { readInteger, readPorts, UsageError } from '@corral/kit/internal';
 import type { ForeignServer } from '../../foreign-servers/foreign-servers.js';
-import { readInteger } from '../../options/options.js';
-import { readPorts } from '../../options/ports.js';
-import { UsageError } from '../../render/error.js';
 import { bootTemporaryCluster, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { failoverMembersMin } from './leader-killer.js';

@@ -4,10 +4,10 @@ import { join, resolve } from 'node:path';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { ClusterError } from '@corral/kit';
+import { withUserPath } from '@corral/kit/internal';
 import { Testbed, findBinaries, mayDownloadAssets } from '@corral/kubernetes';
 import type { KubernetesBinaries } from '@corral/kubernetes';
 import type { Context } from '../../context/context.js';
-import { withUserPath } from '../../context/user-path.js';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
+import type { Environment } from '@corral/cluster/internal';
 import {
   Listener,
   errorMessage,
@@ -17,12 +18,11 @@ import {
   findTool,
   prependToSearchPath,
 } from '@corral/kit';
+import { withUserPath } from '@corral/kit/internal';
 import { findFreePort } from '@corral/witness';
 import type { FaultProxy } from '@corral/witness';
 import { printErr } from '../../../context/context.js';
 import type { Context } from '../../../context/context.js';
-import type { Environment } from '../../../context/no-proxy.js';
-import { withUserPath } from '../../../context/user-path.js';
 import { hasAddress } from '../../../options/env-templates.js';
 import type { EnvTemplate } from '../../../options/env-templates.js';
 import {

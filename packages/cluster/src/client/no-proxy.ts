@@ -1,8 +1,7 @@
 // Handles HTTP proxy variables. An external proxy cannot reach a cluster's nodes, so their
 // addresses must be listed in `no_proxy`.
-import type { ClusterPlan } from '@corral/cluster';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
+import type { ClusterPlan } from '../model/plan/cluster-plan.js';
+import type { Environment } from '../model/runtime/provider.js';
 
 const proxyVariables = ['http_proxy', 'https_proxy', 'all_proxy', 'grpc_proxy'];
 /** gRPC clients prefer `no_grpc_proxy` if it is set. */

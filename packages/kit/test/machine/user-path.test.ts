@@ -1,6 +1,6 @@
 // Tests that the user's commands find the same programs as in the user's shell, even under npx.
 import { expect, it } from 'vitest';
-import { withUserPath } from '../../src/context/user-path.js';
+import { withUserPath } from '../../src/machine/user-path.js';
 
 const userPath = '/home/me/bin:/usr/bin:/bin';
 const npmDirs = [

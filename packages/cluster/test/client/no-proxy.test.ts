@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withNoProxy, noProxyWithoutNodes, noProxyChanges } from '../../src/context/no-proxy.js';
+import { withNoProxy, noProxyWithoutNodes, noProxyChanges } from '../../src/client/no-proxy.js';
 
 const plan = { nodes: [{ address: '127.34.0.1' }, { address: '127.34.0.2' }] } as never;
 
