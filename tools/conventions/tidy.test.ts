@@ -240,11 +240,11 @@ describe('the source code', () => {
       'cluster/src/nodes/process/sandbox/',
       'cluster/src/nodes/process/store-observer.ts',
       // These run only with strace.
-      'cli/src/foreign-servers/connect-tracer.ts',
-      'cli/src/foreign-servers/untraced-processes.ts',
+      'test-environment/src/foreign-servers/connect-tracer.ts',
+      'test-environment/src/foreign-servers/untraced-processes.ts',
       // These also work without /proc.
       'cli/src/commands/try/default-jobs.ts',
-      'cli/src/protocols/etcd/shim/server-process.ts',
+      'test-environment/src/protocols/etcd/shim/server-process.ts',
       'cluster/src/nodes/machine/preload/node-disk.ts',
       'kit/src/files/mount-table.ts',
       'kit/src/machine/identity.ts',
@@ -267,7 +267,7 @@ describe('the source code', () => {
     // Before you add a delete here, read "What Corral deletes" in docs/cli.md.
     const deleteCounts = {
       // The target comes from mkdtemp or an exclusive mkdir in the same command.
-      'cli/src/foreign-servers/connect-tracer.ts': 1,
+      'test-environment/src/foreign-servers/connect-tracer.ts': 1,
       'cluster/src/client/dev/type-check.ts': 1,
       'cluster/src/client/export/data.ts': 1,
       'cluster/src/client/rollouts.ts': 2,
@@ -290,7 +290,7 @@ describe('the source code', () => {
       'cluster/src/model/state/cluster-state.ts': 5,
       'kv-raft/src/disk/unfinished-member.ts': 1,
       // The target is inside the directory of a cluster, a node or a member, or in a container.
-      'cli/src/temporary-cluster/output-variables.ts': 1,
+      'test-environment/src/temporary-cluster/output-variables.ts': 1,
       'cluster/src/client/export/member-dirs.ts': 2,
       'cluster/src/nodes/docker/container/change-image.ts': 1,
       'cluster/src/nodes/docker/runtime.ts': 1,

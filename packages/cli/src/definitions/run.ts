@@ -80,7 +80,7 @@ any fault is injected.`,
     )
     .action(async (command: readonly string[], flags: RunFlags) => {
       const { runWithCluster } = await import('../commands/run/run.js');
-      const { adaptRemedies } = await import('../temporary-cluster/remedies.js');
+      const { adaptRemedies } = await import('../render/remedies.js');
       try {
         exit(await runWithCluster(command, flags, context, runCli));
       } catch (error) {

@@ -130,7 +130,7 @@ export function addTryCommand(
     .addHelpText('after', helpText)
     .action(async (command: readonly string[], flags: TryFlags) => {
       const { runTry } = await import('../commands/try/try.js');
-      const { adaptRemedies } = await import('../temporary-cluster/remedies.js');
+      const { adaptRemedies } = await import('../render/remedies.js');
       try {
         exit(await runTry(command, flags, context));
       } catch (error) {

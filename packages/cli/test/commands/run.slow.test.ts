@@ -8,7 +8,6 @@ import { readPlannedFault } from '../../src/commands/run/planned-fault.js';
 import { wasFaultInjected } from '../../src/commands/run/run.js';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
-import { RecordedOutput } from '../../src/temporary-cluster/recorded-output.js';
 import { renderTimeline } from '../../src/commands/run/timeline.js';
 import type { ClusterEvent } from '@corral/cluster';
 
@@ -249,14 +248,6 @@ it.each([
     expect(wasFaultInjected({ ...run, durationMs })).toBe(isInjected);
   },
 );
-
-it('strips colors and overwritten progress text from recorded output', () => {
-  const recorded = new RecordedOutput();
-  recorded.stdio.stdout.write('\u001b[31mred\u001b[0m\r\n  10 %\r  99 %\r\n\r\nlast');
-  recorded.finish();
-
-  expect(recorded.lines.map(({ text }) => text)).toEqual(['red', '  99 %', 'last']);
-});
 
 describe('readPlannedFault', () => {
   it.each([

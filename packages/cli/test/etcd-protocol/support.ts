@@ -3,15 +3,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import type { RunOptions } from '@corral/search';
 import { findFreePort } from '@corral/witness';
 import { onTestFinished } from 'vitest';
-import type { Context } from '../../src/context/context.js';
-import { ForeignServerGuard } from '../../src/foreign-servers/guard.js';
-import { etcd } from '../../src/protocols/etcd/protocol.js';
-import type { BootFlags } from '../../src/temporary-cluster/boot.js';
-import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
-import { nonInteractiveTerminal } from '../run-cli.js';
 
 export type TryReport = {
   readonly findings: readonly object[];
@@ -47,32 +40,6 @@ export function writeSuite(dir: string, name: string, code: string): readonly st
   const file = join(dir, `${name}.mjs`);
   writeFileSync(file, suitePrelude + code);
   return [process.execPath, file];
-}
-
-export async function openTestEnvironment(
-  home: string,
-  flags: BootFlags,
-): Promise<TestEnvironment> {
-  const context: Context = {
-    home,
-    folder: home,
-    environment: { PATH: process.env['PATH'] ?? '' },
-    signal: new AbortController().signal,
-    terminal: nonInteractiveTerminal,
-    streams: { stdout: () => undefined, stderr: () => undefined },
-    ends: { stdin: undefined, stdout: process.stdout, stderr: process.stderr },
-    ask: undefined,
-    onLeave: () => undefined,
-  };
-  const command = ['false'];
-  const guard = new ForeignServerGuard([], { command, mayRepeat: true, isQuiet: true, context });
-  const options = { kill: undefined, command, context, guard, only: [] };
-  const setup = await etcd.prepareSearch(flags, options);
-  return setup.openTestEnvironment();
-}
-
-export function shell(script: string): RunOptions {
-  return { invocation: { words: ['sh', '-c', script] } };
 }
 
 export async function occupyPort(host: string): Promise<{ port: number; connections: number }> {

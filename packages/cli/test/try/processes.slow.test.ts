@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { findTool, identifyProcess, isAlive, isRunning } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
+import { runCommandUnderTest } from '@corral/test-environment/internal';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { runCommandUnderTest } from '../../src/temporary-cluster/run-command.js';
 import { createTempHome, launcher, runInProcess, subprocessEnv } from '../run-cli.js';
 
 const waitOptions = { timeout: 60_000 };

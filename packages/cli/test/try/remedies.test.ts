@@ -1,7 +1,7 @@
 import { ClusterError, uncheckedRemedy } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { adaptFaultAdvice, adaptRemedies } from '../../src/temporary-cluster/remedies.js';
-import type { CommandLine } from '../../src/temporary-cluster/remedies.js';
+import { adaptFaultAdvice, adaptRemedies } from '../../src/render/remedies.js';
+import type { CommandLine } from '../../src/render/remedies.js';
 
 const command = ['pytest', '-k', 'a $& b'];
 

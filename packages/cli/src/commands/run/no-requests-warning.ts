@@ -1,9 +1,9 @@
 // Warns, early and again at the end, if the tests never reach the cluster. Faults prove nothing
 // about such tests.
 import { systemClock } from '@corral/kit';
+import type { ClusterUsage, RunHarness } from '@corral/test-environment/internal';
 import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
-import type { ClusterUsage, RunHarness } from '../../temporary-cluster/run-harness.js';
 
 /** Tests that hang would never reach the final warning. */
 const earlyWarningMs = 5_000;

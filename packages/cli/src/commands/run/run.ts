@@ -14,34 +14,36 @@ import {
 } from '@corral/kit';
 import type { ProcessEntry } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
-import type { Context } from '../../context/context.js';
-import { printErr } from '../../context/context.js';
-import { ForeignServerGuard } from '../../foreign-servers/guard.js';
-import { loadProtocol } from '../../protocols/load-protocol.js';
-import { UsageError } from '../../render/error.js';
-import { readInteger } from '../../options/options.js';
 import {
+  ForeignServerGuard,
+  loadProtocol,
   bootTemporaryCluster,
   checkBootFlags,
   formatBootFlags,
   requireProgram,
-} from '../../temporary-cluster/boot.js';
-import type { BootFlags } from '../../temporary-cluster/boot.js';
-import { buildCommandEnv } from '../../temporary-cluster/command-env.js';
+  buildCommandEnv,
+  RecordedOutput,
+} from '@corral/test-environment/internal';
+import type { BootFlags, RunHarness } from '@corral/test-environment/internal';
+import type { Context } from '../../context/context.js';
+import { printErr } from '../../context/context.js';
+import { UsageError } from '../../render/error.js';
+import { createHarnessContext } from '../../options/harness-context.js';
+import { readInteger } from '../../options/options.js';
+import type { CommonOptions } from '../../options/output-format.js';
 import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
-import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
-import { adaptFaultAdvice } from '../../temporary-cluster/remedies.js';
+import { adaptFaultAdvice } from '../../render/remedies.js';
 import { renderTimeline } from './timeline.js';
-import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import type { RunRecord } from './timeline.js';
 import { NoRequestsWarning, warnOfBypass } from './no-requests-warning.js';
 
-export type RunFlags = BootFlags & {
-  readonly fault: readonly string[];
-  readonly seed?: string;
-  readonly repeat?: string;
-};
+export type RunFlags = CommonOptions &
+  BootFlags & {
+    readonly fault: readonly string[];
+    readonly seed?: string;
+    readonly repeat?: string;
+  };
 
 /** Runs a `corral` command line in this process and returns its exit code. */
 export type RunCli = (args: readonly string[], context: Context) => Promise<number>;
@@ -86,14 +88,15 @@ export async function runWithCluster(
     rejectSnapshotUpdate({ words: command, cwd: context.folder, env: context.environment });
   }
   const protocol = await loadProtocol(flags);
-  const { ports, createHarness } = await protocol.prepareRun(flags, context);
-  const guard = new ForeignServerGuard(await protocol.listForeignServers(flags, context), {
+  const harnessContext = createHarnessContext(flags, context);
+  const { ports, createHarness } = await protocol.prepareRun(flags, harnessContext);
+  const guard = new ForeignServerGuard(await protocol.listForeignServers(flags, harnessContext), {
     command,
     mayRepeat: repeat > 1 || faults.length > 0,
     isQuiet: flags.quiet === true,
-    context,
+    context: harnessContext,
   });
-  const cluster = await bootTemporaryCluster('run', flags, context, ports);
+  const cluster = await bootTemporaryCluster('run', flags, harnessContext, ports);
   let harness: RunHarness | undefined;
   try {
     // Validate the faults first, so that the tests do not run for an impossible fault.

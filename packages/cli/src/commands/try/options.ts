@@ -4,37 +4,37 @@ import { dirname, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { readAccepted, parseFaultId } from '@corral/search';
 import type { Shard } from '@corral/search';
+import { selectProtocolName, checkBootFlags } from '@corral/test-environment/internal';
+import type { SearchFlags } from '@corral/test-environment/internal';
 import { requestFaultKinds } from '@corral/witness';
 import type { RequestFault, RequestFaultKind } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import { readOutputFormat } from '../../options/output-format.js';
-import type { ResultFormat } from '../../options/output-format.js';
+import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import { readDuration, readInteger } from '../../options/options.js';
-import { selectProtocolName } from '../../protocols/load-protocol.js';
 import { UsageError } from '../../render/error.js';
-import { checkBootFlags } from '../../temporary-cluster/boot.js';
-import type { SearchFlags } from '../../temporary-cluster/protocol.js';
 import { chooseDefaultJobs } from './default-jobs.js';
 
-export type TryFlags = SearchFlags & {
-  readonly time?: string;
-  readonly runTimeout?: string;
-  /** An older name for `runTimeout`. */
-  readonly limit?: string;
-  readonly only: readonly string[];
-  /** Processes whose command line contains this text may be killed. */
-  readonly kill?: string;
-  readonly test?: string;
-  /** A shell command that prints the names of the tests. */
-  readonly list?: string;
-  readonly strict?: boolean;
-  readonly shard?: string;
-  readonly accept?: boolean;
-  readonly junit?: string;
-  readonly html?: string;
-  /** An older name for `html`. */
-  readonly page?: string;
-};
+export type TryFlags = CommonOptions &
+  SearchFlags & {
+    readonly time?: string;
+    readonly runTimeout?: string;
+    /** An older name for `runTimeout`. */
+    readonly limit?: string;
+    readonly only: readonly string[];
+    /** Processes whose command line contains this text may be killed. */
+    readonly kill?: string;
+    readonly test?: string;
+    /** A shell command that prints the names of the tests. */
+    readonly list?: string;
+    readonly strict?: boolean;
+    readonly shard?: string;
+    readonly accept?: boolean;
+    readonly junit?: string;
+    readonly html?: string;
+    /** An older name for `html`. */
+    readonly page?: string;
+  };
 
 export const acceptedFileName = 'corral-try.json';
 const defaultSearchTimeMs = 300_000;

@@ -11,10 +11,10 @@ import {
   writeJunit,
 } from '@corral/search';
 import type { Findings, Verdict } from '@corral/search';
+import { formatBootFlags } from '@corral/test-environment/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
-import { formatBootFlags } from '../../temporary-cluster/boot.js';
 import { acceptedFileName } from './options.js';
 import type { TryFlags, TryOptions } from './options.js';
 

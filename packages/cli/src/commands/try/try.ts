@@ -6,13 +6,16 @@ import { exitCodes } from '@corral/kit';
 import type { RunProcesses } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
 import { runSearch, templateRunner } from '@corral/search';
+import {
+  ForeignServerGuard,
+  loadProtocol,
+  requireProgram,
+} from '@corral/test-environment/internal';
+import type { TestEnvironment } from '@corral/test-environment/internal';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { ForeignServerGuard } from '../../foreign-servers/guard.js';
-import { loadProtocol } from '../../protocols/load-protocol.js';
+import { createHarnessContext } from '../../options/harness-context.js';
 import { errorExitCode } from '../../render/error.js';
-import { requireProgram } from '../../temporary-cluster/boot.js';
-import type { TestEnvironment } from '../../temporary-cluster/test-environment.js';
 import { reportFindings } from './report.js';
 import { readTryOptions } from './options.js';
 import type { TryFlags } from './options.js';
@@ -30,15 +33,23 @@ export async function runTry(
   const setupSteps: RunProcesses[] = [];
   const onSetupStep = (processes: RunProcesses): void => void setupSteps.push(processes);
   const commandProtocol = await loadProtocol(flags);
-  const foreignServers = await commandProtocol.listForeignServers(flags, context);
+  const harnessContext = createHarnessContext(flags, context);
+  const foreignServers = await commandProtocol.listForeignServers(flags, harnessContext);
   const isQuiet = flags.quiet === true;
   const guard = new ForeignServerGuard(foreignServers, {
     command,
     mayRepeat: true,
     isQuiet,
-    context,
+    context: harnessContext,
   });
-  const options = { kill, command, context, guard, onSetupStep, only: tryOptions.only };
+  const options = {
+    kill,
+    command,
+    context: harnessContext,
+    guard,
+    onSetupStep,
+    only: tryOptions.only,
+  };
   const setup = await commandProtocol.prepareSearch(flags, options);
   const { protocol, openTestEnvironment, jobsMax = Infinity } = setup;
   const isSerial = guard.needsSerialRuns && flags.jobs === undefined;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { readEtcdSettings } from '../../src/protocols/etcd/shim/settings.js';
-import { createTempHome } from '../run-cli.js';
+import { createTempHome } from '../temp-home.js';
 
 const home = createTempHome(afterAll);
 const text = 'name: one\ndata-dir: data\n';

@@ -3,21 +3,12 @@
 import { randomBytes } from 'node:crypto';
 import { isCentral, Cluster, homeAllowsPrograms } from '@corral/cluster';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
-import { withUserPath, readPorts, UsageError } from '@corral/kit/internal';
+import { UsageError, readInteger, readPorts, withUserPath } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
-import { printErr } from '../context/context.js';
 import { readEnvTemplates } from '../options/env-templates.js';
-import type { CommonOptions } from '../options/output-format.js';
-import {
-  readFailover,
-  createProgress,
-  readSettings,
-  readStore,
-  readInteger,
-} from '../options/options.js';
-import { resolveRuntime } from '../options/runtime.js';
 
-export type BootFlags = CommonOptions & {
+export type BootFlags = {
+  readonly quiet?: boolean;
   readonly central?: string;
   readonly workers?: string;
   readonly runtime?: string;
@@ -100,7 +91,10 @@ export async function directMemberUrls(cluster: Cluster): Promise<readonly strin
  * Throws ClusterError E_PROGRAM_MISSING if the command is not on PATH. Call it before booting the
  * cluster, so that a typo is reported quickly.
  */
-export function requireProgram([file = '']: readonly string[], { environment }: Context): void {
+export function requireProgram(
+  [file = '']: readonly string[],
+  { environment }: Pick<Context, 'environment'>,
+): void {
   if (file.includes('/') || findTool(file, withUserPath(environment), []) !== undefined) return;
   throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
@@ -113,16 +107,14 @@ export async function bootTemporaryCluster(
   ports?: readonly number[],
 ): Promise<Cluster> {
   const { home, environment, signal } = context;
-  const { runtime } = await resolveRuntime(flags.runtime ?? 'process', context);
+  const nodeOptions = await context.readNodeOptions();
+  const { runtime } = nodeOptions;
   const name = `${commandName}-${randomBytes(3).toString('hex')}`;
   const spec = {
     name,
-    runtime,
+    ...nodeOptions,
     isBare: runtime === 'process' && process.platform !== 'linux',
-    store: readStore(flags.store),
-    failover: readFailover(flags.failover),
     from: flags.from,
-    set: readSettings(flags.set),
     central: readInteger('--central', flags.central ?? '3'),
     workers: readInteger('--workers', flags.workers ?? '0'),
     ports,
@@ -134,8 +126,7 @@ export async function bootTemporaryCluster(
   // The cluster's directory holds entries of PATH and KUBECONFIG.
   checkSearchPathEntry(home);
   if (!homeAllowsPrograms(home)) {
-    printErr(
-      context,
+    context.printErr(
       `corral: ${home} is mounted noexec, so the tests cannot start Corral's etcd or use envtest. If they need to, set CORRAL_HOME to another directory\n`,
     );
   }
@@ -143,11 +134,7 @@ export async function bootTemporaryCluster(
     undoing: `Removing the cluster "${name}"`,
     hint: 'the cluster removes itself. To remove the temporary files: corral gc',
   });
-  const progress = createProgress(
-    { ...flags, quiet: flags.verbose !== true },
-    context,
-    `corral ${commandName}`,
-  );
+  const progress = context.createProgress(`corral ${commandName}`);
   const cluster = await Cluster.up({
     home,
     environment,
@@ -161,7 +148,7 @@ export async function bootTemporaryCluster(
   }).finally(() => progress.close());
   const { etcd } = cluster.plan;
   if (etcd !== undefined && flags.quiet !== true) {
-    printErr(context, `corral: the members run etcd ${etcd.version} (${etcd.file})\n`);
+    context.printErr(`corral: the members run etcd ${etcd.version} (${etcd.file})\n`);
   }
   return cluster;
 }

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { findCommandBinaries } from '../../src/protocols/kubernetes/testbed.js';
-import { createTempHome } from '../run-cli.js';
+import { createTempHome } from '../temp-home.js';
 
 const project = createTempHome(afterAll);
 const [inProject, onPath, inAssets] = ['bin/k8s/1.30.0', 'path', 'assets'].map((dir) => {

@@ -1,13 +1,11 @@
 // Sets up `corral run --kubernetes`: a control plane and the `fail-next` API.
 import { createRequestFaultClient } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { startFailNextServer } from '@corral/dashboard/fail-next';
 import { ClusterError } from '@corral/kit';
 import type { KubernetesBinaries } from '@corral/kubernetes';
 import { requestFaultKinds } from '@corral/witness';
 import { bypassHelp } from '@corral/witness/kubernetes';
 import type { Context } from '../../context/context.js';
-import { reportError } from '../../render/error.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import { startTestbed } from './testbed.js';
 
@@ -27,14 +25,14 @@ export async function createKubernetesHarness(
   context: Context,
 ): Promise<RunHarness> {
   const testbed = await startTestbed(cluster, programs, context, {
-    onMissingBinary: (error) => void reportError(error, context, {}),
+    onMissingBinary: context.reportError,
   });
   const requests = createRequestFaultClient(testbed.witness);
   const { pageUrl: dashboardUrl } = cluster;
   const failNextServer = await (
     dashboardUrl === undefined
       ? undefined
-      : startFailNextServer({ page: dashboardUrl, requests, kinds: faultKinds })
+      : context.startFailNextServer({ page: dashboardUrl, requests, kinds: faultKinds })
   )?.catch(async (error: unknown) => {
     await testbed[Symbol.asyncDispose]();
     throw error;

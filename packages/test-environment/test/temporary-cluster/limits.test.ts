@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { readEtcdSettings } from '../../src/protocols/etcd/shim/settings.js';
 import { runCommandUnderTest } from '../../src/temporary-cluster/run-command.js';
-import { createTempHome } from '../run-cli.js';
+import { createTempHome } from '../temp-home.js';
 
 const home = createTempHome(afterAll);
 

@@ -8,7 +8,7 @@ import { digestValue, findFreePort } from '@corral/witness';
 import type { EtcdRequestRecord } from '@corral/witness';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
-import { createTempHome } from '../run-cli.js';
+import { createTempHome } from '../temp-home.js';
 import { openTestEnvironment, shell } from './support.js';
 
 const home = createTempHome(afterAll);

@@ -4,7 +4,6 @@ import type { Environment } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
-import { printErr } from '../context/context.js';
 import type { Context } from '../context/context.js';
 import { ConnectTracer } from './connect-tracer.js';
 import { ConnectionScanner } from './connection-scanner.js';
@@ -134,7 +133,7 @@ export class ForeignServerGuard {
       typeof tracer === 'string'
         ? `It may miss a very short connection, because ${tracer}`
         : 'They run under strace; for a debugger or sudo, set CORRAL_STRACE=off';
-    printErr(context, `corral: will stop if the tests connect to ${names}. ${method}\n`);
+    context.printErr(`corral: will stop if the tests connect to ${names}. ${method}\n`);
   }
 
   /** A connection that was closed while no run was in progress is not a test's, unless the last test was not watched. */
@@ -160,8 +159,7 @@ export class ForeignServerGuard {
   #warnOfIncompleteTable(reason: string): void {
     if (this.#hasWarnedOfTable || !this.#options.mayRepeat) return;
     this.#hasWarnedOfTable = true;
-    printErr(
-      this.#options.context,
+    this.#options.context.printErr(
       `corral: warning: ${reason}. Corral may not notice if the tests connect to one of your own servers, because ` +
         'lsof shows neither closed connections nor the servers of other users. Stop any server whose data matters\n',
     );
@@ -234,7 +232,7 @@ export class ForeignServerGuard {
       },
     );
     // Print this at once, because no later run may follow to throw the error.
-    printErr(this.#options.context, `corral: warning: ${event}. Check the data on that server\n`);
+    this.#options.context.printErr(`corral: warning: ${event}. Check the data on that server\n`);
     for (const { controller } of this.#runs) controller.abort();
   }
 }

@@ -1,8 +1,8 @@
 // Adapts an error's remedies to the `corral run` or `corral try` command line that caused it. The
 // cluster package writes its remedies for `corral up`, and the search does not know the flags.
 import { ClusterError, shellQuote, uncheckedRemedy } from '@corral/kit';
-import { formatBootFlags, formatClientFlags } from './boot.js';
-import type { BootFlags } from './boot.js';
+import { formatBootFlags, formatClientFlags } from '@corral/test-environment/internal';
+import type { BootFlags } from '@corral/test-environment/internal';
 
 export type CommandLine = {
   readonly name: 'run' | 'try';

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { listUserClusters } from '../../src/protocols/kubernetes/user-clusters.js';
-import { createTempHome } from '../run-cli.js';
+import { createTempHome } from '../temp-home.js';
 
 const home = createTempHome(afterAll);
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { findFreePort } from '@corral/witness';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
-import { createTempHome } from '../run-cli.js';
+import { createTempHome } from '../temp-home.js';
 import { openTestEnvironment, shell } from './support.js';
 
 const home = createTempHome(afterAll);

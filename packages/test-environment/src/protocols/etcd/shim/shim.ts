@@ -21,7 +21,6 @@ import {
 import { withUserPath } from '@corral/kit/internal';
 import { findFreePort } from '@corral/witness';
 import type { FaultProxy } from '@corral/witness';
-import { printErr } from '../../../context/context.js';
 import type { Context } from '../../../context/context.js';
 import { hasAddress } from '../../../options/env-templates.js';
 import type { EnvTemplate } from '../../../options/env-templates.js';
@@ -220,7 +219,7 @@ export class EtcdShim {
   #warnUnproxied(error: unknown): readonly string[] {
     if (this.#options.proxy === undefined) return [];
     const note = `the etcd that the tests started runs without fault injection: ${errorMessage(error)}`;
-    if (!this.#hasWarned) printErr(this.#options.context, `corral: ${note}\n`);
+    if (!this.#hasWarned) this.#options.context.printErr(`corral: ${note}\n`);
     this.#hasWarned = true;
     return [note];
   }
