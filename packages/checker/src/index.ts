@@ -42,37 +42,4 @@ export { jepsenRegister, readJepsen, writeJepsen } from './formats/jepsen.js';
 export { escapeHtml } from './visualization/escape.js';
 export { htmlPage } from './visualization/html.js';
 export { renderHistory } from './visualization/page.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `IndexCleared`. */
-  IndexCleared as Cleared,
-  /** @deprecated Use `LockAttempt`. */
-  LockAttempt as Hold,
-  /** @deprecated Use `Precondition`. */
-  Precondition as Previous,
-} from './history/history.js';
-export {
-  /** @deprecated Use `acknowledgedChanges`. */
-  acknowledgedChanges as changesOf,
-} from './history/writes.js';
-export type {
-  /** @deprecated Use `HistoryMetadata`. */
-  HistoryMetadata as Meta,
-} from './formats/ndjson.js';
-export type {
-  /** @deprecated Use `CommitLookup`. */
-  CommitLookup as Committed,
-} from './checkers/search-problem.js';
-export type {
-  /** @deprecated Use `TimelineEvent`. */
-  TimelineEvent as Mark,
-  /** @deprecated Use `KeyVersion`. */
-  KeyVersion as Version,
-} from './history/history.js';
-export {
-  /** @deprecated Use `findLostWrites`. */
-  findLostWrites as lostWrites,
-  /** @deprecated Use `findWriteGaps`. */
-  findWriteGaps as writeGaps,
-} from './history/writes.js';
+export * from './deprecated.js';

@@ -9,17 +9,4 @@ export type {
   ErrorResponse,
   StatusResponse,
 } from './server/api-types.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `ClusterSource`. */
-  ClusterSource as Source,
-} from './server/cluster-source.js';
-export type {
-  /** @deprecated Use `FaultRequest`. */
-  FaultRequest as FaultOrder,
-  /** @deprecated Use `ErrorResponse`. */
-  ErrorResponse as Refusal,
-  /** @deprecated Use `StatusResponse`. */
-  StatusResponse as Standing,
-} from './server/api-types.js';
+export * from './deprecated.js';

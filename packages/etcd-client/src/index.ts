@@ -22,23 +22,4 @@ export { isUnknownPath, describeMissingV2, explainMissingV2 } from './api-rules.
 // Reads and formats the member list that etcd serves on its peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `parseEndpointList`. */
-  parseEndpointList as readEndpointList,
-} from './endpoints.js';
-export type {
-  /** @deprecated Use `HttpResponse`. */
-  HttpResponse as HttpAnswer,
-} from './http-transport.js';
-export {
-  /** @deprecated Use `explainMissingV2`. */
-  explainMissingV2 as whyWithoutV2,
-} from './api-rules.js';
-export {
-  /** @deprecated Use `HttpTransport`. */
-  HttpTransport as Connections,
-  /** @deprecated Use `Transport`. */
-  type Transport as Exchange,
-} from './http-transport.js';
+export * from './deprecated.js';

@@ -155,39 +155,4 @@ export type {
   StoredMember,
   StoredRevision,
 } from './database/records.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `readDelimitedFields`. */
-  readDelimitedFields as partsOf,
-} from './wire/reader.js';
-export {
-  /** @deprecated Use `rpcsByGatewayPath`. */
-  rpcsByGatewayPath as rpcOfGatewayPath,
-} from './messages/rpcs.js';
-export {
-  /** @deprecated Use `JsonValueScanner`. */
-  JsonValueScanner as ValueEnd,
-} from './json/value-scanner.js';
-export {
-  /** @deprecated Use `hashHistory`. */
-  hashHistory as historyHashOf,
-  /** @deprecated Use `summarizeDatabase`. */
-  summarizeDatabase as summaryOf,
-} from './database/summary.js';
-export {
-  /** @deprecated Use `formatMemberJson`. */
-  formatMemberJson as memberText,
-} from './database/records.js';
-export type {
-  /** @deprecated Use `JsonMessageDecoder`. */
-  JsonMessageDecoder as JsonMessages,
-} from './json/read.js';
-export type {
-  /** @deprecated Use `DatabaseSummary`. */
-  DatabaseSummary as Summary,
-} from './database/summary.js';
-export type {
-  /** @deprecated Use `DatabaseProgress`. */
-  DatabaseProgress as Progress,
-} from './database/records.js';
+export * from './deprecated.js';

@@ -21,37 +21,4 @@ export type { DockerOptionsFormat } from './docker-options.js';
 // Errors
 export { FlannelError } from './errors.js';
 export type { FlannelErrorCode } from './errors.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `LeaseHolder`. */
-  LeaseHolder as Holder,
-} from './lease.js';
-export type {
-  /** @deprecated Use `AcquireSubnetResult`. */
-  AcquireSubnetResult as Claimed,
-} from './acquire-subnet.js';
-export {
-  /** @deprecated Use `LeaseManager`. */
-  LeaseManager as LeaseKeeper,
-  /** @deprecated Use `LeaseManagerOptions`. */
-  type LeaseManagerOptions as LeaseKeeperOptions,
-} from './lease-manager.js';
-export type {
-  /** @deprecated Use `DockerOptionsFormat`. */
-  DockerOptionsFormat as DockerOptionsForm,
-} from './docker-options.js';
-export {
-  /** @deprecated Use `acquireSubnet`. */
-  acquireSubnet as claimSubnet,
-  /** @deprecated Use `AcquireSubnetOptions`. */
-  type AcquireSubnetOptions as ClaimOptions,
-} from './acquire-subnet.js';
-export {
-  /** @deprecated Use `formatSubnetFile`. */
-  formatSubnetFile as subnetFileText,
-} from './subnet-file.js';
-export {
-  /** @deprecated Use `formatDockerOptions`. */
-  formatDockerOptions as dockerOptions,
-} from './docker-options.js';
+export * from './deprecated.js';

@@ -9,13 +9,4 @@ export { splitUnitName, withUnitType } from './model/unit-name.js';
 export { parseUnitText } from './model/unit-text.js';
 export type { UnitOption } from './model/unit-text.js';
 export type { Job, Snapshot, TargetState } from './model/snapshot.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `helpOrVersionText`. */
-  helpOrVersionText as told,
-} from './fleetctl/run.js';
-export type {
-  /** @deprecated Use `MachineRunner`. */
-  MachineRunner as Reach,
-} from './fleetctl/cli/context.js';
+export * from './client.deprecated.js';

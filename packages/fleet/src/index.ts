@@ -42,25 +42,4 @@ export type { FleetdOptions } from './fleetd/daemon.js';
 export { createFleetApi } from './api/server.js';
 export type { FleetApiOptions } from './api/server.js';
 export type { UnitLocation, UnitReports } from './api/extensions.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `UnitLocation`. */
-  UnitLocation as UnitPlace,
-} from './api/extensions.js';
-export {
-  /** @deprecated Use `validateUnitName`. */
-  validateUnitName as unitNameProblem,
-} from './model/unit-name.js';
-export {
-  /** @deprecated Use `validateUnit`. */
-  validateUnit as unitProblem,
-} from './model/validation.js';
-export {
-  /** @deprecated Use `AgentRegistry`. */
-  AgentRegistry as Presence,
-} from './registry/agent-registry.js';
-export type {
-  /** @deprecated Use `SchedulingState`. */
-  SchedulingState as Assignments,
-} from './model/snapshot.js';
+export * from './deprecated.js';

@@ -15,21 +15,4 @@ export {
 } from './framing/frames.js';
 export { errorTrailersFrame, headerFrames, trailersOnlyFrame } from './framing/response-frames.js';
 export { HpackDecoder } from './hpack/decoder.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `buildFrame`. */
-  buildFrame as frameOf,
-  /** @deprecated Use `uint32Frame`. */
-  uint32Frame as numberFrame,
-  /** @deprecated Use `settingId`. */
-  settingId as setting,
-  /** @deprecated Use `stripPadding`. */
-  stripPadding as withoutPadding,
-} from './framing/frames.js';
-export {
-  /** @deprecated Use `errorTrailersFrame`. */
-  errorTrailersFrame as failureFrame,
-  /** @deprecated Use `trailersOnlyFrame`. */
-  trailersOnlyFrame as refusalFrame,
-} from './framing/response-frames.js';
+export * from './http2.deprecated.js';

@@ -53,11 +53,3 @@ export function frameMessage(message: Uint8Array): Buffer {
   bytes.set(message, prefixBytes);
   return bytes;
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `frameMessage`. */
-  frameMessage as framed,
-  /** @deprecated Use `MessageSplitter`. */
-  MessageSplitter as Messages,
-};

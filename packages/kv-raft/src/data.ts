@@ -8,25 +8,4 @@ export type { ImportedData, ImportSummary } from './etcd-data/import-data.js';
 export { EtcdDataError } from './etcd-data/errors.js';
 export type { EtcdDataErrorCode } from './etcd-data/errors.js';
 export type { NewEtcdMember } from './etcd-data/write-member.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `writeEtcdDataDir`. */
-  writeEtcdDataDir as writeEtcdFolder,
-} from './etcd-data/export-to-etcd.js';
-export {
-  /** @deprecated Use `importData`. */
-  importData as bringData,
-  /** @deprecated Use `ImportedData`. */
-  type ImportedData as BroughtData,
-  /** @deprecated Use `ImportSummary`. */
-  type ImportSummary as BroughtFacts,
-} from './etcd-data/import-data.js';
-export type {
-  /** @deprecated Use `NewEtcdMember`. */
-  NewEtcdMember as NewEtcd,
-} from './etcd-data/write-member.js';
-export {
-  /** @deprecated Use `exportForEtcd`. */
-  exportForEtcd as writeForEtcd,
-} from './etcd-data/export-to-etcd.js';
+export * from './data.deprecated.js';

@@ -7,13 +7,4 @@ export type { StartOptions } from './bootstrap/start-options.js';
 export { readConfig } from './config/config.js';
 export type { FailoverMode } from './config/failover.js';
 export type { ConfigResult, ServerConfig } from './config/config.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `ProxyFallback`. */
-  ProxyFallback as BecomesProxy,
-} from './server.js';
-export type {
-  /** @deprecated Use `FailoverMode`. */
-  FailoverMode as Failover,
-} from './config/failover.js';
+export * from './deprecated.js';

@@ -146,17 +146,3 @@ function validateFeatures(text: string): string | undefined {
     return `NAME=true or NAME=false, where NAME is one of ${featureNames}`;
   }
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `resolveSettingName`. */
-  resolveSettingName as settingNamed,
-  /** @deprecated Use `checkSetting`. */
-  checkSetting as judgeSetting,
-  /** @deprecated Use `findContradiction`. */
-  findContradiction as contradictionIn,
-  /** @deprecated Use `SettingCheckResult`. */
-  type SettingCheckResult as Judgement,
-  /** @deprecated Use `flagToEnvVar`. */
-  flagToEnvVar as variableOf,
-};

@@ -15,31 +15,4 @@ export {
 export type { UpdateStatus } from './update-status.js';
 export { LocksmithError } from './errors.js';
 export type { LocksmithErrorCode } from './errors.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `LockResult`. */
-  LockResult as Locked,
-} from './reboot-lock.js';
-export {
-  /** @deprecated Use `currentOrNextPeriod`. */
-  currentOrNextPeriod as currentOrNext,
-} from './windows.js';
-export {
-  /** @deprecated Use `formatUpdateStatus`. */
-  formatUpdateStatus as updateStatusForm,
-} from './update-status.js';
-export {
-  /** @deprecated Use `listLockGroups`. */
-  listLockGroups as lockGroups,
-} from './lock-groups.js';
-export type {
-  /** @deprecated Use `LockHolderMetadata`. */
-  LockHolderMetadata as HolderNote,
-} from './holder-metadata.js';
-export {
-  /** @deprecated Use `idleUpdateStatus`. */
-  idleUpdateStatus as idleUpdate,
-  /** @deprecated Use `parseUpdateStatus`. */
-  parseUpdateStatus as readUpdateStatus,
-} from './update-status.js';
+export * from './deprecated.js';

@@ -46,9 +46,3 @@ export function readProxySettings({ text, number }: FlagReader) {
     proxyReadTimeoutMs: number('proxy-read-timeout'),
   } as const;
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `readProxySettings`. */
-  readProxySettings as readProxy,
-};

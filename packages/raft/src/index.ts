@@ -41,11 +41,4 @@ export type { RaftConfig, RandomSource } from './config.js';
 // Errors
 export { RaftError } from './errors.js';
 export type { RaftErrorCode } from './errors.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `AcceptedProposal`. */
-  AcceptedProposal as Proposed,
-  /** @deprecated Use `Rejection`. */
-  Rejection as Refusal,
-} from './ready.js';
+export * from './deprecated.js';

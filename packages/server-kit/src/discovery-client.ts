@@ -367,9 +367,3 @@ function buildCluster(
 function baseName(key: string): string {
   return key.slice(key.lastIndexOf('/') + 1);
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `waitForDiscoveredCluster`. */
-  waitForDiscoveredCluster as readDiscovery,
-};

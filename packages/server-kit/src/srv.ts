@@ -149,15 +149,3 @@ export function createSystemResolver(servers?: readonly string[]): DnsResolver {
     },
   };
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `discoverClusterBySrv`. */
-  discoverClusterBySrv as srvCluster,
-  /** @deprecated Use `resolveToSameAddresses`. */
-  resolveToSameAddresses as sameAddresses,
-  /** @deprecated Use `createSystemResolver`. */
-  createSystemResolver as systemNames,
-  /** @deprecated Use `DnsResolver`. */
-  type DnsResolver as Names,
-};

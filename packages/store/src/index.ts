@@ -27,9 +27,4 @@ export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './comma
 
 // Path normalization
 export { cleanPath } from './tree/path.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `WatchRejected`. */
-  WatchRejected as WatchRefused,
-} from './store.js';
+export * from './deprecated.js';

@@ -7,23 +7,4 @@ export type { ValidatorRoutesOptions } from './routes.js';
 export { securityHeaders, buildContentSecurityPolicy } from './page-headers.js';
 export { checkHostAndOrigin } from '@corral/kit';
 export type { OriginHeaders } from '@corral/kit';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `defaultPort`. */
-  defaultPort as usualPort,
-} from './server.js';
-export type {
-  /** @deprecated Use `OriginHeaders`. */
-  OriginHeaders as Visit,
-} from '@corral/kit';
-export {
-  /** @deprecated Use `checkHostAndOrigin`. */
-  checkHostAndOrigin as refusalOf,
-} from '@corral/kit';
-export {
-  /** @deprecated Use `securityHeaders`. */
-  securityHeaders as commonHeaders,
-  /** @deprecated Use `buildContentSecurityPolicy`. */
-  buildContentSecurityPolicy as pagePolicy,
-} from './page-headers.js';
+export * from './deprecated.js';

@@ -16,9 +16,3 @@ export const ClusterError = KitClusterError as new (
   message: string,
   options?: CodedErrorOptions & { readonly remedies?: readonly string[] },
 ) => ClusterError;
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `hasErrorCode`. */
-  hasErrorCode as isCode,
-} from '@corral/kit';

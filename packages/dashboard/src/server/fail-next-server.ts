@@ -60,9 +60,3 @@ export async function startFailNextServer(options: {
   const { port } = app.server.address() as AddressInfo;
   return { url: `http://127.0.0.1:${port}/${token}/`, close: () => app.close() };
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `startFailNextServer`. */
-  startFailNextServer as startFailNextFront,
-};

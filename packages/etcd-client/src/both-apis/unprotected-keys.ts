@@ -165,21 +165,3 @@ function formatAdvice(problem: string, commands: readonly string[]): string {
 function formatProtectCommands(commands: readonly string[]): string {
   return ['To protect them:', ...commands].join('\n  ');
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `createCommandPrefixer`. */
-  createCommandPrefixer as launcherOf,
-};
-export {
-  /** @deprecated Use `unprotectedKeyWarnings`. */
-  unprotectedKeyWarnings as openKeyWarnings,
-};
-export {
-  /** @deprecated Use `fetchGuestPermissions`. */
-  fetchGuestPermissions as guestPermissions,
-  /** @deprecated Use `CommandPrefixer`. */
-  type CommandPrefixer as Launcher,
-  /** @deprecated Use `etcdctlCommandVariable`. */
-  etcdctlCommandVariable as commandVariable,
-};

@@ -115,15 +115,3 @@ function parseV3(
     return undefined;
   }
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `selectApi`. */
-  selectApi as apiOf,
-  /** @deprecated Use `canFallBackToV3`. */
-  canFallBackToV3 as servesForV3,
-};
-export {
-  /** @deprecated Use `isOfflineCommand`. */
-  isOfflineCommand as needsNoStore,
-};

@@ -16,19 +16,4 @@ export type { Condition, Operation, OperationResult, Transaction } from './trans
 export type { WatchEvent, WatchOptions } from './watch.js';
 export type { Lease } from './lease.js';
 export { Etcd3ApiError } from './errors.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `WithMetadata`. */
-  WithMetadata as Answered,
-  /** @deprecated Use `ListResult`. */
-  ListResult as Listed,
-} from './etcd3-client.js';
-export type {
-  /** @deprecated Use `CallResult`. */
-  CallResult as AnswerOf,
-} from './caller.js';
-export type {
-  /** @deprecated Use `MutationOptions`. */
-  MutationOptions as ChangeOptions,
-} from './etcd3-client.js';
+export * from './deprecated.js';

@@ -26,9 +26,3 @@ export function outerDockerHost(environment: Environment): string {
   const name = pointsToNodeEngine(environment) ? outerEngineVariable : 'DOCKER_HOST';
   return environment[name] ?? '';
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `pointsToNodeEngine`. */
-  pointsToNodeEngine as leadsIntoNode,
-};

@@ -47,9 +47,3 @@ export function errorMessage(error: unknown): string {
 export function parseArgsErrorMessage(error: unknown): string {
   return errorMessage(error).replace(/\. To specify a positional argument[^]*$/, '');
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `parseArgsErrorMessage`. */
-  parseArgsErrorMessage as argumentsMessage,
-};

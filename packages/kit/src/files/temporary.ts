@@ -69,13 +69,3 @@ export async function removeTempDir(dir: string): Promise<void> {
   }
   if (listMountsWithin(dir).length === 0) removeTree(dir);
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `makeTempDir`. */
-  makeTempDir as makeTemporary,
-  /** @deprecated Use `listAbandonedTempDirs`. */
-  listAbandonedTempDirs as listAbandoned,
-  /** @deprecated Use `removeTempDir`. */
-  removeTempDir as removeTemporary,
-};

@@ -30,11 +30,3 @@ export function requireNode(exitCode = 1): void {
   process.stderr.write(`${problem}\n`);
   process.exit(exitCode);
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `checkNodeVersion`. */
-  checkNodeVersion as lackOfNode,
-  /** @deprecated Use `nodeVersionMin`. */
-  nodeVersionMin as neededNode,
-};

@@ -308,11 +308,3 @@ async function readBody(
   }
   return Buffer.concat(chunks);
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `sendHttpRequest`. */
-  sendHttpRequest as httpExchange,
-  /** @deprecated Use `HttpResponse`. */
-  type HttpResponse as HttpAnswer,
-};

@@ -222,17 +222,3 @@ export const componentLabels = builtinPrograms.flatMap((program: BuiltinProgram)
 export const componentNames = builtinPrograms.flatMap((program) =>
   'dev' in program ? [program.dev.name] : [],
 );
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `programNamesIn`. */
-  programNamesIn as programsAt,
-  /** @deprecated Use `ReloadStrategy`. */
-  type ReloadStrategy as Renewal,
-  /** @deprecated Use `BuiltinProgram`. */
-  type BuiltinProgram as OwnProgram,
-  /** @deprecated Use `builtinPrograms`. */
-  builtinPrograms as ownPrograms,
-  /** @deprecated Use `componentLabels`. */
-  componentLabels as componentWords,
-};

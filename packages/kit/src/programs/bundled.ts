@@ -90,13 +90,3 @@ export function wrapBundleCode(code: string): string {
 function importModule(url: string): Promise<unknown> {
   return import(url);
 }
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `wrapBundleCode`. */
-  wrapBundleCode as asFunction,
-  /** @deprecated Use `encodeCodeCache`. */
-  encodeCodeCache as encodeCompiled,
-  /** @deprecated Use `LoadedBundle`. */
-  type LoadedBundle as Bundled,
-};

@@ -1,9 +1,4 @@
 // A reference model and instrumentation for tests and simulations. Servers do not use them.
 export { NaiveStore, isKeyInRange } from './naive-store.js';
 export { countVisits } from './visits.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `isKeyInRange`. */
-  isKeyInRange as isIn,
-} from './naive-store.js';
+export * from './deprecated.js';

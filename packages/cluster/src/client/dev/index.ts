@@ -7,21 +7,4 @@ export type { Component, ComponentName } from '../../daemon/dev/components.js';
 export { TypeChecker } from './type-check.js';
 export type { TypeReport } from './type-check.js';
 export { Coalescer, listSourceDirs, watchSources } from './watch.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `findWorkingTree`. */
-  findWorkingTree as findTree,
-  /** @deprecated Use `formatBuildProblem`. */
-  formatBuildProblem as showProblem,
-  /** @deprecated Use `BuildProblem`. */
-  type BuildProblem as Problem,
-} from './build.js';
-export {
-  /** @deprecated Use `lookUpComponent`. */
-  lookUpComponent as componentOf,
-} from '../../daemon/dev/components.js';
-export {
-  /** @deprecated Use `listSourceDirs`. */
-  listSourceDirs as sourceFolders,
-} from './watch.js';
+export * from './deprecated.js';

@@ -16,17 +16,4 @@ export {
 } from './status.js';
 export { describeVerdict } from './verdict.js';
 export type { Verdict, VerdictView } from './verdict.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export {
-  /** @deprecated Use `clearAlarmCommands`. */
-  clearAlarmCommands as clearAlarms,
-} from './alarms.js';
-export {
-  /** @deprecated Use `formatAge`. */
-  formatAge as age,
-} from './missing-nodes.js';
-export {
-  /** @deprecated Use `commitIndexOf`. */
-  commitIndexOf as committedOf,
-} from './status.js';
+export * from './deprecated.js';

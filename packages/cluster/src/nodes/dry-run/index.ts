@@ -14,19 +14,4 @@ export type {
   Role,
   RuntimeKind,
 } from '../../model/plan/cluster-plan.js';
-
-// Deprecated aliases for names that earlier releases exported.
-export type {
-  /** @deprecated Use `DryRunUnit`. */
-  DryRunUnit as RehearsedUnit,
-} from '@corral/units';
-export {
-  /** @deprecated Use `dryRunUnits`. */
-  dryRunUnits as forecastUnits,
-} from './units.js';
-export {
-  /** @deprecated Use `dryRunRole`. */
-  dryRunRole as forecastRole,
-  /** @deprecated Use `RoleDryRun`. */
-  type RoleDryRun as RoleForecast,
-} from './role.js';
+export * from './deprecated.js';

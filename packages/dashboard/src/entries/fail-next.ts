@@ -1,0 +1,3 @@
+// The entry point `@corral/dashboard/fail-next`.
+export { startFailNextServer } from '../server/fail-next-server.js';
+export * from './fail-next.deprecated.js';

@@ -1,0 +1,3 @@
+// The entry point `@corral/grpc/messages`.
+export { MessageSplitter, frameMessage } from '../messages.js';
+export * from './messages.deprecated.js';

@@ -1,0 +1,8 @@
+// The entry point `@corral/images/docker-host`.
+export {
+  nodeEngineVariable,
+  outerDockerHost,
+  outerEngineVariable,
+  pointsToNodeEngine,
+} from '../engine/docker-host.js';
+export * from './docker-host.deprecated.js';

@@ -1,0 +1,3 @@
+// The entry point `@corral/kit/needed-node`.
+export { checkNodeVersion, nodeVersionMin, requireNode } from '../machine/needed-node.js';
+export * from './needed-node.deprecated.js';
