@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { allowsUserNamespaces } from '@corral/kit/testing';
+import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
 import { createClient, execOnNode } from '../../support/helpers.js';

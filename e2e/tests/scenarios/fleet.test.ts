@@ -2,7 +2,7 @@
 // metadata, survive an etcd leader change, and move when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
-import { allowsUserNamespaces } from '@corral/kit/testing';
+import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
 import { execOnNode } from '../../support/helpers.js';

@@ -1,6 +1,6 @@
 // Tests that a cluster is only healthy while the stack services of all its nodes work.
 import { poll, systemClock } from '@corral/kit';
-import { allowsUserNamespaces } from '@corral/kit/testing';
+import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
 import { createClient, execOnNode } from '../../support/helpers.js';

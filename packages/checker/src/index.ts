@@ -26,7 +26,6 @@ export type {
 } from './checkers/check.js';
 export type { CommitLookup } from './checkers/search-problem.js';
 export { acknowledgedChanges, findLostWrites, findWriteGaps } from './history/writes.js';
-export { describeAction, describeOutcome } from './history/describe.js';
 export type { WriteGap } from './history/writes.js';
 export { checkWatch } from './checkers/watch.js';
 export type { WatchOptions, WatchVerdict } from './checkers/watch.js';

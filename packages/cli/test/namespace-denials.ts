@@ -1,5 +1,5 @@
 // Imitates hosts that deny user namespaces.
-import { allowsUserNamespaces } from '@corral/kit/testing';
+import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 
 export type NamespaceDenial = {
   readonly cause: string;

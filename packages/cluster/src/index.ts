@@ -42,7 +42,6 @@ export type { UpgradeOptions } from './client/rollouts.js';
 export type { UpgradeReport } from './daemon/upgrade/upgrade-nodes.js';
 export type { PlannedNode, UpgradePlan } from './daemon/upgrade/upgrade-plan.js';
 export { readCloudConfig } from './model/plan/cloud-config.js';
-export { findRoleCloudConfig, inferNodeCounts } from './model/plan/node-slots.js';
 export { ClusterError, exitCodes } from './model/errors.js';
 export type { ClusterErrorCode } from './model/errors.js';
 export type { ExportOptions } from './client/export/describe.js';
@@ -64,7 +63,6 @@ export {
   hasQuorum,
   isSettled,
   currentRole,
-  isCentral,
   membersOf,
   servingMembers,
   votersOf,
@@ -94,16 +92,12 @@ export {
   formatAge,
   countReachable,
   countVoters,
-  addNodesCommand,
   explainAbsent,
   explainMissing,
   nameFlag,
 } from './model/status/missing-nodes.js';
 export type { MissingNode, QuorumView } from './model/status/missing-nodes.js';
 export { describeVerdict, listSlowNodes, describeTolerance } from './model/status/verdict.js';
-export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
-export type { ProblemReport } from './model/status/problems.js';
-export { hasProblem } from './model/status/status.js';
 export type { NodeProblem } from './model/status/status.js';
 export type { UnitStatus } from './model/status/unit-status.js';
 export type {
@@ -115,7 +109,6 @@ export type {
   RunOptions,
   SshTarget,
 } from './nodes/access/access.js';
-export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { copyFiles, packFiles, unpackFiles } from './nodes/access/copy.js';
 export { mergeByTime } from './nodes/access/log-lines.js';
 export type { LogLine } from './nodes/access/log-lines.js';

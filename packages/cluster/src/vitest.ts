@@ -52,8 +52,8 @@ export {
   readFromLaggingFollower,
   runSequence,
   writeToIsolatedLeader,
-} from '@corral/trials/check';
-export type { Sequence, SequenceResult } from '@corral/trials/check';
+} from '@corral/trials/internal/check';
+export type { Sequence, SequenceResult } from '@corral/trials/internal/check';
 export type { Cluster } from './client/cluster.js';
 export type { ClusterMonitor } from './testing/cluster-monitor.js';
 export type { ClusterPool } from './testing/cluster-pool.js';

@@ -5,7 +5,8 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
-import { createHttpsAgent, CodedError, errorMessage, unbracketHost } from '@corral/kit';
+import { CodedError, errorMessage, unbracketHost } from '@corral/kit';
+import { createHttpsAgent } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 
 export class DiscoveryServiceError extends CodedError<

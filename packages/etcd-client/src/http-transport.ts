@@ -6,7 +6,8 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
-import { createHttpsAgent, serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
+import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
+import { createHttpsAgent } from '@corral/kit/internal';
 import type { DialMap, Timer } from '@corral/kit';
 
 export type HttpRequest = {

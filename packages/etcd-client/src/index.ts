@@ -18,7 +18,7 @@ export type {
   HttpRequest,
   HttpResult,
 } from './http-transport.js';
-export { isUnknownPath, describeMissingV2, explainMissingV2 } from './api-rules.js';
+export { isUnknownPath, explainMissingV2 } from './api-rules.js';
 // Reads and formats the member list that etcd serves on its peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';

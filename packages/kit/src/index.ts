@@ -64,9 +64,6 @@ export {
   readLimitedSync,
 } from './files/read-limited.js';
 export { listDirOrEmpty } from './files/list-dir.js';
-export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
-export { parseMountTable, readMountTable } from './files/mount-table.js';
-export type { MountEntry } from './files/mount-table.js';
 export { replaceFile } from './files/replace-file.js';
 // the host machine, its programs and the current process
 export { checkSearchPathEntry, prependToSearchPath } from './machine/search-path.js';
@@ -118,7 +115,7 @@ export {
   snapshotConnections,
 } from './sockets/socket-table.js';
 export type { ConnectionSnapshot } from './system/operating-system.js';
-export { daemonLock, mayBeListening, shortenSocketPath } from './sockets/unix-sockets.js';
+export { daemonLock, shortenSocketPath } from './sockets/unix-sockets.js';
 export { createPrivateSocketPath } from './system/private-directory.js';
 export { isOpenElsewhere } from './system/lsof.js';
 export { canonicalPath } from './system/canonical-path.js';
@@ -126,22 +123,8 @@ export { RunProcesses, terminationGraceMs } from './processes/run-processes.js';
 export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
 export { HeldPipeError, ownerPipeVariable, connectToOwner } from './machine/held-pipe.js';
-export {
-  hasFreeDescriptors,
-  isOutOfDescriptors,
-  requireSpawned,
-  tryUnlessExhausted,
-} from './machine/descriptors.js';
 export { spawnGuarded } from './machine/spawn-guarded.js';
 export type { ReadinessReporter } from './machine/held-pipe.js';
-export {
-  EtcdProblemTracker,
-  etcdProblemPrefix,
-  isProblemStatus,
-  sharedNetworkReason,
-  startEtcdProbe,
-} from './machine/service-status.js';
-export type { ProblemListener } from './machine/service-status.js';
 export {
   Counter,
   DurationHistogram,
@@ -165,17 +148,6 @@ export {
 } from './net/dial.js';
 export type { DialMap, DialOptions } from './net/dial.js';
 export {
-  createNodeDialMap,
-  findOutsideAddresses,
-  keepOutsideEtcdOption,
-  readLocalEtcd,
-  redirectEndpoints,
-  replaceOutsideUrls,
-  toHostEntry,
-  toLocalEtcdVariables,
-} from './net/local-etcd.js';
-export type { LocalEtcd, Redirection } from './net/local-etcd.js';
-export {
   bracketHost,
   listenBacklog,
   clientNetworkKey,
@@ -183,7 +155,6 @@ export {
   serverIdentityOptions,
   unbracketHost,
 } from './net/hosts.js';
-export { connectTls, createHttpsAgent } from './net/tls-connect.js';
 export { findWildcardConflict } from './net/wildcard-conflict.js';
 export { blockPortsMax, reservePortBlock } from './net/port-block.js';
 export { Listener, localhostAddresses } from './net/listener.js';

@@ -2,3 +2,33 @@
 export { UsageError } from './errors/usage-error.js';
 export { withUserPath } from './machine/user-path.js';
 export { readInteger, readPorts } from './text/option-values.js';
+export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
+export { parseMountTable, readMountTable } from './files/mount-table.js';
+export type { MountEntry } from './files/mount-table.js';
+export { mayBeListening } from './sockets/unix-sockets.js';
+export {
+  hasFreeDescriptors,
+  isOutOfDescriptors,
+  requireSpawned,
+  tryUnlessExhausted,
+} from './machine/descriptors.js';
+export {
+  EtcdProblemTracker,
+  etcdProblemPrefix,
+  isProblemStatus,
+  sharedNetworkReason,
+  startEtcdProbe,
+} from './machine/service-status.js';
+export type { ProblemListener } from './machine/service-status.js';
+export {
+  createNodeDialMap,
+  findOutsideAddresses,
+  keepOutsideEtcdOption,
+  readLocalEtcd,
+  redirectEndpoints,
+  replaceOutsideUrls,
+  toHostEntry,
+  toLocalEtcdVariables,
+} from './net/local-etcd.js';
+export type { LocalEtcd, Redirection } from './net/local-etcd.js';
+export { connectTls, createHttpsAgent } from './net/tls-connect.js';

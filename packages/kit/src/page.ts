@@ -3,6 +3,5 @@ export { joinRemedies } from './errors/remedies.js';
 export type { NameFlag, Remedy } from './errors/remedies.js';
 export { splitLogLine } from './text/log-line.js';
 export type { LogLineParts } from './text/log-line.js';
-export { parseDuration } from './text/duration.js';
 export { escapeControls, shellQuote } from './text/format.js';
 export * from './page.deprecated.js';

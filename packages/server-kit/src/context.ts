@@ -1,5 +1,6 @@
 // The dependencies that a server receives from its process. Tests inject their own.
-import type { Clock, DialMap, DialOptions, LocalEtcd, Logger, Prng } from '@corral/kit';
+import type { Clock, DialMap, DialOptions, Logger, Prng } from '@corral/kit';
+import type { LocalEtcd } from '@corral/kit/internal';
 import type { DnsResolver } from './srv.js';
 
 export type ServerContext = {

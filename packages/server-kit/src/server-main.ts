@@ -1,19 +1,18 @@
 // Process setup for a member or a proxy: logging, signal handling and exit.
 import { openSync } from 'node:fs';
 import {
-  createNodeDialMap,
   errorMessage,
   connectToOwner,
   fileLogWriter,
   jsonLogger,
   streamLogWriter,
   randomPrng,
-  readLocalEtcd,
   systemClock,
   trustedCertificates,
   dialPortsVariable,
   parseDialPorts,
 } from '@corral/kit';
+import { createNodeDialMap, readLocalEtcd } from '@corral/kit/internal';
 import type { LogLevel, Logger } from '@corral/kit';
 import type { ServerContext } from './context.js';
 import { LogLevels, formatConsoleLine } from './log-levels.js';

@@ -5,8 +5,6 @@ export { Workload } from './workload/workload.js';
 export type { StoreAddress, WorkloadOptions } from './workload/options.js';
 export type { KeyCount, OperationMix, OperationKind } from './workload/task-generator.js';
 export type { OperationCounts } from './workload/recorder.js';
-export { RecordingClient } from './workload/recording-client.js';
-export type { NodeClient, RecordingClientOptions } from './workload/recording-client.js';
 // Store APIs
 export { apiNames, storeApis } from './store/store-apis.js';
 export type { ApiName } from './store/store-apis.js';
@@ -17,6 +15,5 @@ export type { Fault, FaultKind, FaultRecord, FaultSpec, DirectedLink } from './f
 export { Timeline, describeFault } from './timeline.js';
 export type { TimelineEvent } from '@corral/checker';
 export { ClusterWaiter } from './cluster-waiter.js';
-export type { MemberRoles } from './cluster-waiter.js';
 export { suggestQuickFailover } from './store/failover-advice.js';
 export * from './deprecated.js';

@@ -16,11 +16,10 @@ import {
   clientEndpoint,
   linkFaults,
   linksBetween,
-  needsMachineControl,
   nodeFaults,
-  getParameterValues,
   getUnsupportedReason,
 } from '@corral/trials/faults';
+import { needsMachineControl, getParameterValues } from '@corral/trials/internal/faults';
 import type {
   FaultRecord,
   LinkFaultKind,

@@ -2,13 +2,12 @@
 import type { Hint } from '@corral/kit';
 import {
   currentRole,
-  isCentral,
   explainMissing,
   nameFlag,
   reportDisks,
-  reportProblems,
   urlsForClients,
 } from '@corral/cluster';
+import { isCentral, reportProblems } from '@corral/cluster/internal';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';

@@ -1,9 +1,7 @@
 // Implements `corral wait`, which waits for a condition and describes the cluster's state if it
 // times out.
 import {
-  isCentral,
   canUseQuickFailover,
-  describeProblems,
   describeWriteProblems,
   explainMissing,
   hasConnectedLeader,
@@ -12,6 +10,7 @@ import {
 } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { isInState, unitStates, describeUnitLocation, withUnitType } from '@corral/cluster/fleet';
+import { isCentral, describeProblems } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
 import { suggestQuickFailover } from '@corral/trials';
 import type { Context } from '../context/context.js';

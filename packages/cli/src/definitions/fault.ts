@@ -2,11 +2,11 @@
 import {
   linkFaultKinds,
   linkFaults,
-  listParameters,
   nodeFaultKinds,
   nodeFaults,
   clusterFaults,
 } from '@corral/trials/faults';
+import { listParameters } from '@corral/trials/internal/faults';
 import type { LinkFaultKind, NodeFaultKind } from '@corral/trials/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';

@@ -1,13 +1,18 @@
 // Reads the `--cloud-config` options. In TARGET=FILE, the target is a role or a single node.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isCloudConfigTarget, readCloudConfig, slotOf, targetRole } from '@corral/cluster/forecast';
+import {
+  isCloudConfigTarget,
+  readCloudConfig,
+  slotOf,
+  targetRole,
+} from '@corral/cluster/internal/forecast';
 import type {
   CloudConfigFile,
   CloudConfigTarget,
   ClusterSpec,
   NodePlan,
-} from '@corral/cluster/forecast';
+} from '@corral/cluster/internal/forecast';
 import { shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';

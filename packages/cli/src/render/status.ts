@@ -2,9 +2,6 @@
 // active faults with the commands that fix them.
 import type { Hint, Remedy } from '@corral/kit';
 import {
-  hasProblem,
-  isCentral,
-  addNodesCommand,
   formatAge,
   alarmAdvice,
   clearAlarmCommands,
@@ -16,6 +13,7 @@ import {
   reportDisks,
   urlsForClients,
 } from '@corral/cluster';
+import { hasProblem, isCentral, addNodesCommand } from '@corral/cluster/internal';
 import type {
   ClusterStatus,
   FaultRecord,
@@ -24,7 +22,8 @@ import type {
   QuorumView,
   FleetUnit,
 } from '@corral/cluster';
-import { getClusterFaultTexts, listAmounts } from '@corral/trials/faults';
+import { getClusterFaultTexts } from '@corral/trials/faults';
+import { listAmounts } from '@corral/trials/internal/faults';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';

@@ -1,7 +1,8 @@
 // Runs the commands that errors suggest for process nodes, and checks that each one fixes its error
 // or prints the expected output.
 import { join } from 'node:path';
-import { allowsUserNamespaces, reportNotTested } from '@corral/kit/testing';
+import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { createTempHome } from '../run-cli.js';
 import { untestedRemedies } from './untested-remedies.js';

@@ -4,19 +4,15 @@ import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { Timeline, ClusterWaiter, RecordingClient, Workload, parseFault } from '@corral/trials';
-import { clientEndpoint, needsMachineControl } from '@corral/trials/faults';
+import { Timeline, ClusterWaiter, Workload, parseFault } from '@corral/trials';
+import { clientEndpoint } from '@corral/trials/faults';
 import type { ApiName, FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
-import {
-  ClusterError,
-  backoff,
-  checkRemovable,
-  hasErrorCode,
-  identifyProcess,
-  systemClock,
-} from '@corral/kit';
+import { ClusterError, backoff, hasErrorCode, identifyProcess, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
+import { checkRemovable } from '@corral/kit/internal';
+import { RecordingClient } from '@corral/trials/internal';
+import { needsMachineControl } from '@corral/trials/internal/faults';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';

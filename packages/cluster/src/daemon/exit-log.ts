@@ -1,7 +1,8 @@
 // Logs why the daemon exits, and finds that reason again for commands. The log is the daemon's stderr, which is written
 // synchronously and needs no free file descriptor.
 import { constants } from 'node:os';
-import { errorMessage, isOutOfDescriptors, tryOrUndefined } from '@corral/kit';
+import { errorMessage, tryOrUndefined } from '@corral/kit';
+import { isOutOfDescriptors } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { lastLines } from '../model/logs/last-lines.js';
 import type { ClusterState } from '../model/state/cluster-state.js';

@@ -14,8 +14,8 @@ import {
   prependToSearchPath,
   randomPrng,
   systemClock,
-  isOutOfDescriptors,
 } from '@corral/kit';
+import { isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { Controller } from './controller/controller.js';
 import { needsRepair } from './controller/node-damage.js';

@@ -1,7 +1,8 @@
 // Chooses the runtime (processes or containers) of a new cluster, and creates the provider and the
 // node access that match a cluster's runtime.
 import type { Hint } from '@corral/kit';
-import { findEngine, readEngineInfo } from '@corral/images/engine';
+import { findEngine } from '@corral/images/engine';
+import { readEngineInfo } from '@corral/images/internal';
 import { DockerProvider } from './docker/provider.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { ClusterPlan, ClusterSpec, RuntimeKind } from '../model/plan/cluster-plan.js';

@@ -4,14 +4,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, systemClock } from '@corral/kit';
-import type { ApiName, RecordingClient, Workload, WorkloadOptions } from '@corral/trials';
-import {
-  evaluateHistory,
-  explainFailure,
-  listEvidence,
-  shiftToZero,
-  writeResults,
-} from '@corral/trials/check';
+import type { ApiName, Workload, WorkloadOptions } from '@corral/trials';
+import type { RecordingClient } from '@corral/trials/internal';
+import { listEvidence, shiftToZero } from '@corral/trials/internal/check';
+import { evaluateHistory, explainFailure, writeResults } from '@corral/trials/check';
 import type { Cluster } from '../client/cluster.js';
 import { findCrashes, readMemberLogs } from '../client/member-logs.js';
 import type { Environment } from '../model/runtime/provider.js';

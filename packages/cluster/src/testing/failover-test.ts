@@ -2,7 +2,8 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import { apiNames } from '@corral/trials';
 import type { ApiName, WorkloadOptions } from '@corral/trials';
-import { locateTestResults, test as base } from '@corral/trials/vitest';
+import { locateTestResults } from '@corral/trials/internal/vitest';
+import { test as base } from '@corral/trials/vitest';
 import type { RunnerTask, TestContext } from 'vitest';
 import type { StoreKind } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';

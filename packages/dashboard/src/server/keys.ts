@@ -1,10 +1,10 @@
 // Proxies v2 and v3 key requests to a member. Request and response bodies pass through unchanged.
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
+import { isCentral } from '@corral/cluster/internal/status';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';
-import { isCentral } from '@corral/cluster/status';
 
 const forwardedHeaders = [
   'accept',

@@ -15,7 +15,8 @@ import {
 } from '@corral/etcd3';
 import type { Failure, Rpc } from '@corral/etcd3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
-import { connectTls, serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
+import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
+import { connectTls } from '@corral/kit/internal';
 import { HttpTransport, toTlsOptions } from '../http-transport.js';
 import type {
   ConnectionOptions,

@@ -1,6 +1,7 @@
 // Runs the system programs that configure the machine's network.
 import { execFile } from 'node:child_process';
-import { errorMessage, sharedNetworkReason } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
+import { sharedNetworkReason } from '@corral/kit/internal';
 import { FlannelError } from '../errors.js';
 
 /**

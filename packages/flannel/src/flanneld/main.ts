@@ -9,9 +9,9 @@ import {
   localMachineId,
   randomPrng,
   readClientTls,
-  redirectEndpoints,
   systemClock,
 } from '@corral/kit';
+import { redirectEndpoints } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { rejectingRunner, runProgram } from '../backend/run-program.js';
 import { LeaseRegistry } from '../lease-registry.js';

@@ -1,6 +1,7 @@
 // Waits until etcd has a network configuration whose backend this node can use. Meanwhile, logs the
 // problem whenever it changes.
-import { errorMessage, etcdProblemPrefix } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
+import { etcdProblemPrefix } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { Backend } from '../backend/backend.js';
 import { FlannelError } from '../errors.js';

@@ -2,7 +2,8 @@
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
 import { PeriodicTask, errorMessage } from '@corral/kit';
-import type { Clock, Logger, ProblemListener } from '@corral/kit';
+import type { Clock, Logger } from '@corral/kit';
+import type { ProblemListener } from '@corral/kit/internal';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { desiredUnitsOn } from '../engine/desired-units.js';

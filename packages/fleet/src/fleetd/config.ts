@@ -5,8 +5,8 @@ import {
   parseGoBoolean,
   parseGoFlags,
   readPemFile,
-  redirectEndpoints,
 } from '@corral/kit';
+import { redirectEndpoints } from '@corral/kit/internal';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
 import { readSettings } from './settings.js';

@@ -1,7 +1,6 @@
 // The entry point of fleetd, which handles settings, sockets and signals.
 import type { Server } from 'node:http';
 import {
-  createNodeDialMap,
   dialVariable,
   errorMessage,
   parseNodeAddress,
@@ -13,6 +12,7 @@ import {
   trustedCertificates,
   uptimeMs,
 } from '@corral/kit';
+import { createNodeDialMap } from '@corral/kit/internal';
 import { localUnitManager } from '@corral/units';
 import { readConfig } from './config.js';
 import type { FleetdConfig } from './config.js';

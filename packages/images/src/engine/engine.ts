@@ -4,7 +4,6 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import {
-  createHttpsAgent,
   ClusterError,
   errorMessage,
   currentUserId,
@@ -12,6 +11,7 @@ import {
   systemErrorCode,
   unbracketHost,
 } from '@corral/kit';
+import { createHttpsAgent } from '@corral/kit/internal';
 import { readDockerCliFile } from './docker-cli-files.js';
 import { queryMinApiVersion, queryVersions } from './engine-version.js';
 import type { EngineVersions } from './engine-version.js';

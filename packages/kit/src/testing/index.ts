@@ -4,7 +4,6 @@ export type { RawResponse } from './raw-fetch.js';
 export { browserOptions, hasBrowserFor } from './browser.js';
 export { freePort, freePorts, uniqueProcessNumber, connectionRefusedUrl } from './free-port.js';
 export { ManualClock } from './manual-clock.js';
-export { allowsUserNamespaces } from './user-namespaces.js';
 export { findGinkgo, findNewerGo } from './newer-go.js';
 export type { Ginkgo } from './newer-go.js';
 export { reportNotTested } from './not-tested.js';

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import type { Agent } from 'node:https';
 import type { IncomingMessage } from 'node:http';
-import { createHttpsAgent, LineSplitter, systemClock } from '@corral/kit';
+import { LineSplitter, systemClock } from '@corral/kit';
+import { createHttpsAgent } from '@corral/kit/internal';
 import type { Certificate } from '@corral/kit';
 
 export type KubernetesObject = {

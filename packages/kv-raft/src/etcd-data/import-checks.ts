@@ -2,7 +2,8 @@
 // instead.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { systemErrorCode, listDirOrEmpty, tryUnlessExhausted } from '@corral/kit';
+import { systemErrorCode, listDirOrEmpty } from '@corral/kit';
+import { tryUnlessExhausted } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { parseSnapshotName } from '../disk/snapshot-file.js';

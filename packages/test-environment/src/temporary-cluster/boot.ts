@@ -1,7 +1,8 @@
 // Boots the temporary cluster of `corral run` and `corral try`, which exists only while the command
 // runs.
 import { randomBytes } from 'node:crypto';
-import { isCentral, Cluster, homeAllowsPrograms } from '@corral/cluster';
+import { Cluster, homeAllowsPrograms } from '@corral/cluster';
+import { isCentral } from '@corral/cluster/internal';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
 import { UsageError, readInteger, readPorts, withUserPath } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';

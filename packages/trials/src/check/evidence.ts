@@ -1,5 +1,5 @@
 // Formats the few requests that prove a violation, for a terminal or the message of a failed test.
-import { describeAction, describeOutcome } from '@corral/checker';
+import { describeAction, describeOutcome } from '@corral/checker/internal';
 import type { History, Operation, Violation } from '@corral/checker';
 import type { CheckResult } from './verdict.js';
 

@@ -6,8 +6,6 @@ export { createNemesisPlan } from '../check/nemesis.js';
 export type { CheckOptions } from '../check/options.js';
 export { runCheck } from '../check/run.js';
 export type { CheckRun } from '../check/run.js';
-export { runDefaultCheck } from '../check/default-check.js';
-export type { DefaultCheckRun } from '../check/default-check.js';
 export { runFaultCycle } from '../check/fault-cycle.js';
 export type { FaultOutcome } from '../check/fault-cycle.js';
 export {
@@ -18,19 +16,10 @@ export {
   durationForAllKindsMs,
 } from '../check/fault-schedule.js';
 export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
-export { shiftToZero } from '../check/histories.js';
-export { listEvidence } from '../check/evidence.js';
-export { evaluateHistory, explainFailure, mergeResults } from '../check/verdict.js';
+export { evaluateHistory, explainFailure } from '../check/verdict.js';
 export type { CheckResult } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
-// Aimed sequences
-export { readFromDeposedLeader } from '../check/sequences/deposed-leader.js';
-export { writeToIsolatedLeader } from '../check/sequences/isolated-leader.js';
-export { readFromLaggingFollower } from '../check/sequences/lagging-follower.js';
-export { loseResponseToWorker } from '../check/sequences/lost-response.js';
-export { runSequence } from '../check/sequences/sequence.js';
-export type { Sequence, SequenceResult } from '../check/sequences/sequence.js';
 // External clusters
 export { checkEndpoints, externalClusterRate } from '../external/check-endpoints.js';
 export type {

@@ -1,5 +1,5 @@
 // The types of fault parameters, and their syntax on the command line.
-import { parseDuration } from '@corral/kit/page';
+import { parseDuration } from '@corral/kit/internal/duration';
 
 export type FaultParameter = {
   /** Without the leading dashes. */

@@ -2,7 +2,8 @@
 // (systemd.path(5))
 import { lstatSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { listDirOrEmpty, tryOrUndefined, tryUnlessExhausted } from '@corral/kit';
+import { listDirOrEmpty, tryOrUndefined } from '@corral/kit';
+import { tryUnlessExhausted } from '@corral/kit/internal';
 import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';

@@ -3,7 +3,8 @@
 import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
-import { errorMessage, listPids, hasFreeDescriptors, isAlive, requireSpawned } from '@corral/kit';
+import { errorMessage, listPids, isAlive } from '@corral/kit';
+import { hasFreeDescriptors, requireSpawned } from '@corral/kit/internal';
 import type { Account } from './accounts.js';
 import { ExecError } from './exec-error.js';
 import { openNotifySocket } from './notify-socket.js';

@@ -6,16 +6,17 @@ import { Cluster, recoverClusters } from '@corral/cluster';
 import {
   checkBeforeBoot,
   defaultWorkloads,
-  describeCrashes,
   planInitialFaults,
   identifyCodeUnderTest,
   requireFreshBuild,
   runCheck,
-  runDefaultCheck,
   durationForAllKindsMs,
   writeLogs,
 } from '@corral/cluster/check';
-import type { CheckFaultKind, CheckOptions, DefaultCheckOptions } from '@corral/cluster/check';
+import { describeCrashes, runDefaultCheck } from '@corral/cluster/internal/check';
+import type { DefaultCheckOptions } from '@corral/cluster/internal/check';
+import { allCheckFaultKinds } from '@corral/trials/internal/faults';
+import type { CheckFaultKind, CheckOptions } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { version } from '../../context/version.js';
@@ -33,7 +34,6 @@ import {
 import { resolveRuntime } from '../../options/runtime.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
-import { allCheckFaultKinds } from '@corral/trials/faults';
 
 type FaultCheckParams = CheckParams & {
   readonly faults: readonly CheckFaultKind[];

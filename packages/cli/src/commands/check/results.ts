@@ -2,13 +2,8 @@
 // If the check used a second API, that history is in a subdirectory, which is named after the API.
 import { join } from 'node:path';
 import { apiNames } from '@corral/cluster';
-import {
-  evaluateHistory,
-  mergeResults,
-  readResults,
-  writeReport,
-  writeResults,
-} from '@corral/cluster/check';
+import { evaluateHistory, readResults, writeReport, writeResults } from '@corral/cluster/check';
+import { mergeResults } from '@corral/cluster/internal/check';
 import type { CheckResult } from '@corral/cluster/check';
 import type { CheckMetadata } from '../../render/verdict.js';
 import type { CheckOutcome } from './target.js';

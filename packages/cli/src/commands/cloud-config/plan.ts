@@ -8,14 +8,10 @@ import {
   substituteAddresses,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
-import { dryRunRole, dryRunUnits, isCloudConfigTarget, targetRole } from '@corral/cluster/forecast';
-import type {
-  CloudConfigTarget,
-  DryRunUnit,
-  Role,
-  RoleDryRun,
-  RuntimeKind,
-} from '@corral/cluster/forecast';
+import { dryRunRole, dryRunUnits } from '@corral/cluster/forecast';
+import { isCloudConfigTarget, targetRole } from '@corral/cluster/internal/forecast';
+import type { CloudConfigTarget } from '@corral/cluster/internal/forecast';
+import type { DryRunUnit, Role, RoleDryRun, RuntimeKind } from '@corral/cluster/forecast';
 import { escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr, createColors } from '../../context/context.js';

@@ -5,9 +5,8 @@ import {
   requestedSettings,
   constrainNodeCounts,
   presets,
-  findRoleCloudConfig,
-  inferNodeCounts,
 } from '@corral/cluster';
+import { findRoleCloudConfig, inferNodeCounts } from '@corral/cluster/internal';
 import type { ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
 import { readPorts } from '@corral/kit/internal';
 import { UsageError } from '../../render/error.js';

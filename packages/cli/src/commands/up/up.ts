@@ -10,7 +10,6 @@ import {
   describeWriteProblems,
   membersOf,
   enableV3Command,
-  findNamespaceLimits,
   nameFlag,
   waitForPendingShutdown,
   recoverClusters,
@@ -18,12 +17,16 @@ import {
   servesV3,
   listSlowNodes,
   describeTolerance,
-  summarizeProblems,
   formatUpCommand,
   urlsForClients,
 } from '@corral/cluster';
+import {
+  findNamespaceLimits,
+  summarizeProblems,
+  noProxyChanges,
+  findProxyVariable,
+} from '@corral/cluster/internal';
 import type { ChosenRuntime, ClusterPlan, ClusterSpec, ClusterStatus } from '@corral/cluster';
-import { noProxyChanges, findProxyVariable } from '@corral/cluster/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { diskUsage } from '../../context/disk-usage.js';

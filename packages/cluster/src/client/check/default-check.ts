@@ -2,8 +2,9 @@
 // lists the rest as not covered.
 import { apiNames, storeApis } from '@corral/trials';
 import type { ApiName } from '@corral/trials';
-import { runDefaultCheck as runGenericDefaultCheck } from '@corral/trials/check';
-import type { CheckFaultKind, CheckOptions, DefaultCheckRun } from '@corral/trials/check';
+import { runDefaultCheck as runGenericDefaultCheck } from '@corral/trials/internal/check';
+import type { DefaultCheckRun } from '@corral/trials/internal/check';
+import type { CheckFaultKind, CheckOptions } from '@corral/trials/check';
 import type { Cluster } from '../cluster.js';
 import { isCentral, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';

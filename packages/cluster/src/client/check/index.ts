@@ -1,8 +1,6 @@
 // The public API for checking a live cluster.
 export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
-export { runDefaultCheck } from './default-check.js';
-export type { DefaultCheckOptions } from './default-check.js';
-export { checkBeforeBoot, describeCrashes, runCheck, writeLogs } from './run.js';
+export { checkBeforeBoot, runCheck, writeLogs } from './run.js';
 export {
   assertEmptyDir,
   checkEndpoints,
@@ -11,7 +9,6 @@ export {
   planInitialFaults,
   externalClusterRate,
   evaluateHistory,
-  mergeResults,
   parseEndpoints,
   readResults,
   explainFailure,
@@ -27,7 +24,6 @@ export type {
   CheckOptions,
   CheckRun,
   CommandOptions,
-  DefaultCheckRun,
   ExternalClusterOptions,
   ExternalCheckOptions,
   ExternalCheckInfo,

@@ -10,15 +10,10 @@ import {
 } from '@corral/trials/check';
 import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/trials/check';
 import { parseFault } from '@corral/trials';
-import {
-  isLinkKind,
-  isNodeKind,
-  linkFaults,
-  needsMachineControl,
-  nodeFaults,
-} from '@corral/trials/faults';
+import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/trials/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import { needsMachineControl } from '@corral/trials/internal/faults';
 import type { Cluster } from '../cluster.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';
 import { requireApi } from '../../model/store-adapters/require-api.js';

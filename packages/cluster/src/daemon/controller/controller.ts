@@ -4,7 +4,8 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
-import { getAffectedNodes, takesDown } from '@corral/trials/faults';
+import { getAffectedNodes } from '@corral/trials/faults';
+import { takesDown } from '@corral/trials/internal/faults';
 import {
   explainTimeout,
   adjustRemediesAfterRollback,

@@ -8,16 +8,18 @@ import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials
 import {
   blockedLinks,
   getAffectedNodes,
+  getUnsupportedReason,
+  linkFaults,
+  nodeFaults,
+} from '@corral/trials/faults';
+import {
   getLinkEffect,
   getMachineEffect,
   getParameterValues,
-  getUnsupportedReason,
   needsMachineControl,
-  linkFaults,
-  nodeFaults,
   takesDown,
-} from '@corral/trials/faults';
-import type { NodeFault } from '@corral/trials/faults';
+} from '@corral/trials/internal/faults';
+import type { NodeFault } from '@corral/trials/internal/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';

@@ -2,7 +2,8 @@
 // back when its disk is healed.
 import { errorMessage, seededPrng } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { getAffectedNodes, getMachineEffect } from '@corral/trials/faults';
+import { getAffectedNodes } from '@corral/trials/faults';
+import { getMachineEffect } from '@corral/trials/internal/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type { MachineRule } from '../../model/runtime/machine-faults.js';

@@ -1,8 +1,8 @@
 // Finds the stack services of a node that do not work, from the states of their units. The user's
 // own units are not judged. Does no I/O.
-import { etcdProblemPrefix, isProblemStatus, sharedNetworkReason } from '@corral/kit';
+import { describeMissingV2 } from '@corral/etcd-client/internal';
+import { etcdProblemPrefix, isProblemStatus, sharedNetworkReason } from '@corral/kit/internal';
 import type { Remedy } from '@corral/kit';
-import { describeMissingV2 } from '@corral/etcd-client';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeUnitInfo } from '../../model/runtime/runtime.js';

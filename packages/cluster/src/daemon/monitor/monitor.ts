@@ -3,7 +3,7 @@
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/trials';
-import { takesDown } from '@corral/trials/faults';
+import { takesDown } from '@corral/trials/internal/faults';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';

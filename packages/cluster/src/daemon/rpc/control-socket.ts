@@ -17,9 +17,8 @@ import {
   systemClock,
   systemErrorCode,
   tryOrUndefined,
-  isOutOfDescriptors,
-  mayBeListening,
 } from '@corral/kit';
+import { isOutOfDescriptors, mayBeListening } from '@corral/kit/internal';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 

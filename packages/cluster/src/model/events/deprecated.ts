@@ -32,6 +32,8 @@ export {
   formatPercent as percentOf,
   /** @deprecated Use `describeSlowLink`. */
   listAmounts as slownessOf,
+} from '@corral/trials/internal/faults';
+export {
   /** @deprecated Use `getAffectedNodes`. */
   getAffectedNodes as nodesOf,
   /** @deprecated Use `getPartitionSides`. */

@@ -1,13 +1,12 @@
 // Describes faults as text, either as a label or as a sentence about what happened. Does no I/O.
 import {
-  describeEffect,
   getAffectedNodes,
-  getParameterValues,
   linkFaults,
   nodeFaults,
   getPartitionSides,
   getClusterFaultTexts,
 } from '@corral/trials/faults';
+import { describeEffect, getParameterValues } from '@corral/trials/internal/faults';
 import type { Fault, LinkFault } from '@corral/trials/faults';
 
 /** Joins names as in "n1, n2 and n3". A list of more than `max` names is shortened, as in "n1, n2 and 5 others". */

@@ -8,12 +8,11 @@ export {
   describeHealing,
   formatList,
 } from './describe-fault.js';
+export { getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
 export {
   describeEffect as describeLinkEffect,
   formatPercent,
-  getAffectedNodes,
-  getPartitionSides,
   listAmounts as describeSlowLink,
-} from '@corral/trials/faults';
+} from '@corral/trials/internal/faults';
 export type { PartitionSides } from '@corral/trials/faults';
 export * from './deprecated.js';

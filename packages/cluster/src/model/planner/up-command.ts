@@ -1,6 +1,7 @@
 // Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
 // differently.
-import { keepOutsideEtcdOption, shellQuote } from '@corral/kit';
+import { shellQuote } from '@corral/kit';
+import { keepOutsideEtcdOption } from '@corral/kit/internal';
 import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';

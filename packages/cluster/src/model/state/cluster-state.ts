@@ -19,14 +19,12 @@ import { basename, dirname, join } from 'node:path';
 import {
   ClusterError,
   canonicalPath,
-  checkRemovable,
   daemonLock,
   errorMessage,
-  removeTree,
   systemErrorCode,
   tryOrUndefined,
-  isOutOfDescriptors,
 } from '@corral/kit';
+import { checkRemovable, removeTree, isOutOfDescriptors } from '@corral/kit/internal';
 import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';

@@ -4,16 +4,7 @@ export { alarmAdvice, alarmNames, clearAlarmCommands, describeAlarms } from './a
 export { reportDisks } from './disks.js';
 export { formatAge, explainAbsent, explainMissing, nameFlag } from './missing-nodes.js';
 export type { MissingNode, QuorumView } from './missing-nodes.js';
-export { reportProblems, summarizeProblems } from './problems.js';
-export {
-  commitIndexOf,
-  currentRole,
-  hasProblem,
-  isCentral,
-  leaderOf,
-  membersOf,
-  votersOf,
-} from './status.js';
+export { commitIndexOf, leaderOf, membersOf, votersOf } from './status.js';
 export { describeVerdict } from './verdict.js';
 export type { Verdict, VerdictView } from './verdict.js';
 export * from './deprecated.js';

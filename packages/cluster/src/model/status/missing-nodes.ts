@@ -3,7 +3,8 @@
 // browser.
 import { joinRemedies, shellQuote } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
-import { blockedLinks, takesDown } from '@corral/trials/faults';
+import { blockedLinks } from '@corral/trials/faults';
+import { takesDown } from '@corral/trials/internal/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
 import { explainDamage } from './damage.js';

@@ -1,6 +1,7 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
 import type { Remedy } from '@corral/kit/page';
-import { currentRole, isCentral, membersOf, votersOf } from '@corral/trials/cluster-view';
+import { membersOf, votersOf } from '@corral/trials/cluster-view';
+import { currentRole, isCentral } from '@corral/trials/internal/cluster-view';
 import { blockingKinds } from '@corral/trials/faults';
 import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';

@@ -2,7 +2,8 @@
 // that a paused node can cause.
 import { Agent, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { createHttpsAgent, systemClock } from '@corral/kit';
+import { systemClock } from '@corral/kit';
+import { createHttpsAgent } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 
 export type HttpResponse = {

@@ -5,9 +5,10 @@ import {
   keepOutsideEtcdOption,
   toHostEntry,
   toLocalEtcdVariables,
-} from '@corral/kit';
-import type { LocalEtcd, Remedy } from '@corral/kit';
-import { isCentral } from '@corral/trials/cluster-view';
+} from '@corral/kit/internal';
+import type { LocalEtcd } from '@corral/kit/internal';
+import { isCentral } from '@corral/trials/internal/cluster-view';
+import type { Remedy } from '@corral/kit';
 import { clusterNetwork, linkHostname } from '../plan/addresses.js';
 import { publicPortUrl } from '../plan/client-proxy-addresses.js';
 import { locateSetting } from '../plan/cloud-config.js';

@@ -4,12 +4,8 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import {
-  isOutOfDescriptors,
-  listenBacklog,
-  setPauseAwareTimer,
-  systemErrorCode,
-} from '@corral/kit';
+import { listenBacklog, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
+import { isOutOfDescriptors } from '@corral/kit/internal';
 import type { Clock, Prng } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';

@@ -1,7 +1,7 @@
 // Chooses the network and the ports of a new container cluster, and runs its preflight checks.
 import { statfsSync } from 'node:fs';
+import { isRootless, readEngineInfo, runsInVm } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
-import { isRootless, readEngineInfo, runsInVm } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';

@@ -2,11 +2,8 @@
 // Docker, so that a new Corral daemon can take over from a previous one.
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
-import {
-  engineStatusCode,
-  processRuntimeRemedy,
-  shortenImageReference,
-} from '@corral/images/engine';
+import { engineStatusCode, processRuntimeRemedy } from '@corral/images/engine';
+import { shortenImageReference } from '@corral/images/internal';
 import {
   viewLogsRemedy,
   notPausableError,

@@ -1,13 +1,8 @@
 // Manages container clusters without going through a Corral daemon. The containers outlive that
 // daemon, and are found by their labels. Most Docker code is imported lazily, so that other
 // commands do not wait for it to load.
-import {
-  connectEngine,
-  isLinuxHost,
-  processRuntimeRemedy,
-  readEngineInfo,
-  shortenImageReference,
-} from '@corral/images/engine';
+import { connectEngine, processRuntimeRemedy } from '@corral/images/engine';
+import { isLinuxHost, readEngineInfo, shortenImageReference } from '@corral/images/internal';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';

@@ -9,8 +9,8 @@ import {
   systemErrorCode,
   unbracketHost,
   findWildcardConflict,
-  isOutOfDescriptors,
 } from '@corral/kit';
+import { isOutOfDescriptors } from '@corral/kit/internal';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';

@@ -4,7 +4,7 @@
 // disappears when its process exits.
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
-import { mayBeListening } from '@corral/kit';
+import { mayBeListening } from '@corral/kit/internal';
 
 /**
  * Who holds the lock. `maker` is the command that creates the cluster, and holds the number until

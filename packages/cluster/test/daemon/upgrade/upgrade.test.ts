@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { removeTree, seededPrng } from '@corral/kit';
+import { seededPrng } from '@corral/kit';
+import { removeTree } from '@corral/kit/internal';
 import { stampCode, writeCode } from '../../../src/model/installation/code-files.js';
 import {
   previousCodeDir,

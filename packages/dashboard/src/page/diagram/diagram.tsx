@@ -1,7 +1,8 @@
 // The cluster diagram. Clicking selects a node, and dragging from one node to another selects their
 // link.
 import type { NodeStatus } from '@corral/cluster';
-import { currentRole, isCentral, commitIndexOf } from '@corral/cluster/status';
+import { currentRole, isCentral } from '@corral/cluster/internal/status';
+import { commitIndexOf } from '@corral/cluster/status';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';

@@ -1,5 +1,6 @@
 // Converts the active faults into the faulty links that the diagram draws. Does no I/O.
-import { describeEffect, getLinkEffect, linksAmong, listAmounts } from '@corral/trials/faults';
+import { linksAmong } from '@corral/trials/faults';
+import { describeEffect, getLinkEffect, listAmounts } from '@corral/trials/internal/faults';
 import type { Fault, FaultRecord } from '@corral/trials/faults';
 
 export type FaultyLink = {

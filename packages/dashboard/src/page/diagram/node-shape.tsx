@@ -1,10 +1,10 @@
 // Draws one node of the cluster diagram. The shape shows the node's role, and an icon and label
 // show any problem.
 import type { NodeStatus } from '@corral/cluster';
+import { isCentral } from '@corral/cluster/internal/status';
 import { describeRole } from '../format/condition.js';
 import type { Condition } from '../format/condition.js';
 import type { Point } from './layout.js';
-import { isCentral } from '@corral/cluster/status';
 
 export type NodeShapeProps = {
   readonly node: NodeStatus;

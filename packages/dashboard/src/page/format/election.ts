@@ -8,7 +8,7 @@ import {
   toSentenceCase,
   formatEventTitle,
 } from '@corral/cluster/words';
-import { impairsNode } from '@corral/trials/faults';
+import { impairsNode } from '@corral/trials/internal/faults';
 import { getAffectedNodes } from '@corral/trials/faults';
 import { formatDuration } from './time.js';
 

@@ -1,7 +1,7 @@
 // Checks that a container engine provides cgroups, which nodes need. A rootless engine has them
 // only if systemd delegates them.
 import { processRuntimeRemedy } from '@corral/images/engine';
-import type { EngineInfo } from '@corral/images/engine';
+import type { EngineInfo } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 
 /**

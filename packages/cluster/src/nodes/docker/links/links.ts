@@ -1,6 +1,6 @@
 // Injects faults into the links between containers, with packet rules in each node's network
 // namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
-import { isLinuxHost } from '@corral/images/engine';
+import { isLinuxHost } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';

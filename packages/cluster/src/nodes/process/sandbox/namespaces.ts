@@ -11,9 +11,8 @@ import {
   systemErrorCode,
   describeProcess,
   listPids,
-  isOutOfDescriptors,
-  requireSpawned,
 } from '@corral/kit';
+import { isOutOfDescriptors, requireSpawned } from '@corral/kit/internal';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { planToSpec, formatUpCommand } from '../../../model/planner/up-command.js';

@@ -2,7 +2,8 @@
 // needs it, and destroyed when the node stops.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage, readMountTable } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
+import { readMountTable } from '@corral/kit/internal';
 import { unitDeviceMounts } from './devices.js';
 import { formatFstab } from '../../../model/state/mounts.js';
 import { createNamespaces, hasFullIdRange, NamespacesDeniedError } from './namespaces.js';

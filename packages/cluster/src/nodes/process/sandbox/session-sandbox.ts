@@ -2,7 +2,8 @@
 // user's home, working directory and PATH entries stay visible.
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { readMountTable, tryOrUndefined } from '@corral/kit';
+import { tryOrUndefined } from '@corral/kit';
+import { readMountTable } from '@corral/kit/internal';
 import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { isReplacedDevice, sessionDeviceMounts } from './devices.js';

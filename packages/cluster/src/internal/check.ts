@@ -1,0 +1,6 @@
+// The part of `@corral/cluster/check` that only Corral's other packages use. It may change in any release.
+export { runDefaultCheck } from '../client/check/default-check.js';
+export type { DefaultCheckOptions } from '../client/check/default-check.js';
+export { describeCrashes } from '../client/check/run.js';
+export { mergeResults } from '@corral/trials/internal/check';
+export type { DefaultCheckRun } from '@corral/trials/internal/check';

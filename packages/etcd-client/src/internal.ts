@@ -1,0 +1,2 @@
+// Exports for Corral's other packages. They may change in any release.
+export { describeMissingV2 } from './api-rules.js';

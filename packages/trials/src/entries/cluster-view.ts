@@ -1,0 +1,3 @@
+// The entry point `@corral/trials/cluster-view`.
+export { membersOf, votersOf } from '../cluster-view.js';
+export type { ClusterView, NodeView } from '../cluster-view.js';

@@ -1,0 +1,2 @@
+// The entry point `@corral/trials/vitest`.
+export { expect, test } from '../check/vitest.js';

@@ -1,0 +1,4 @@
+// Exports for Corral's other packages. They may change in any release.
+export { RecordingClient } from './workload/recording-client.js';
+export type { NodeClient, RecordingClientOptions } from './workload/recording-client.js';
+export type { MemberRoles } from './cluster-waiter.js';
