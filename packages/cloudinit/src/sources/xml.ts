@@ -1,5 +1,6 @@
-// A minimal parser for the XML that Azure and VMware write. It keeps elements and attributes,
-// strips namespace prefixes, and ignores text content.
+// Reads the XML that Azure and VMware write. It keeps elements and attributes, strips namespace
+// prefixes, and ignores text content.
+import sax from 'sax';
 
 export type XmlElement = {
   readonly name: string;
@@ -7,45 +8,35 @@ export type XmlElement = {
   readonly children: readonly XmlElement[];
 };
 
-const namePattern = String.raw`[^\s/>=<"']+`;
-const attributePattern = String.raw`\s+(${namePattern})\s*=\s*("[^"<]*"|'[^'<]*')`;
-const ignoredMarkupPattern = /<!--[^]*?-->|<!\[CDATA\[[^]*?\]\]>|<\?[^]*?\?>|<![A-Z][^>]*>/y;
-const tagPattern = new RegExp(`<(/?)(${namePattern})((?:${attributePattern})*)\\s*(/?)>`, 'y');
+/** These errors do not affect the structure. An unknown entity stays as it is. */
+const harmlessErrorPattern = /entity|comment|outside of root node|before first tag/;
+/** Turns off HTML's entities. The option is missing from @types/sax. */
+const parserOptions = { strictEntities: true, position: true };
 
 /** Returns the root element. Throws an error with the line number if the XML is malformed. */
 export function parseXml(text: string): XmlElement {
-  const root = { name: '', attributes: new Map<string, string>(), children: [] as XmlElement[] };
-  const openElements: { readonly name: string; readonly children: XmlElement[] }[] = [root];
-  for (let offset = text.indexOf('<'); offset >= 0; offset = text.indexOf('<', offset)) {
-    ignoredMarkupPattern.lastIndex = offset;
-    tagPattern.lastIndex = offset;
-    if (ignoredMarkupPattern.test(text)) {
-      offset = ignoredMarkupPattern.lastIndex;
-      continue;
-    }
-    const [tagText, closingSlash, qualifiedName = '', attributes = '', , , selfClosingSlash] =
-      tagPattern.exec(text) ?? [];
-    const parent = openElements.at(-1);
-    if (tagText === undefined || parent === undefined) throw syntaxError(text, offset);
-    offset += tagText.length;
-    if (closingSlash === '/') {
-      if (parent.name !== qualifiedName || openElements.length === 1)
-        throw syntaxError(text, offset - tagText.length);
-      openElements.pop();
-      continue;
-    }
-    const element = {
-      name: localName(qualifiedName),
-      attributes: readAttributes(attributes),
-      children: [],
-    };
-    parent.children.push(element);
-    if (selfClosingSlash !== '/')
-      openElements.push({ name: qualifiedName, children: element.children });
-  }
-  const [rootElement] = root.children;
-  if (rootElement === undefined || openElements.length > 1) throw syntaxError(text, text.length);
-  return rootElement;
+  const roots: XmlElement[] = [];
+  const childLists = [roots];
+  const parser = sax.parser(true, parserOptions);
+  const syntaxError = (): Error => new Error(`line ${parser.line + 1}: the XML is not well-formed`);
+  parser.onerror = ({ message }) => {
+    if (!harmlessErrorPattern.test(message)) throw syntaxError();
+    parser.resume();
+  };
+  parser.onopentag = (tag) => {
+    const pairs = Object.entries((tag as sax.Tag).attributes);
+    const attributes = new Map(pairs.map(([name, value]) => [localName(name), value]));
+    const children: XmlElement[] = [];
+    childLists.at(-1)?.push({ name: localName(tag.name), attributes, children });
+    childLists.push(children);
+  };
+  parser.onclosetag = () => void childLists.pop();
+  // Accept a bare `&`, as in a URL that was pasted into the file.
+  parser.write(text.replace(/&(?![#\w]+;)/g, '&amp;'));
+  const [root] = roots;
+  if (root === undefined || childLists.length > 1) throw syntaxError();
+  parser.close();
+  return root;
 }
 
 /** Returns the descendants at the given path of element names. */
@@ -60,37 +51,6 @@ export function findElements(
   );
 }
 
-function readAttributes(text: string): ReadonlyMap<string, string> {
-  const pairs = [...text.matchAll(new RegExp(attributePattern, 'g'))];
-  return new Map(
-    pairs.map(([, qualifiedName = '', value = '']) => [
-      localName(qualifiedName),
-      decodeEntities(value.slice(1, -1)),
-    ]),
-  );
-}
-
 function localName(qualifiedName: string): string {
   return qualifiedName.slice(qualifiedName.indexOf(':') + 1);
-}
-
-const entities: Readonly<Record<string, string>> = {
-  lt: '<',
-  gt: '>',
-  amp: '&',
-  quot: '"',
-  apos: "'",
-};
-
-function decodeEntities(text: string): string {
-  return text.replace(/&(?:#(\d{1,7})|#x([0-9a-f]{1,6})|(\w+));/gi, (match, ...groups) => {
-    const [decimal, hex, entityName] = groups as (string | undefined)[];
-    if (entityName !== undefined) return entities[entityName] ?? match;
-    const code = decimal === undefined ? parseInt(hex ?? '', 16) : Number(decimal);
-    return code <= 0x10ffff ? String.fromCodePoint(code) : match;
-  });
-}
-
-function syntaxError(text: string, offset: number): Error {
-  return new Error(`line ${text.slice(0, offset).split('\n').length}: the XML is not well-formed`);
 }

@@ -40,7 +40,7 @@ it('produces hunks that transform any text into any other', () => {
 });
 
 it('produces valid hunks for texts that are too long for a minimal diff', () => {
-  const before = Array.from({ length: 3000 }, (_, i) => `a${i}`);
+  const before = Array.from({ length: 5000 }, (_, i) => `a${i}`);
   const after = ['first', ...before.map((line, i) => (i % 2 === 0 ? line : `b${i}`))];
 
   expect(applyHunks(before, diffLines(before, after))).toEqual(after);

@@ -1,6 +1,7 @@
 // Reads Surefire's XML reports.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import sax from 'sax';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
 
 export type Problem = {
@@ -16,14 +17,6 @@ export type TestCase = {
   readonly isSkipped: boolean;
   readonly isRetried: boolean;
   readonly problem: Problem | undefined;
-};
-
-const entities: Readonly<Record<string, string>> = {
-  lt: '<',
-  gt: '>',
-  amp: '&',
-  quot: '"',
-  apos: "'",
 };
 
 /** Reads the reports of one run, and removes its files from the user's project. */
@@ -50,52 +43,56 @@ export function takeReports(directory: string, runName: string): TestCase[] {
   }
 }
 
+/** Returns the complete test cases even of a malformed report, because Maven may be killed while it writes one. */
 function parseTestCases(xml: string): TestCase[] {
-  // Escape the contents of CDATA sections, so that every remaining `<` starts a tag.
-  const escaped = xml.replace(/<!\[CDATA\[([^]*?)\]\]>/g, (_, text: string) =>
-    text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'),
-  );
-  return findElements(escaped, 'testcase').map(({ attribute, content }) => {
-    const [problem] = findElements(content, 'failure|error');
-    const className = attribute('classname');
-    // Strip the parameters from the method name. They follow it in `()`, `[]` or `{}`.
-    const method = /^[\p{L}\p{N}_$]+(?=$|[[({])/u.exec(attribute('name'))?.[0];
-    return {
-      className,
-      method: method === className ? undefined : method,
-      isSkipped: content.includes('<skipped'),
-      isRetried: /<(?:flaky|rerun)(?:Failure|Error)\b/.test(content),
-      problem: problem && {
-        isAssertion: problem.name === 'failure',
-        type: problem.attribute('type'),
-        trace: decodeEntities(problem.content) || problem.attribute('message'),
-      },
-    };
-  });
+  const testCases: TestCase[] = [];
+  const openElements: Element[] = [];
+  const parser = sax.parser(true);
+  parser.onerror = () => void parser.resume();
+  parser.onopentag = (tag) => {
+    const { name, attributes } = tag as sax.Tag;
+    const element = { name, attributes, children: [], text: '' };
+    openElements.at(-1)?.children.push(element);
+    openElements.push(element);
+  };
+  parser.ontext = parser.oncdata = (text) => {
+    const element = openElements.at(-1);
+    if (element !== undefined && isProblem(element)) element.text += text;
+  };
+  parser.onclosetag = () => {
+    const element = openElements.pop();
+    if (element?.name === 'testcase') testCases.push(toTestCase(element));
+  };
+  parser.write(xml);
+  return testCases;
 }
 
 type Element = {
   readonly name: string;
-  readonly content: string;
-  readonly attribute: (name: string) => string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly children: Element[];
+  /** Only the text of problems is kept, because the tests' output can be large. */
+  text: string;
 };
 
-function findElements(xml: string, names: string): Element[] {
-  const pattern = new RegExp(
-    `<(${names})((?:\\s+[\\w:-]+="[^"]*")*)\\s*(?:/>|>([^]*?)</\\1>)`,
-    'g',
-  );
-  return [...xml.matchAll(pattern)].map(([, name = '', attributes = '', content = '']) => ({
-    name,
-    content,
-    attribute: (key) =>
-      decodeEntities(new RegExp(`\\s${key}="([^"]*)"`).exec(attributes)?.[1] ?? ''),
-  }));
+function isProblem({ name }: Element): boolean {
+  return name === 'failure' || name === 'error';
 }
 
-const decodeEntities = (text: string): string =>
-  text.replace(/&(?:#(\d+|x[\da-fA-F]+)|(\w+));/g, (entity, code?: string, name?: string) =>
-    code === undefined
-      ? (entities[name ?? ''] ?? entity)
-      : String.fromCodePoint(Number(`0${code}`)),
-  );
+function toTestCase({ attributes, children }: Element): TestCase {
+  const problem = children.find(isProblem);
+  const className = attributes['classname'] ?? '';
+  // Strip the parameters from the method name. They follow it in `()`, `[]` or `{}`.
+  const method = /^[\p{L}\p{N}_$]+(?=$|[[({])/u.exec(attributes['name'] ?? '')?.[0];
+  return {
+    className,
+    method: method === className ? undefined : method,
+    isSkipped: children.some(({ name }) => name === 'skipped'),
+    isRetried: children.some(({ name }) => /^(?:flaky|rerun)(?:Failure|Error)$/.test(name)),
+    problem: problem && {
+      isAssertion: problem.name === 'failure',
+      type: problem.attributes['type'] ?? '',
+      trace: problem.text || (problem.attributes['message'] ?? ''),
+    },
+  };
+}
