@@ -41,6 +41,14 @@ const pythonBugs: readonly Bug[] = [
     fixed: failedWithoutBug,
   },
   {
+    title: 'a call that fails and keeps renewing the lease of its lock',
+    suite: 'session-lock-kept',
+    test: 'test_door.DoorTest.test_visit',
+    only: 'Put visitor#1=refused',
+    buggy: finding('leaked-lock'),
+    fixed: failedWithoutBug,
+  },
+  {
     title: 'a dead watch that the test does not notice',
     suite: 'dead-watch',
     test: 'test_board.BoardTest.test_stores_job',

@@ -10,7 +10,7 @@ import type { EtcdRequestRecord, RequestFault, RequestFaultKind } from '@corral/
 import { formatFaultId } from '../runs/fault-id.js';
 import type { Protocol } from '../state/protocol.js';
 import { faultEffects, isReadOrWrite } from './analysis/fault-trace.js';
-import { findRelease, isOwnedByLease, looksLikeLock } from './analysis/locks.js';
+import { findRelease, looksLikeLock } from './analysis/locks.js';
 import { etcdRules } from './rules/index.js';
 
 const connectionAdvice: NonNullable<Protocol['unreachable']> = {
@@ -83,8 +83,7 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
  */
 function selectFaultsUnderLock(requests: readonly EtcdRequestRecord[]): readonly RequestFault[] {
   const faults = requests.flatMap((acquisition, i) => {
-    const isCandidate =
-      acquisition.count === 1 && looksLikeLock(acquisition) && !isOwnedByLease(acquisition);
+    const isCandidate = acquisition.count === 1 && looksLikeLock(acquisition);
     const release = isCandidate ? findRelease(requests, acquisition) : undefined;
     return requests
       .slice(i + 1, release === undefined ? 0 : requests.indexOf(release))

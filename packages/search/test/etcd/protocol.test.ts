@@ -28,6 +28,12 @@ describe('the selection of faults for requests that are sent while a lock is hel
     ]);
   });
 
+  it('also picks them if the lock is named after its lease', () => {
+    const trace = criticalSection.replaceAll('locks/a', 'locks/{lease}');
+
+    expect(listFaultsUnderLock(trace)).toHaveLength(2);
+  });
+
   it('targets the request that is sent under the lock, not an identical one sent before it', () => {
     expect(listFaultsUnderLock(`Get jobs/a\n${acquire}\nGet jobs/a\nDelete locks/a`)).toEqual([
       'Get jobs/a #2 answer-lost',
@@ -51,7 +57,6 @@ describe('the selection of faults for requests that are sent while a lock is hel
     ['a lock that is released at once', `${acquire}\nDelete locks/a\nGet jobs/a`],
     ['a lock that someone else holds', `B: Put locks/a\n${criticalSection}`],
     ['an ordinary record', criticalSection.replaceAll('locks/', 'users/')],
-    ['a key named after its lease', criticalSection.replaceAll('locks/a', 'locks/{lease}')],
   ])('picks no faults for %s', (_, trace) => {
     expect(listFaultsUnderLock(trace)).toEqual([]);
   });

@@ -170,6 +170,7 @@ class EtcdModel {
     if (sort === 'renewal') return this.#leases.has(lease) ? 'renewed' : 'lease is gone';
     if (text === 'LeaseGrant') {
       entry.lease = String(++this.#leaseCount);
+      entry.ttlMs = 10_000;
       this.#leases.add(entry.lease);
       return 'taken';
     }

@@ -72,6 +72,7 @@ describe.each(stores)('the fault proxy recording requests to %s', (_, start) => 
       'LeaseRevoke {lease} -> taken',
       'Watch all below hosts/: delete hosts/{lease} -> delivered',
     ]);
+    expect(proxy.seen[1]).toMatchObject({ ttlMs: 60_000 });
   });
 
   it('records JSON gateway and v2 requests', async () => {

@@ -59,10 +59,12 @@ export function findRelease(
  * succeed.
  */
 export function removesKey(
-  { name, sort, keys = [], lease }: EtcdRequestRecord,
+  { name, text, sort, keys = [], lease }: EtcdRequestRecord,
   write: KeyWrite,
 ): boolean {
   if (name.startsWith('LeaseRevoke')) return lease === write.lease;
+  // The lock and election services name their keys after the lease.
+  if (/^(Unlock|Resign) /.test(name)) return text.endsWith(`/${write.lease}`);
   const isTarget = keys.some(({ from, to }) => from === write.keys.from && to === write.keys.to);
   return sort === 'write' && isTarget && /\bdelete /i.test(name);
 }

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { findRelease } from '../../../src/etcd/analysis/locks.js';
+import { recordRun } from '../scripted-run.js';
 import { injectedError, classifyRun, wrongValue } from './scenario.js';
 
 const acquire = 'Txn: if locks/a does not exist: put locks/a';
@@ -74,15 +76,6 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
   });
 
-  it('reports no bug when the lock key is named after its lease ID', () => {
-    const key = 'locks/a/{lease}';
-    const acquisition = `LeaseGrant\nTxn: if ${key} does not exist: put ${key}; else get ${key} (lease 1)`;
-
-    expect(
-      classifyRun(createLeak(acquisition, 'Get all below locks/a/', `Delete ${key}`)).verdict,
-    ).toBe('propagated injected-error');
-  });
-
   it('reports no bug when the lock is never released even without a fault', () => {
     expect(classifyRun({ ...leak, baseline: `${acquire}\nGet jobs/a` }).verdict).toBe(
       'propagated injected-error',
@@ -144,5 +137,65 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     const trace = `${acquire}\nGet jobs/a !unavailable`;
 
     expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
+  });
+});
+
+describe('a lock that is named after its lease, which has a TTL of 10 s', () => {
+  const key = 'locks/a/{lease}';
+  const acquisition = `LeaseGrant\nTxn: if ${key} does not exist: put ${key}; else get ${key} (lease 1)`;
+  const leak = createLeak(acquisition, 'Get jobs/a', `Delete ${key}`);
+  const classifyHeld = (ending: string): string => {
+    const longerRun = { trace: `${leak.trace}\nfail\n${ending}`, failure: injectedError };
+    return classifyRun({ ...leak, longerRun }).verdict;
+  };
+
+  it('holds the test for half a TTL, or until the lease is renewed or the lock released', () => {
+    const { next } = classifyRun(leak);
+    const hold = next?.purpose === 'repetition' ? next.hold : undefined;
+    const endsHold = (ending: string) =>
+      hold?.until(recordRun({ trace: `${leak.trace}\n${ending}` }).seen);
+
+    expect(hold?.maxMs).toBeCloseTo(7_000, -2);
+    expect(['', '@3000 LeaseKeepAlive 1', `Delete ${key}`].map(endsHold)).toEqual([
+      false,
+      true,
+      true,
+    ]);
+  });
+
+  it('is leaked while the lease is still renewed', () => {
+    expect(classifyHeld('@3000 LeaseKeepAlive 1\ncleanup')).toBe('finding leaked-lock');
+  });
+
+  it.each([
+    ['is no longer renewed', '@7000 cleanup'],
+    ['gets one last renewal right after the error', '@100 LeaseKeepAlive 1\n@7000 cleanup'],
+    ['is not the one that is renewed', 'LeaseGrant\n@3000 LeaseKeepAlive 2\n@7000 cleanup'],
+    ['outlives a late release', `@500 Delete ${key}\n@3000 LeaseKeepAlive 1\ncleanup`],
+  ])('is not leaked if the lease %s', (_, ending) => {
+    expect(classifyHeld(ending)).toBe('propagated injected-error');
+  });
+
+  it('needs a manual review if the test cannot be held', () => {
+    expect(classifyHeld('exit')).toBe('to-review leaked-lock');
+  });
+
+  it.each([
+    ['the test itself holds it', { ...injectedError, line: 12 }],
+    ['its owner is unclear', undefined],
+  ])('is not reported if %s', (_, failure) => {
+    expect(classifyRun({ ...leak, comparisonRun: { ...leak.comparisonRun, failure } })).toEqual({
+      verdict: 'propagated injected-error',
+      proof: [],
+      next: undefined,
+    });
+  });
+
+  it.each(['Unlock', 'Resign'])("is released by the %s call of etcd's own services", (call) => {
+    const { seen } = recordRun({ trace: acquisition });
+    const [name, text] = [`${call} ${key}`, `${call} locks/a/1`];
+    const unlock = { ...seen[0]!, name, text };
+
+    expect(findRelease([...seen, unlock], seen[1]!)).toBe(unlock);
   });
 });

@@ -102,7 +102,6 @@ class SingleRequestObserver implements CallObserver {
     const { details } = this.#run;
     entry.answer ??= summarizeResponse(this.#name, this.#request, message);
     details?.onResponse(entry, (message as { header?: ResponseHeader }).header?.revision);
-    if (this.#name === 'leaseGrant')
-      details?.setLease(entry, (message as ResponseOf<'leaseGrant'>).id);
+    if (this.#name === 'leaseGrant') details?.onGranted(entry, message as ResponseOf<'leaseGrant'>);
   }
 }

@@ -33,6 +33,10 @@ export class DetailRecorder {
     addDetails(entry, { lease: formatLeaseId(id) });
   }
 
+  onGranted(entry: RequestEntry, { id, ttl }: { id: bigint; ttl: number }): void {
+    addDetails(entry, { lease: formatLeaseId(id), ttlMs: ttl * 1000 });
+  }
+
   /** A `startRevision` of 0 means the current revision. */
   startWatch(entry: RequestEntry, connection: Connection, startRevision: number): void {
     this.#openWatches.set(entry, connection);

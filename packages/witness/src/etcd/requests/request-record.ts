@@ -26,6 +26,8 @@ export type EtcdRequestRecord = RecordedRequest & {
   readonly revision?: number;
   /** The hexadecimal ID of the lease that the request granted, renewed, revoked or queried. */
   readonly lease?: string;
+  /** The TTL of the lease that the request granted. */
+  readonly ttlMs?: number;
   /** What a write changed, in the same order as `wrote`. */
   readonly writes?: readonly KeyWrite[];
   /** Numbers the watches of a run, starting at 1. Set on a watch request and on its events. */
