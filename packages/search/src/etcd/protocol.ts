@@ -27,11 +27,12 @@ const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
   // These two are only planned with `--kill`.
   'killed-before': 1,
   'killed-after': 1,
+  // No client library recovers from these two by itself, so they reach code that rarely runs.
+  'lease-expired': 1,
+  'watch-compacted': 1,
   'answer-lost': 2,
   'watch-ended': 2,
   refused: 3,
-  'lease-expired': 3,
-  'watch-compacted': 4,
   'renewal-lost': 4,
   overtaken: 5,
   'no-leader': 8,

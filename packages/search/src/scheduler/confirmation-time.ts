@@ -15,6 +15,20 @@ const quickRuns = { fraction: 1 / 4, finalFraction: 1 / 6 };
  */
 const slowRuns = { runs: 7, waitMs: 45_000, fraction: 1 / 2 };
 
+/** Once the hung runs of one fault have used this fraction of the time limit, its repetitions lose their priority. */
+const hangFractionMax = 1 / 3;
+
+/** Whether the trial's next run would hang again, and has to wait until the primary faults have been tried. */
+export function isHangOverBudget(
+  { settings }: SearchState,
+  { run, outcome, next }: Trial,
+): boolean {
+  const spentMs = outcome.tries * run.lengthMs;
+  return (
+    run.isHung && next?.purpose === 'repetition' && spentMs >= settings.timeMs * hangFractionMax
+  );
+}
+
 /** Whether to confirm the `suspects` before anything new is tried. */
 export function isTimeToConfirm(
   search: SearchState,

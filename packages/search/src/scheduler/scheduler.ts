@@ -9,7 +9,7 @@ import type { SearchState } from '../state/search-state.js';
 import { baselinesForStableNames } from '../state/test-history.js';
 import type { TestState } from '../state/test-state.js';
 import type { Trial } from '../state/trials.js';
-import { isTimeToConfirm } from './confirmation-time.js';
+import { isHangOverBudget, isTimeToConfirm } from './confirmation-time.js';
 import { switchesBatch } from './costs.js';
 import type { RunningBatch } from './costs.js';
 import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
@@ -43,7 +43,7 @@ export function scheduleRun(
     (trial) => trial.outcome.classification.rank === 'finding' && !waitsForPass(trial),
   );
   const confirmationIf = (isDue: boolean): RunSpec | undefined =>
-    isDue ? followUp(suspects[0]) : undefined;
+    isDue ? followUp(suspects.find((trial) => !isHangOverBudget(search, trial))) : undefined;
   const baseline = (state: TestState | undefined): RunSpec | undefined =>
     state && createBaselineSpec(search, state);
   const fault = (isWanted: (candidate: Candidate) => boolean): RunSpec | undefined => {

@@ -1,6 +1,7 @@
 // Picks the fault that is most likely to show new behavior.
 import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
+import type { PlannedFault } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
 import { estimateStartupMs, switchesBatch } from './costs.js';
@@ -13,8 +14,16 @@ import type { RunningBatch } from './costs.js';
  * - `triesOfShape`: faults of the same kind at similar requests.
  * - `triesInTest`: faults in the same test.
  * - `triesOfOperation`: faults with the same kind of error at the same operation.
+ * - `hangsOfShape`, `hangsInTest`: faults that made a test hang, with the same kind of error at similar requests, or in
+ *   the same test. A hang lasts until the timeout, so it costs as much as dozens of other runs.
  */
-const penalties = { triesOfShape: 1.5, triesInTest: 1, triesOfOperation: 1 };
+const penalties = {
+  triesOfShape: 1.5,
+  triesInTest: 1,
+  triesOfOperation: 1,
+  hangsOfShape: 10,
+  hangsInTest: 3,
+};
 
 /** If runs are slow, this weight is added to a fault's tier each time the duration of its run doubles. */
 const durationPenalty = 3;
@@ -32,6 +41,9 @@ export function selectFault(
   const trials = tests.flatMap((state) => state.trials);
   const triesOfShape = countBy(trials, ({ planned }) => planned.shape);
   const triesOfOperation = countBy(trials, ({ planned }) => planned.errorClass?.byOperation);
+  const hangs = trials.filter(({ run }) => run.isHung);
+  const hangsOfShape = countBy(hangs, ({ planned }) => getErrorShape(planned));
+  const hangsInTest = countBy(hangs, ({ run }) => run.test);
   const best = minBy(
     candidates,
     ({ state, planned }) =>
@@ -39,6 +51,8 @@ export function selectFault(
       durationWeight * Math.log2(1 + estimateMs(state) / 1000) +
       penalties.triesOfShape * Math.log2(1 + triesOfShape(planned.shape)) +
       penalties.triesInTest * Math.log2(1 + state.trials.length) +
+      penalties.hangsOfShape * Math.log2(1 + hangsOfShape(getErrorShape(planned))) +
+      penalties.hangsInTest * Math.log2(1 + hangsInTest(state.test?.id)) +
       penalties.triesOfOperation *
         Math.log2(1 + (planned.errorClass ? triesOfOperation(planned.errorClass.byOperation) : 0)),
   );
@@ -50,6 +64,10 @@ export function selectFault(
     ({ planned }) => planned.key === best.planned.key && planned.tier === best.planned.tier,
   );
   return minBy([best, ...equivalents], ({ state }) => estimateMs(state));
+}
+
+function getErrorShape({ errorClass, shape }: PlannedFault): string {
+  return errorClass?.byShape ?? shape;
 }
 
 /** Returns the first item with the lowest score. */

@@ -103,3 +103,14 @@ describe('the fault that kills the etcd leader', () => {
     },
   );
 });
+
+it.each(['lease-expired', 'watch-compacted'] as const)(
+  'tries %s before the faults that client libraries handle by themselves',
+  (kind) => {
+    const { tierOf: getTier } = selectFaults('Put jobs/a');
+    const rate = (other: RequestFaultKind) =>
+      getTier?.({ name: 'Put jobs/a', count: 1, kind: other }, undefined) ?? NaN;
+
+    expect(rate(kind)).toBeLessThan(Math.min(rate('answer-lost'), rate('watch-ended')));
+  },
+);

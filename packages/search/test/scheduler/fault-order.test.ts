@@ -131,3 +131,38 @@ describe('injecting the same fault twice in a row', () => {
     expect(faultedRuns.filter((run) => run.endsWith('=answer-lost-twice'))).toHaveLength(count);
   });
 });
+
+describe('a fault that makes a test hang for 20 s', () => {
+  const hang = { code: 137, isHung: true, lengthMs: 20_000 };
+  const hanging =
+    (requests: string, name: string): SimulatedTest =>
+    ({ fault }) => ({ requests, overrides: fault?.name === name ? hang : {} });
+
+  it.each([
+    [300_000, 'a a a b c'],
+    [90_000, 'a a b c a'],
+  ])('is repeated at once only for a third of a search of %i ms', async (timeMs, order) => {
+    const command = hanging('Put a\nPut b\nPut c', 'Put a');
+
+    const { faultedRuns, result } = await searchSuite({ command }, { timeMs });
+
+    expect(faultedRuns.map((run) => dropKind(run).at(-1)).join(' ')).toBe(order);
+    expect(result.findings).toHaveLength(1);
+  });
+
+  it('postpones the other faults that cause the same error at that request', async () => {
+    const command = hanging('Put a\nGet b\nGet c', 'Put a');
+
+    const { faultedRuns } = await searchSuite({ command }, { kinds: ['answer-lost', 'refused'] });
+
+    expect(faultedRuns.at(-1)).toBe('command: Put a#1=refused');
+  });
+
+  it('postpones the other faults of that test', async () => {
+    const tests = { x: hanging('Put a\nPut b', 'Put a'), y: surviving('Put c\nPut d\nPut e') };
+
+    const { faultedRuns } = await searchSuite(tests);
+
+    expect(dropKind(faultedRuns.at(-1) ?? '')).toBe('x: Put b');
+  });
+});
