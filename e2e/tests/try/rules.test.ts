@@ -144,6 +144,19 @@ describe.concurrent('`corral try --only` on a correct library', () => {
   });
 });
 
+describe.concurrent('`corral try --only` on a correct application', () => {
+  it.runIf(hasPython)("does not blame it for a hang of the test's own task", async ({ expect }) => {
+    const result = await trySuite({
+      suite: 'own-task-dies',
+      test: 'test_inbox.InboxTest.test_wait',
+      only: 'Put first#1=refused',
+      flags: ['--run-timeout', '5s'],
+    });
+
+    expect(summarize(result)).toEqual(failedWithoutBug);
+  });
+});
+
 describe.concurrent('a whole search', () => {
   it.runIf(hasGo)('reports no finding for a panic in the test code', async ({ expect }) => {
     const result = await trySuite({ suite: 'go-test-panics', command: ['go', 'test', '.'] });

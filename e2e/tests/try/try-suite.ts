@@ -26,6 +26,7 @@ export type Search = {
   readonly test?: string;
   /** The only fault to inject. Default: a whole search. */
   readonly only?: string;
+  readonly flags?: readonly string[];
 };
 
 type Outcome = { readonly id: string };
@@ -51,6 +52,7 @@ export async function trySuite(search: Search): Promise<SearchResult> {
     if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd });
     const flags = [
       ...commonFlags,
+      ...(search.flags ?? []),
       ...(test === undefined ? [] : ['--test', test]),
       ...(only === undefined ? [] : ['--only', only]),
     ];

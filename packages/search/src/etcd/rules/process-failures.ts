@@ -1,4 +1,5 @@
 // The application crashed or hung, or the test ran into its own timeout.
+import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { hasCrashedOutsideTest } from '../../runners/output.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
@@ -6,11 +7,15 @@ import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 import {
+  coversKey,
   findAbandonedRequest,
+  findInBaseline,
   getServerError,
+  hasSucceeded,
   identifyHandler,
   readTrace,
 } from '../analysis/fault-trace.js';
+import type { FaultTrace } from '../analysis/fault-trace.js';
 import { isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** Matches errors that no library raises on purpose. They are a bug even if the fault triggered them. */
@@ -49,19 +54,19 @@ export const hung: Rule = {
       const message = 'The test hung, perhaps only because it waits for a key that has expired.';
       return { category: 'to-review', message, cause };
     }
-    // If the injected error was logged, the hang may be the test's fault. The test may be waiting for one of its
-    // own threads, which that error has ended.
-    return findAbandonedRequest(trace) !== undefined && isErrorLogged(trace)
-      ? {
-          category: 'to-review',
-          message: 'The injected error was logged, and then the test hung.',
-          cause,
-        }
-      : {
-          category: 'finding',
-          message: 'The application hung without reporting an error to the test.',
-          cause,
-        };
+    // The test may be waiting for one of its own threads or tasks, which the injected error has ended.
+    const abandoned = findAbandonedRequest(trace);
+    if (abandoned !== undefined && isErrorLogged(trace)) {
+      const message = 'The injected error was logged, and then the test hung.';
+      return { category: 'to-review', message, cause };
+    }
+    if (abandoned !== undefined && isWaitingForSkippedWrite(trace, abandoned)) {
+      const message =
+        'The test hung, waiting for a write that was never made after the injected error. The writer may be test code.';
+      return { category: 'to-review', message, cause };
+    }
+    const message = 'The application hung without reporting an error to the test.';
+    return { category: 'finding', message, cause };
   },
 };
 
@@ -76,6 +81,28 @@ export const timedOut: Rule = {
     };
   },
 };
+
+/**
+ * Whether a client polls or watches a key that the baseline run writes at or after `abandoned`, and this run does
+ * not. That client is right to wait, and the trace does not show whose code has dropped the error.
+ */
+function isWaitingForSkippedWrite(trace: FaultTrace, abandoned: EtcdRequestRecord): boolean {
+  const { requests, baseline, later, faultStartAt } = trace;
+  const waiting = [
+    ...later.filter((request) => request.sort === 'read' && hasSucceeded(request)),
+    ...requests.filter(
+      ({ sort, endedAt = Infinity }) => sort === 'watch' && endedAt > faultStartAt,
+    ),
+  ];
+  // Compare the keys of the baseline run with each other, because their random parts differ in this run.
+  const waiters = baseline.filter(({ name }) => waiting.some((request) => request.name === name));
+  const startAt = findInBaseline(trace, abandoned)?.at ?? Infinity;
+  const isApplied = ({ name, count }: EtcdRequestRecord): boolean =>
+    requests.some((other) => other.name === name && other.count === count && other.wrote?.length);
+  return baseline
+    .flatMap((request) => (request.at < startAt || isApplied(request) ? [] : (request.wrote ?? [])))
+    .some((key) => waiters.some((waiter) => coversKey(waiter, key)));
+}
 
 function hasCrashed(run: TestRun): boolean {
   const failure = run.result?.failure;

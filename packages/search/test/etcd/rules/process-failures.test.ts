@@ -86,6 +86,19 @@ describe('the rule that detects a hanging application', () => {
     },
   );
 
+  it.each([
+    ['to-review', 'polls a key that is never written', 'Get last', 'Put first !refused\nGet last'],
+    ['to-review', 'watches the key of the failed write', 'Watch first', 'Put first !refused'],
+    ['finding', 'has stopped polling', 'Get last', 'Put first !refused'],
+    ['finding', 'watches another key', 'Watch other', 'Put first !refused'],
+    ['finding', 'watches a key that was written', 'Watch first', 'Put first !answer-lost'],
+    ['finding', 'waits after a successful retry', 'Watch last', 'Put first !refused\nPut first'],
+  ])('returns "%s" when a hanging client %s', (category, _, wait, rest) => {
+    const [baseline, trace] = [`${wait}\nPut first\nPut last`, `${wait}\n${rest}`];
+
+    expect(classifyRun({ baseline, trace, overrides: killed }).verdict).toBe(`${category} hung`);
+  });
+
   it('asks for a manual review when a Go test logs the returned error and then keeps waiting', () => {
     const output = [`    server_test.go:12: cannot start: ${injectedError.message}`];
 
