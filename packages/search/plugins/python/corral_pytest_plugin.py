@@ -75,6 +75,8 @@ def pytest_cmdline_main(config):
             setattr(option, name, None)
     # The option takes precedence over `log_file` in a configuration file.
     option.log_file = os.devnull
+    # Makes pytest print the message of a skipped test.
+    option.reportchars = getattr(option, "reportchars", "") + "s"
     if SELECTOR is None:
         option.collectonly = True
     yield

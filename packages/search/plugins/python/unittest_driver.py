@@ -168,6 +168,11 @@ class ReportingResult(unittest.TextTestResult):
             report_exception(test, err)
         super().addSubTest(test, subtest, err)
 
+    def addSkip(self, test, reason):
+        super().addSkip(test, reason)
+        # unittest itself prints the reason only with --verbose.
+        self.stream.writeln("\nskipped %r" % reason)
+
     def addUnexpectedSuccess(self, test):
         emit("failure", failure={"kind": "assertion", "message": "Unexpected success"})
         super().addUnexpectedSuccess(test)

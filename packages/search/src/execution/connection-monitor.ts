@@ -1,7 +1,9 @@
 // Supervises the runs of a search until the first request reaches Corral's cluster. Until then, it is possible that
 // the tests connect to another address, where the user's own server may be listening.
 import { ClusterError, systemClock } from '@corral/kit';
+import { findSkipMessage } from '../runners/output.js';
 import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
+import { getOutputLines } from '../runs/test-run.js';
 import type { SearchOptions } from './options.js';
 
 /**
@@ -11,6 +13,7 @@ import type { SearchOptions } from './options.js';
 const defaultSilenceMs = 8_000;
 const pollIntervalMs = 100;
 const buildOutputLinesMax = 20;
+const skipMessagesMax = 3;
 
 /**
  * Wraps the first test environment, to check that the tests connect to it. Once a request has arrived, runs are
@@ -19,6 +22,8 @@ const buildOutputLinesMax = 20;
 export class ConnectionMonitor implements TestEnvironment {
   readonly #environment: TestEnvironment;
   readonly #options: SearchOptions;
+  /** Why tests have skipped themselves. Such a message often names the variable that they need. */
+  readonly #skipMessages = new Set<string>();
   #isConnected = false;
   #hasRun = false;
   #silentMs = 0;
@@ -96,6 +101,8 @@ export class ConnectionMonitor implements TestEnvironment {
     });
     const result = await this.#environment.run(options).finally(() => timer.cancel());
     if (result.code === 0) this.#buildErrors = undefined;
+    const skipMessage = findSkipMessage(getOutputLines(result));
+    if (skipMessage !== undefined) this.#skipMessages.add(skipMessage);
     if (result.seen.length > 0 || this.#hasRequests()) this.#isConnected = true;
     this.#silentMs = isBuild ? 0 : this.#silentMs + systemClock.now() - checkedAt;
     return result;
@@ -143,7 +150,7 @@ export class ConnectionMonitor implements TestEnvironment {
     const portNote = this.#isPortInUse
       ? `Port ${this.#environment.usualPort?.number} is in use by another program. Your tests may be connecting to that server and deleting its keys, so Corral will not run them again. `
       : '';
-    const message = `no request reached the cluster${details}. ${portNote}${advice}`;
+    const message = `no request reached the cluster${details}. ${portNote}${this.#describeSkips()}${advice}`;
     return new ClusterError('E_FAILED', message, {
       remedies,
       details: { log },
@@ -156,7 +163,12 @@ export class ConnectionMonitor implements TestEnvironment {
     this.#hasPrintedAdvice = true;
     const { said: advice, remedies } = protocol.unreachable;
     const lines = remedies.map((remedy) => `  ${remedy}\n`).join('');
-    print(`no request has reached the cluster yet. ${advice}\n${lines}`);
+    print(`no request has reached the cluster yet. ${this.#describeSkips()}${advice}\n${lines}`);
+  }
+
+  #describeSkips(): string {
+    const messages = [...this.#skipMessages].slice(0, skipMessagesMax).map((text) => `"${text}"`);
+    return messages.length === 0 ? '' : `Tests were skipped with ${messages.join(', ')}. `;
   }
 
   #hasRequests(): boolean {

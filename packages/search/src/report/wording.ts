@@ -7,11 +7,16 @@ import { etcdWording } from '../etcd/wording.js';
 import { listOutcomes } from '../findings/findings.js';
 import type { Exclusion, Finding, UntriedFault } from '../findings/findings.js';
 import { kubernetesWording } from '../kubernetes/wording.js';
+import { findSkipMessage } from '../runners/output.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import type { FaultWording, ProtocolWording } from '../runs/protocol-wording.js';
-import { findFaultedRequest, findRetry } from '../runs/test-run.js';
-import { findInjectionProblem } from '../runs/test-run.js';
+import {
+  findFaultedRequest,
+  findInjectionProblem,
+  findRetry,
+  getOutputLines,
+} from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
 import { summarizeDifferences, truncate } from './differences.js';
 
@@ -73,8 +78,9 @@ export function describeOccurrence({ count, times }: RequestFault): string {
 }
 
 export function describeExclusion({ reason, shown: run }: Exclusion): string {
-  const failure = run.code === 0 || reason === 'too-slow' ? '' : ` (${describeFailure(run)})`;
-  return `${run.test ?? 'the command'} ${exclusionReasons[reason]}${failure}`;
+  const failure = run.code === 0 || reason === 'too-slow' ? undefined : describeFailure(run);
+  const details = reason === 'skipped' ? findSkipMessage(getOutputLines(run)) : failure;
+  return `${run.test ?? 'the command'} ${exclusionReasons[reason]}${details ? ` (${details})` : ''}`;
 }
 
 /** Returns the rule's name and message. */

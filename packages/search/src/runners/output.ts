@@ -1,4 +1,5 @@
-// Finds which tests failed, why and where, in the output of a command that no runner recognizes.
+// Finds which tests failed, why and where, in the output of a command that no runner recognizes. It also finds why a
+// test of any runner was skipped.
 import { findReportedFrame, isInTestFile, parsePanics } from './go-panic.js';
 
 type Location = { readonly file: string; readonly line: number };
@@ -22,6 +23,15 @@ const failedTestPatterns = [
   /^test (\S+) \.\.\. FAILED$/,
   /^\[ERROR\]\s+(\w[\w.]*:\d+)/,
 ];
+const skipMessagePatterns = [
+  // Ginkgo
+  /^\s*\[SKIPPED\] (?!in \[)(.+)$/,
+  // pytest, unittest
+  /^SKIPPED \[\d+\] \S+: (.+)$/,
+  /\bskipped ['"](.+)['"]$/,
+  // TAP, node --test
+  /^\s*(?:ok \d+ .* # SKIP|﹣ .* #) (?!SKIP$|test name does not match)(.+)$/,
+];
 const ginkgoLocationLine = /^\s*In \[\w+\] at: /;
 const testFilePattern =
   /_test\.(?:go|py)$|\.(?:test|spec)\.[cm]?[jt]sx?$|(?:^|\/)test_\w+\.py$|(?:^|\/)tests?\//;
@@ -36,6 +46,18 @@ export function findFailedTests(lines: readonly string[]): readonly string[] {
     return name === undefined ? [] : [name.trim()];
   });
   return [...new Set(names)];
+}
+
+/** Returns the message with which a test has skipped itself. In Go, that is the last log entry before the result. */
+export function findSkipMessage(lines: readonly string[]): string | undefined {
+  const goResult = lines.findIndex((line) => /^\s*--- SKIP: /.test(line));
+  const goLog = lines.slice(0, Math.max(0, goResult));
+  return (
+    goLog.flatMap((line) => /^\s+\S+\.go:\d+: (.+)/.exec(line)?.[1] ?? []).at(-1) ??
+    lines.flatMap((line) =>
+      skipMessagePatterns.flatMap((pattern) => pattern.exec(line)?.[1] ?? []),
+    )[0]
+  );
 }
 
 /** Returns the lines that say why a test failed. In an unknown format, those are the last lines. */

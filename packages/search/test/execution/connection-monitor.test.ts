@@ -128,3 +128,15 @@ it('reports the build error instead of connection advice when the tests do not c
     details: { log: ['a.go:3: syntax error'] },
   });
 });
+
+it('shows why the tests have skipped themselves, at once and in the final error', async () => {
+  const lines = ['{"status":"skipped"}', 'SKIPPED [1] test_a.py:3: set STORE'];
+  const overrides = { output: lines.map((text) => ({ at: 0, text })) };
+  const tests = { a: () => ({ requests: '', overrides }), command: surviving('') };
+  let progress = '';
+
+  const search = searchSuite(tests, { say: (text) => void (progress += text) });
+
+  await expect(search).rejects.toThrow('Tests were skipped with "set STORE".');
+  expect(progress).toContain('a is skipped (set STORE)');
+});

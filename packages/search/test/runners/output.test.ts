@@ -4,6 +4,7 @@ import {
   extractFailureMessage,
   findFailedTests,
   findFailureLocation,
+  findSkipMessage,
   hasCrashedOutsideTest,
 } from '../../src/runners/output.js';
 
@@ -145,4 +146,22 @@ describe('hasCrashedOutsideTest', () => {
   it('returns false when the panic is a test timeout', () => {
     expect(hasCrashedOutsideTest(['panic: test timed out after 1s'])).toBe(false);
   });
+});
+
+it.each([
+  ['Go', '    a_test.go:8: starting\n    a_test.go:10: set STORE\n--- SKIP: TestA (0.00s)\nPASS'],
+  [
+    'Ginkgo',
+    'S [SKIPPED] [0.000 seconds]\n  [SKIPPED] in [It] - a_test.go:9\n  [SKIPPED] set STORE',
+  ],
+  ['pytest', 'SKIPPED [1] test_a.py:3: set STORE'],
+  ['unittest', "test_a (a.T) ... skipped 'set STORE'"],
+  ['TAP', 'ok 1 - a # SKIP\nok 2 - b # SKIP set STORE'],
+  ['node --test', '﹣ a (0.4ms) # SKIP\n﹣ b (0.5ms) # set STORE'],
+])('finds the message of a skipped test in the output of %s', (_, output) => {
+  expect(findSkipMessage(output.split('\n'))).toBe('set STORE');
+});
+
+it('finds no skip message in the log of a Go test that passed', () => {
+  expect(findSkipMessage(['    a_test.go:8: starting', '--- PASS: TestA (0.00s)'])).toBeUndefined();
 });

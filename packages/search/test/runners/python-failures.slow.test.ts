@@ -1,7 +1,8 @@
 // Checks how both Python runners describe a failure.
 import { describe, expect, it } from 'vitest';
-import { hasModules, findLine, pytestEnv, python, runEachTest } from './python.js';
-import { createRunnerContext } from './runner-context.js';
+import { findSkipMessage } from '../../src/runners/output.js';
+import { hasModules, listTests, findLine, pytestEnv, python, runEachTest } from './python.js';
+import { createRunnerContext, runAlone } from './runner-context.js';
 
 const application = `
 def load(key): return None
@@ -24,6 +25,18 @@ describe.each(['unittest', 'pytest'])('the failure report of the %s runner', (ru
     };
     return runEachTest([python, '-m', runner], createRunnerContext(files, pytestEnv), prefix);
   };
+
+  it.runIf(hasRunner)('shows why a test was skipped', async () => {
+    const source = `
+import unittest
+class T(unittest.TestCase):
+    def test_skips(self): self.skipTest("set STORE")
+`;
+    const context = createRunnerContext({ 'test_x.py': source }, pytestEnv);
+    const [test] = await listTests([python, '-m', runner], context);
+
+    expect(findSkipMessage((await runAlone(test!, context)).exit.lines)).toBe('set STORE');
+  });
 
   it.runIf(hasRunner)(
     'includes the kind of failure, whose code raised it, and the line in the test file',
