@@ -208,3 +208,18 @@ describe.runIf(canIsolate)('port 2379 without a foreign server', () => {
     expect(code, stderr).toBe(0);
   });
 });
+
+it.runIf(canIsolate)(
+  'serves port 2379 to a test whose fixture uses the usual endpoints',
+  async () => {
+    const get = 'curl -sSf http://127.0.0.1:2379/v2/keys/a';
+    const options = ['--central', '1', '--test', 'a', '--only', 'GET /v2/keys/a#1=answer-lost'];
+
+    const { code, stdout, stderr } = await runAsSubprocess(
+      ['try', ...options, ...listed(`${put}; ${get} || ${get}`)],
+      { home, command: [...isolate, launcher] },
+    );
+
+    expect([code, stdout], stderr).toEqual([0, expect.stringContaining('survived')]);
+  },
+);

@@ -4,6 +4,8 @@ import { ClusterError, systemClock } from '@corral/kit';
 import { findSkipMessage } from '../runners/output.js';
 import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
+import type { TestRun } from '../runs/test-run.js';
+import { hasPassed } from '../state/test-history.js';
 import type { SearchOptions } from './options.js';
 
 /**
@@ -14,6 +16,7 @@ const defaultSilenceMs = 8_000;
 const pollIntervalMs = 100;
 const buildOutputLinesMax = 20;
 const skipMessagesMax = 3;
+const connectErrorPattern = /conn\w* ?refused|failed to connect/i;
 
 /**
  * Wraps the first test environment, to check that the tests connect to it. Once a request has arrived, runs are
@@ -30,6 +33,9 @@ export class ConnectionMonitor implements TestEnvironment {
   #hasPrintedAdvice = false;
   #portRequest: Promise<boolean> | undefined;
   #hasDefaultPort = false;
+  #hasPrintedPortAdvice = false;
+  /** Whether other test environments may run tests, which must not reach this one through the default port. */
+  #isParallel = false;
   /** Whether another program listened on the default port at the last check. */
   #isPortInUse = false;
   /** The output of a failed build. Cleared if the command passes anyway. */
@@ -108,14 +114,39 @@ export class ConnectionMonitor implements TestEnvironment {
     return result;
   }
 
+  /**
+   * Opens the default port if a baseline run was refused a connection, and returns whether that run must be repeated.
+   * This serves suites that use both addresses, such as one whose fixture runs `etcdctl`.
+   */
+  async handleRefusedConnection(run: TestRun): Promise<boolean> {
+    const port = this.#environment.usualPort?.number;
+    if (port === undefined || hasPassed(run) || run.hasOwnServer === true) return false;
+    const lines = [run.result?.failure?.message ?? '', ...getOutputLines(run)];
+    const connectErrors = lines.filter((line) => connectErrorPattern.test(line));
+    if (connectErrors.length === 0) return false;
+    const name = run.test ?? 'the command';
+    // Many clients do not say which address has refused them, so the port is opened on any such error.
+    const mayOpen = this.#portRequest === undefined && !this.#isParallel;
+    if (mayOpen && (await this.listenOnDefaultPort(`a connection of ${name} was refused`)))
+      return true;
+    const isDefaultPort = connectErrors.some((line) => new RegExp(`:${port}\\b`).test(line));
+    if (isDefaultPort && !this.#hasDefaultPort && !this.#hasPrintedPortAdvice) {
+      this.#hasPrintedPortAdvice = true;
+      this.#options.say(
+        `${name} could not connect to port ${port}. To serve that port too, add --port ${port}\n`,
+      );
+    }
+    return false;
+  }
+
   /** Makes the cluster also listen on the default port. Returns false if that is not possible. */
-  listenOnDefaultPort(): Promise<boolean> {
+  listenOnDefaultPort(reason = 'no request has arrived yet'): Promise<boolean> {
     const { usualPort: port } = this.#environment;
     this.#portRequest ??= (port?.take() ?? Promise.resolve(false)).then((isListening) => {
       this.#hasDefaultPort = isListening;
       if (isListening) {
         this.#options.say(
-          `no request has arrived yet, so the cluster now also listens on localhost:${port?.number}\n`,
+          `${reason}, so the cluster now also listens on localhost:${port?.number}\n`,
         );
       }
       return isListening;
@@ -131,7 +162,8 @@ export class ConnectionMonitor implements TestEnvironment {
     if (this.#hasDefaultPort && this.#environment.usualPort?.releaseIfUnused() === true) {
       this.#hasDefaultPort = false;
     }
-    return !this.#hasDefaultPort;
+    this.#isParallel = !this.#hasDefaultPort;
+    return this.#isParallel;
   }
 
   recordFailedBuild(lines: readonly string[]): void {

@@ -116,8 +116,12 @@ export class WorkerPool {
     if ('completed' in result || this.#deadline.hasPassed) {
       // The same worker gets the next run, because it may have the process of the test's batch.
       this.#idle.unshift(worker);
-      if ('completed' in result && result.completed)
-        this.#append({ ...result.completed, wasConcurrent });
+      const completed = 'completed' in result ? result.completed : undefined;
+      if (completed === undefined) return true;
+      // The scheduler repeats a run that is missing from the log.
+      const mustRepeat =
+        spec.purpose === 'baseline' && (await this.#monitor.handleRefusedConnection(completed.run));
+      if (!mustRepeat) this.#append({ ...completed, wasConcurrent });
       return true;
     }
     if (spec.purpose === 'baseline' && this.#findFaultedTest() === undefined) throw result.error;

@@ -1,10 +1,16 @@
 // Tests what Corral does while none of the user's tests has connected to its etcd cluster yet.
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { getVerdict } from '../../src/index.js';
 import type { TestEnvironment } from '../../src/index.js';
 import type { Runner } from '../../src/runners/runner.js';
 import { parseRun } from '../support/runs.js';
-import { createTests, searchSuite, simulateRun, surviving } from '../support/simulated-search.js';
+import {
+  createTests,
+  listExclusions,
+  searchSuite,
+  simulateRun,
+  surviving,
+} from '../support/simulated-search.js';
 import { missingProjectDir } from '../support/missing-project.js';
 
 type Scenario = {
@@ -139,4 +145,45 @@ it('shows why the tests have skipped themselves, at once and in the final error'
 
   await expect(search).rejects.toThrow('Tests were skipped with "set STORE".');
   expect(progress).toContain('a is skipped (set STORE)');
+});
+
+describe('a test that fails after its fixture has reached the cluster', () => {
+  async function search(message: string, canListen = true) {
+    let hasPort = false;
+    const environment: TestEnvironment = {
+      usualPort: {
+        number: 2379,
+        isFree: () => Promise.resolve(true),
+        take: () => Promise.resolve((hasPort = canListen)),
+        releaseIfUnused: () => false,
+      },
+      run(options) {
+        const fails = !hasPort && options.invocation?.words[0] === 'a';
+        const behavior = fails ? { requests: 'Delete all', failure: { message } } : {};
+        return Promise.resolve(simulateRun({ requests: 'Put a', ...behavior }, options));
+      },
+    };
+    const tests = createTests('a b', () => surviving(''));
+    const { result, progress } = await searchSuite(tests, {
+      open: () => Promise.resolve(environment),
+    });
+    return { exclusions: listExclusions(result), progress };
+  }
+
+  it('is repeated with the default port if a connection was refused', async () => {
+    const { exclusions, progress } = await search('[Errno 111] Connection refused');
+
+    expect(exclusions).toEqual([]);
+    expect(progress).toContain('a connection of a was refused, so the cluster now also listens');
+  });
+
+  it('does not get the default port for another failure', async () => {
+    expect((await search('wrong value')).exclusions).toEqual(['a fails-alone']);
+  });
+
+  it('gets advice once if Corral may not open the port by itself', async () => {
+    const { progress } = await search('connect ECONNREFUSED 127.0.0.1:2379', false);
+
+    expect(progress.match(/a could not connect to port 2379.*add --port 2379/g)).toHaveLength(1);
+  });
 });
