@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import { parseManagerCall } from '../runners/javascript/package-managers.js';
 import type { RunnerContext } from '../runners/runner.js';
+import { splitTokens, unquote } from '../runners/shell-script.js';
 
 export type Command = Pick<RunnerContext, 'cwd' | 'env'> & { readonly words: readonly string[] };
 
@@ -88,9 +89,7 @@ function expand(words: readonly string[], cwd: string, scriptStack: readonly str
   });
 }
 
-/** Splits text roughly as a shell would. It accepts any text, and expands nothing. */
+/** Splits any text into unquoted words and operators. A line break becomes `;`. */
 export function splitText(text: string): readonly string[] {
-  const words =
-    text.replaceAll('\\\n', ' ').match(/[;&|]+|>+|\n|(?:'[^']*'|"[^"]*"|[^\s;&|()<>])+/g) ?? [];
-  return words.map((word) => (word === '\n' ? ';' : word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2')));
+  return splitTokens(text).map((token) => (token === '\n' ? ';' : unquote(token)));
 }

@@ -8,11 +8,11 @@ import { prependToSearchPath, shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, Runner, Test, RunnerContext } from '../runner.js';
+import { findVariables, needsShell, unquote } from '../shell-script.js';
 import { applyNpmConfig, readSetting } from './npm-config.js';
 import { toDisplayPath } from './paths.js';
 import { resolveSteps } from './script-steps.js';
 import type { Step } from './script-steps.js';
-import { needsShell, unquote, findVariables } from './shell-script.js';
 
 export function createPackageScriptRunner(runners: readonly Runner[]): Runner {
   const resolveCommand = (

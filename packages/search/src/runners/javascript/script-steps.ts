@@ -3,10 +3,10 @@
 import { basename, resolve } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { TestListingError } from '../runner.js';
+import { needsShell, splitCommands, splitScript, unquote } from '../shell-script.js';
 import { isCoverageTool, findNycPreloads } from './coverage-tools.js';
 import { findBinDirs, parseManagerCall, createScriptEnv } from './package-managers.js';
 import type { ManagerCall } from './package-managers.js';
-import { needsShell, splitScript, unquote } from './shell-script.js';
 
 export type ShellState = {
   readonly cwd: string;
@@ -156,8 +156,9 @@ function resolveScript(
   try {
     commands = splitScript(text, scriptLabel);
   } catch (error) {
-    const fragments = text.split(/[&|;<>()\n]+/).map((piece) => piece.trim().split(/\s+/));
-    const steps = fragments.flatMap((words) => resolveSteps(words, initialState, isRunner));
+    const steps = splitCommands(text).flatMap((words) =>
+      resolveSteps(words, initialState, isRunner),
+    );
     if (steps.some((step) => step.isRunner)) throw error;
     return [{ ...initialState, words: ['sh', '-c', shellQuote(text)], isRunner: false }];
   }

@@ -1,12 +1,12 @@
-// Splits a package.json script into commands. Only commands joined by `&&` are supported. Shell words
-// keep their quotes and are not expanded, because that is left to the shell.
-import { TestListingError } from '../runner.js';
+// Splits shell scripts into words and commands. Shell words keep their quotes and are not expanded, because that is
+// left to the shell.
+import { TestListingError } from './runner.js';
 
 const quoted = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]`;
 const substitution = String.raw`\$\((?:${quoted}|[^()'"\\])*\)|\x60[^\x60]*\x60`;
 const word = String.raw`(?:${quoted}|${substitution}|[^\s'"\\\x60&|;<>()])+`;
 // Corral reads stdout and stderr together, so `2>&1` changes nothing.
-const tokenPattern = new RegExp(String.raw`(2>&1)|(&&)|(${word})|(\|\||\n|\S)`, 'g');
+const tokenPattern = new RegExp(String.raw`(2>&1)|(&&)|(${word})|(\|\||>>|\n|\S)`, 'g');
 
 const descriptionByOperator: Readonly<Record<string, string>> = {
   '|': 'a pipe',
@@ -16,12 +16,13 @@ const descriptionByOperator: Readonly<Record<string, string>> = {
   '\n': 'several lines',
   '<': 'a redirection',
   '>': 'a redirection',
+  '>>': 'a redirection',
   '(': 'a subshell',
 };
 
 /**
- * Splits a script into commands, each a list of words. Throws TestListingError for unsupported syntax.
- * `scriptLabel` names the script in that error.
+ * Splits a script into commands, each a list of words. Only commands joined by `&&` are supported. For other syntax,
+ * it throws a TestListingError, in which `scriptLabel` names the script.
  */
 export function splitScript(script: string, scriptLabel: string): readonly (readonly string[])[] {
   const commands: string[][] = [[]];
@@ -36,6 +37,22 @@ export function splitScript(script: string, scriptLabel: string): readonly (read
     if (text !== undefined) commands.at(-1)?.push(text);
   }
   return commands.filter((words) => words.length > 0);
+}
+
+/** Splits any text into words and operators, including the commands of a `$(...)` substitution. */
+export function splitTokens(text: string): readonly string[] {
+  const script = text.replaceAll('\\\n', ' ').replaceAll('$(', () => '$ (');
+  return (script.match(tokenPattern) ?? []).filter((token) => !/^(2>&1|[()<'"`])$/.test(token));
+}
+
+/** Splits any text into commands, at every operator. */
+export function splitCommands(text: string): readonly (readonly string[])[] {
+  const commands: string[][] = [[]];
+  for (const token of splitTokens(text)) {
+    if (/^[;&|>\n]/.test(token)) commands.push([]);
+    else commands.at(-1)?.push(token);
+  }
+  return commands;
 }
 
 /** Removes the quotes from a shell word, and expands nothing. */
