@@ -18,6 +18,18 @@ export function readOutput(path: string): string {
   return read(path, outputBytesMax).toString();
 }
 
+/** Reads the events that a plug-in has appended to a file, one JSON value per line. A missing file has none. */
+export function readEvents(path: string): readonly unknown[] {
+  try {
+    // A running or killed process may leave an incomplete last line.
+    const lines = readOutput(path).split('\n').slice(0, -1);
+    return lines.map((line) => JSON.parse(line) as unknown);
+  } catch (error) {
+    rethrowIfTooLarge(error);
+    return [];
+  }
+}
+
 /**
  * Rethrows the error if it is about a file that is too large. Call this in a `catch` that ignores other read
  * errors.

@@ -2,7 +2,7 @@
 // an environment variable, and appends events to a file (see plugins/javascript/events.cjs).
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { readOutput, rethrowIfTooLarge } from '../files.js';
+import { readEvents } from '../files.js';
 import type { RunnerContext, TestFailure } from '../runner.js';
 
 export type PluginOptions = {
@@ -71,16 +71,8 @@ export type Channel = {
 export function openChannel(context: RunnerContext, options: PluginOptions = {}): Channel {
   const path = join(context.scratch, `events-${randomUUID()}.jsonl`);
   const request: PluginRequest = { path, ...options };
-  return { env: { CORRAL_TEST_REQUEST: JSON.stringify(request) }, events: () => readEvents(path) };
-}
-
-function readEvents(path: string): readonly PluginEvent[] {
-  try {
-    // Text after the last newline is an event that the process did not finish writing.
-    const lines = readOutput(path).split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line) as PluginEvent);
-  } catch (error) {
-    rethrowIfTooLarge(error);
-    return [];
-  }
+  return {
+    env: { CORRAL_TEST_REQUEST: JSON.stringify(request) },
+    events: () => readEvents(path) as PluginEvent[],
+  };
 }

@@ -6,13 +6,7 @@ import { TestListingError } from '../runner.js';
 import type { Runner, RunnerContext } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags, removeListFlag } from './command-line.js';
 import { installPlugin } from './install-plugin.js';
-import {
-  createListingError,
-  createTests,
-  findListedTests,
-  runListing,
-  sortByFile,
-} from './listing.js';
+import { createListingError, createTests, runListing, sortByFile } from './listing.js';
 
 /** The output of `jest --showConfig`. */
 type JestConfig = { version: string; configs: { testRunner: string }[] };
@@ -74,10 +68,13 @@ export const jest: Runner = {
 
     // Turn off `--bail`, so that a broken file does not end the listing.
     const listingArgs = addFlags(removeFlags(args, ['--bail', '-b']), ['--bail=0']);
-    const { events, exit } = await runListing([...program, ...listingArgs], context, pluginOptions);
+    const { events, tests, exit } = await runListing(
+      [...program, ...listingArgs],
+      context,
+      pluginOptions,
+    );
     if (events.length === 0 && exit.code !== 0) throw createListingError('jest', exit);
 
-    const tests = sortByFile(findListedTests(events));
     if (major < 29 && [...new Set(tests.map(({ file }) => file))].some(hasConcurrentTests)) {
       throw new TestListingError(
         `jest ${major} starts concurrent tests even if they are not selected`,
@@ -87,7 +84,7 @@ export const jest: Runner = {
     const runArgs = addFlags(removeFlags(args, [], ['--shard', '--filter']), [
       `--filter=${installPlugin(context, 'jest-filter.cjs')}`,
     ]);
-    return createTests(tests, context, {
+    return createTests(sortByFile(tests), context, {
       buildCommand: () => [...program, ...runArgs],
       pluginOptions,
     });

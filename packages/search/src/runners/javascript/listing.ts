@@ -6,7 +6,11 @@ import type { ListedTest, PluginEvent, PluginOptions } from './events.js';
 import { toRelativePath } from './paths.js';
 import { toTestResult } from './results.js';
 
-export type Listing = { readonly events: readonly PluginEvent[]; readonly exit: Exit };
+export type Listing = {
+  readonly events: readonly PluginEvent[];
+  readonly tests: readonly ListedTest[];
+  readonly exit: Exit;
+};
 
 /** How a runner runs a single test. */
 export type RunConfig = {
@@ -31,20 +35,18 @@ export async function runListing(
   command: readonly string[],
   context: RunnerContext,
   options?: PluginOptions,
+  env?: RunConfig['env'],
 ): Promise<Listing> {
   const channel = openChannel(context, options);
-  const exit = await context.exec({ words: command, env: channel.env });
-  return { events: channel.events(), exit };
+  const exit = await context.exec({ words: command, env: { ...env, ...channel.env } });
+  const events = channel.events();
+  return { events, tests: events.filter((event) => event.type === 'test'), exit };
 }
 
 export function createListingError(runnerName: string, { code, lines }: Exit): TestListingError {
   const output = lines.filter((line) => !/^\s+at /.test(line)).slice(-8);
   const reason = `${runnerName} exited with ${code} and did not list its tests`;
   return new TestListingError(output.length === 0 ? reason : `${reason}:\n${output.join('\n')}`);
-}
-
-export function findListedTests(events: readonly PluginEvent[]): readonly ListedTest[] {
-  return events.filter((event) => event.type === 'test');
 }
 
 /** Sorts tests by file. A runner that loads its files in parallel lists them in a different order each time. */

@@ -4,7 +4,7 @@ import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
 import { installPlugin } from './install-plugin.js';
-import { createListingError, createTests, findListedTests, runListing } from './listing.js';
+import { createListingError, createTests, runListing } from './listing.js';
 
 const programPattern = /^_?mocha$/;
 
@@ -37,7 +37,7 @@ export const mocha: Runner = {
     // Force mocha to exit, because the hook that closes a connection may belong to a suite that does not run.
     // mocha 3 exits by default.
     if (major >= 4) flags.push('--exit');
-    return createTests(findListedTests(listing.events), context, {
+    return createTests(listing.tests, context, {
       buildCommand: () => buildCommand(flags),
       pluginOptions: { loadsOneFile: modes.includes('parallel') },
     });

@@ -6,13 +6,7 @@ import type { Exit, Runner } from '../runner.js';
 import { parseNodeCommand } from './command-line.js';
 import type { PluginEvent } from './events.js';
 import { installPlugin } from './install-plugin.js';
-import {
-  createListingError,
-  createTests,
-  findListedTests,
-  runListing,
-  sortByFile,
-} from './listing.js';
+import { createListingError, createTests, runListing, sortByFile } from './listing.js';
 import { toRelativePath } from './paths.js';
 
 /**
@@ -50,10 +44,8 @@ export const nodeTest: Runner = {
       ),
     ];
 
-    const { events, exit } = await runListing([node, ...flags.flat(), ...operands], {
-      ...context,
-      exec: (invocation) => context.exec({ ...invocation, env: { ...env, ...invocation.env } }),
-    });
+    const listingCommand = [node, ...flags.flat(), ...operands];
+    const { events, tests, exit } = await runListing(listingCommand, context, {}, env);
     const runner = events.findLast((event) => event.type === 'runner');
     if (runner === undefined && exit.code === 0) {
       throw new TestListingError('node --test found no test files');
@@ -66,7 +58,7 @@ export const nodeTest: Runner = {
     const hasFlag = (name: string): boolean => flags.some(([flag]) => flag?.split('=')[0] === name);
     const hasFileTimeout = runner.major < 24 && hasFlag('--test-timeout');
     const runFlags = flags.filter(([flag = '']) => !flag.startsWith('--test-shard')).flat();
-    return createTests(sortByFile(findListedTests(events)), context, {
+    return createTests(sortByFile(tests), context, {
       buildCommand({ file }) {
         const path = toRelativePath(file, context.cwd).replace(/^-/, './-');
         // Node 21 and later treat the path as a glob, in which special characters cannot be escaped. Replace them

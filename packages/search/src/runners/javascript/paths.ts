@@ -1,10 +1,10 @@
 // Formats paths for test IDs and reports. Runners report real paths, whereas the path of the user's
 // directory may contain a symlink.
-import { realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
+import { canonicalPath } from '@corral/kit';
 
 export function toRelativePath(file: string, cwd: string): string {
-  return relative(resolveSymlinks(cwd), resolveSymlinks(resolve(cwd, file)));
+  return relative(canonicalPath(cwd), canonicalPath(resolve(cwd, file)));
 }
 
 /** Returns a relative path for a file below `cwd`, and an absolute path for any other. */
@@ -17,12 +17,4 @@ export function toDisplayPath(file: string, cwd: string): string {
 export function listAncestors(dir: string): readonly string[] {
   const parent = dirname(dir);
   return parent === dir ? [dir] : [dir, ...listAncestors(parent)];
-}
-
-function resolveSymlinks(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch {
-    return path;
-  }
 }

@@ -3,13 +3,7 @@ import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
 import { installPlugin } from './install-plugin.js';
-import {
-  createListingError,
-  createTests,
-  findListedTests,
-  runListing,
-  sortByFile,
-} from './listing.js';
+import { createListingError, createTests, runListing, sortByFile } from './listing.js';
 
 const programPattern = /^vitest$/;
 /**
@@ -48,13 +42,12 @@ export const vitest: Runner = {
     const args = addFlags(keptArgs, [...forcedFlags, `--reporter=${reporter}`]);
 
     const listingArgs = addFlags(args, ['--reporter=default']);
-    const { events, exit } = await runListing([...program, ...listingArgs], context);
+    const { events, tests, exit } = await runListing([...program, ...listingArgs], context);
     const runner = events.find((event) => event.type === 'runner');
     if (runner?.modes?.includes('browser') === true) {
       throw new TestListingError('vitest runs these tests in a browser');
     }
     if (runner?.major === 1) throw new TestListingError('vitest 1 is not supported');
-    const tests = sortByFile(findListedTests(events));
     if (tests.length === 0 && exit.code !== 0) throw createListingError('vitest', exit);
 
     // Pass the user's reporters as flags. The plug-in's `--reporter` flag would otherwise replace those of the
@@ -68,6 +61,8 @@ export const vitest: Runner = {
       removeFlags(args, [], ['--shard']),
       (reporters.length > 0 ? reporters : ['default']).map((name) => `--reporter=${name}`),
     );
-    return createTests(tests, context, { buildCommand: () => [...program, ...runArgs] });
+    return createTests(sortByFile(tests), context, {
+      buildCommand: () => [...program, ...runArgs],
+    });
   },
 };

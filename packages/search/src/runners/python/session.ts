@@ -2,7 +2,7 @@
 // plug-in, and the plug-in replies by writing events.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readOutput, rethrowIfTooLarge } from '../files.js';
+import { readEvents } from '../files.js';
 import { holdFileVariable } from '../runner.js';
 import type { Phase, TestFailure } from '../runner.js';
 
@@ -52,16 +52,8 @@ export function createSession(scratch: string, selector?: unknown): Session {
   const request = join(directory, 'request.json');
   const events = join(directory, 'events.jsonl');
   writeFileSync(request, JSON.stringify({ directory, events, holdFileVariable, selector }));
-  return { env: { CORRAL_PYTHON_REQUEST: request }, readEvents: () => readEvents(events) };
-}
-
-function readEvents(file: string): readonly PluginEvent[] {
-  try {
-    // A running or killed process may leave an incomplete last line.
-    const lines = readOutput(file).split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line) as PluginEvent);
-  } catch (error) {
-    rethrowIfTooLarge(error);
-    return [];
-  }
+  return {
+    env: { CORRAL_PYTHON_REQUEST: request },
+    readEvents: () => readEvents(events) as PluginEvent[],
+  };
 }
