@@ -89,7 +89,7 @@ async function searchUntil(
     const result = await runPool(list);
     if (suite?.test !== undefined || isShard || deadline.hasPassed) return result;
     const needsWhole =
-      (await checkWholeCommand(result.state, options, { ...dependencies, guard })) ??
+      (await checkWholeCommand(result.state, options, dependencies, guard)) ??
       result.state.tests.every(mayNeedOtherTests);
     if (!needsWhole) return result;
     print(

@@ -5,29 +5,18 @@ import { findCommonFailure } from '../state/common-failure.js';
 import type { CommonFailure } from '../state/common-failure.js';
 import type { SearchState } from '../state/search-state.js';
 import type { ConnectionMonitor } from './connection-monitor.js';
-import type { Deadline } from './deadline.js';
-import type { TestList } from './list-tests.js';
+import type { ListDependencies } from './list-tests.js';
 import type { SearchOptions } from './options.js';
 
 /**
  * If the tests share one failure when they run alone, runs them once as a whole, and returns whether they passed.
- * Otherwise returns undefined.
+ * Otherwise returns undefined. `guard` protects the user's reports during that run.
  */
 export async function checkWholeCommand(
   state: SearchState,
   { say: print }: SearchOptions,
-  {
-    monitor,
-    deadline,
-    whole,
-    guard,
-  }: {
-    readonly monitor: ConnectionMonitor;
-    readonly deadline: Deadline;
-    readonly whole: TestList;
-    /** Protects the user's reports during a run of the whole command. */
-    readonly guard: <T>(work: () => Promise<T>) => Promise<T>;
-  },
+  { monitor, deadline, whole }: ListDependencies,
+  guard: <T>(work: () => Promise<T>) => Promise<T>,
 ): Promise<boolean | undefined> {
   const failure = findConfirmedFailure(state);
   if (failure === undefined || failure.run.isHung) return undefined;

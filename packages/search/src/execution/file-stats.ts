@@ -1,7 +1,7 @@
 // Inspects and compares files that may be missing or unreadable.
-import { statSync } from 'node:fs';
+import { fstatSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { tryOrUndefined } from '@corral/kit';
+import { listPipelineFiles, tryOrUndefined } from '@corral/kit';
 
 export function tryStat(path: string): Stats | undefined {
   return tryOrUndefined(() => statSync(path, { throwIfNoEntry: false }));
@@ -9,4 +9,10 @@ export function tryStat(path: string): Stats | undefined {
 
 export function isSameFile(a: Stats, b: Stats): boolean {
   return a.dev === b.dev && a.ino === b.ino;
+}
+
+/** Finds the files that receive Corral's own stdout and stderr, including those of pipeline stages such as `tee`. */
+export function listOwnOutputs(): readonly Stats[] {
+  const outputs = [1, 2].map((fd) => fstatSync(fd));
+  return outputs.some((output) => output.isFIFO()) ? [...outputs, ...listPipelineFiles()] : outputs;
 }

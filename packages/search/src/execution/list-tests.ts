@@ -18,7 +18,7 @@ export type TestList = {
   readonly tests: readonly (Test | undefined)[];
 };
 
-type Dependencies = {
+export type ListDependencies = {
   readonly environment: TestEnvironment;
   readonly monitor: ConnectionMonitor;
   readonly deadline: Deadline;
@@ -35,7 +35,7 @@ export const wholeCommand: TestList = { runner: undefined, tests: [undefined] };
  */
 export async function listTests(
   options: SearchOptions,
-  dependencies: Dependencies,
+  dependencies: ListDependencies,
 ): Promise<TestList> {
   const { suite, only, say: print } = options;
   const { whole } = dependencies;
@@ -72,7 +72,7 @@ async function queryRunner(
   runner: Runner,
   { command, cwd, env }: Suite,
   options: SearchOptions,
-  { environment, monitor, deadline, scratchDir }: Dependencies,
+  { environment, monitor, deadline, scratchDir }: ListDependencies,
 ): Promise<readonly Test[]> {
   const { protocol, signal, say: print } = options;
   const toExit = (run: RunResult) => ({ code: run.code, lines: getOutputLines(run) });

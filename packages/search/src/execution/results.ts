@@ -1,6 +1,7 @@
 // Turns the final state of a search into its findings and its coverage.
 import { collectFindings } from '../findings/findings.js';
 import type { Coverage, Exclusion, Findings, UntriedFault } from '../findings/findings.js';
+import { sumBy } from '../runs/collections.js';
 import { selectRequired } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
 import type { TestState } from '../state/test-state.js';
@@ -49,7 +50,7 @@ function measureCoverage(result: PoolResult, circumstances: Circumstances): Cove
       .filter(({ needsBaseline, trials }) => needsBaseline && trials.length === 0)
       .map(({ test }) => test?.id),
     setAside: tests.flatMap((state) => state.exclusion ?? findRacyRun(state) ?? []),
-    tried: sum(tests.map(({ trials }) => trials.length)),
+    tried: sumBy(tests, ({ trials }) => trials.length),
     completeMs: estimateCompleteMs(result, circumstances.spentMs),
   };
 }
@@ -60,12 +61,12 @@ function estimateCompleteMs({ state: search, workerCount }: PoolResult, spentMs:
   const delays = tests.flatMap(({ trials, durationMs }) =>
     trials.map(({ run }) => run.lengthMs - durationMs),
   );
-  const meanDelayMs = Math.max(0, sum(delays) / Math.max(1, delays.length));
+  const meanDelayMs = Math.max(0, sumBy(delays, (ms) => ms) / Math.max(1, delays.length));
   // If possible, estimate only from the primary faults, which target the first of each group of similar requests. A
   // stress test sends thousands of similar requests, and their faults would dominate the estimate.
   const primary = candidates.filter(({ planned }) => planned.priority === 'primary');
   const remaining = primary.length > 0 || startedCount < tests.length ? primary : candidates;
-  const remainingMs = sum(remaining.map(({ state }) => state.durationMs + meanDelayMs));
+  const remainingMs = sumBy(remaining, ({ state }) => state.durationMs + meanDelayMs);
   // Scale the estimate up for the tests that never ran, assuming that they take as long as the others.
   return (
     ((spentMs + remainingMs / Math.max(1, workerCount)) * tests.length) / Math.max(1, startedCount)
@@ -79,8 +80,4 @@ function estimateCompleteMs({ state: search, workerCount }: PoolResult, spentMs:
 function findRacyRun({ plan, baselines }: TestState): Exclusion | undefined {
   const failedRun = plan && baselines.findLast(({ code }) => code !== 0);
   return failedRun && { reason: 'racy', shown: failedRun };
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }

@@ -6,8 +6,7 @@ import type { Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, tryOrUndefined } from '@corral/kit';
 import type { DisplacedFiles } from './displaced-files.js';
-import { isSameFile } from './file-stats.js';
-import { listOwnOutputs } from './own-outputs.js';
+import { isSameFile, listOwnOutputs } from './file-stats.js';
 
 export type FileState = Stats | 'missing';
 
@@ -33,6 +32,7 @@ export function saveFiles(
     return before === undefined ? [] : { path, copy, before };
   });
   return (isSelected = () => true) => {
+    // Restoring such a file would destroy the user's log of the search.
     const ownOutputs = backups.length === 0 ? [] : listOwnOutputs();
     for (const backup of backups) {
       const after = inspect(backup.path);

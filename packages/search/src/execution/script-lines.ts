@@ -1,9 +1,11 @@
 // Reads the scripts and Makefiles that a command may run. It only approximates their meaning, which is enough to find
 // the reports that they name.
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
 import { splitText } from './command-outputs.js';
 import type { Command } from './command-outputs.js';
+import { tryStat } from './file-stats.js';
 
 const scriptBytesMax = 256 * 1024;
 const scriptsMax = 100;
@@ -50,14 +52,10 @@ function listScriptPaths(
 }
 
 function readScript(path: string): string | undefined {
-  try {
-    const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats?.isFile() !== true || stats.size > scriptBytesMax) return undefined;
-    const text = readFileSync(path, 'utf8');
-    return scriptName.test(basename(path)) || shellShebang.test(text) ? text : undefined;
-  } catch {
-    return undefined;
-  }
+  const stats = tryStat(path);
+  if (stats?.isFile() !== true || stats.size > scriptBytesMax) return undefined;
+  const text = tryOrUndefined(() => readFileSync(path, 'utf8'));
+  return scriptName.test(basename(path)) || shellShebang.test(text ?? '') ? text : undefined;
 }
 
 /** Joins continued lines, drops comments, and substitutes the variables whose values are known. */

@@ -1,8 +1,8 @@
 // Picks the next run of a search. It is a pure function of the log, the runs in progress and the time.
 import { isAccepted } from '../findings/accepted-entries.js';
 import { haveSameCause } from '../findings/causes.js';
+import { countBy, sumBy } from '../runs/collections.js';
 import { formatFaultId } from '../runs/fault-id.js';
-import { countBy } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
 import type { RunSpec } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
@@ -186,15 +186,12 @@ function selectNewTest(
  * Whether the runs without a fault have used more than their share of the time so far. The scheduler then prefers
  * faults to new tests. Otherwise, a large suite could use up the time before any fault is tried.
  */
-function areBaselinesAhead(search: SearchState): boolean {
-  const { timeMs, protocol } = search.settings;
+function areBaselinesAhead({ log, settings }: SearchState): boolean {
+  const { timeMs, protocol } = settings;
   const headStartMs = Math.min(baselineHeadStart.ms, timeMs * baselineHeadStart.fraction);
-  const shareMs = sumDurations(search, () => true) * (protocol.baselineTimeFraction ?? 1 / 2);
-  return (
-    sumDurations(search, ({ purpose }) => purpose === 'baseline') > Math.max(headStartMs, shareMs)
+  const totalMs = sumBy(log, ({ run }) => run.lengthMs);
+  const baselineMs = sumBy(log, ({ spec, run }) =>
+    spec.purpose === 'baseline' ? run.lengthMs : 0,
   );
-}
-
-function sumDurations({ log }: SearchState, isCounted: (spec: RunSpec) => boolean): number {
-  return log.reduce((total, { spec, run }) => total + (isCounted(spec) ? run.lengthMs : 0), 0);
+  return baselineMs > Math.max(headStartMs, totalMs * (protocol.baselineTimeFraction ?? 1 / 2));
 }

@@ -1,5 +1,5 @@
 // Picks the fault that is most likely to show new behavior.
-import { countBy } from '../state/backlog.js';
+import { countBy } from '../runs/collections.js';
 import type { Candidate } from '../state/backlog.js';
 import type { PlannedFault } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';

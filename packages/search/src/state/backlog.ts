@@ -1,5 +1,6 @@
 // Collects the pending faults of all tests, and removes those that would only repeat a known result.
 import type { RecordedRequest } from '@corral/witness';
+import { countBy } from '../runs/collections.js';
 import { createCache } from './cache.js';
 import type { PlannedFault } from './run-log.js';
 import type { SearchSettings } from './settings.js';
@@ -94,14 +95,4 @@ export function selectRequired(
     covered.add(state);
     return isRequired;
   });
-}
-
-/** Returns a function that tells how many of the items have a given key. */
-export function countBy<Item, Key>(
-  items: readonly Item[],
-  getKey: (item: Item) => Key,
-): (key: Key) => number {
-  const counts = new Map<Key, number>();
-  for (const key of items.map(getKey)) counts.set(key, (counts.get(key) ?? 0) + 1);
-  return (key) => counts.get(key) ?? 0;
 }

@@ -1,5 +1,6 @@
 // Derives the state of a whole search from its log.
 import type { Test } from '../runners/runner.js';
+import { groupBy } from '../runs/collections.js';
 import { selectTest } from '../runs/select-test.js';
 import { collectBacklog } from './backlog.js';
 import type { Backlog } from './backlog.js';
@@ -10,7 +11,7 @@ import {
   isUsableBatchedRun,
 } from './batched-tests.js';
 import { createCache } from './cache.js';
-import type { LogEntry, RunLog } from './run-log.js';
+import type { RunLog } from './run-log.js';
 import type { SearchSettings } from './settings.js';
 import { hasPassed, readHistory, usesFixedAddress } from './test-history.js';
 import type { TestHistory } from './test-history.js';
@@ -35,12 +36,7 @@ const cachedTestState = createCache<TestState>();
 
 /** Computes the state of a search. Throws ClusterError E_USAGE if `--test` names a subtest that does not exist. */
 export function deriveState(settings: SearchSettings, log: RunLog): SearchState {
-  const entriesByTest = new Map<string | undefined, LogEntry[]>();
-  for (const entry of log) {
-    const entries = entriesByTest.get(entry.spec.test?.id) ?? [];
-    entriesByTest.set(entry.spec.test?.id, entries);
-    entries.push(entry);
-  }
+  const entriesByTest = groupBy(log, ({ spec }) => spec.test?.id);
   const getHistory = (test: Test | undefined, selects = isIsolated): TestHistory => {
     const entries = (entriesByTest.get(test?.id) ?? []).filter(selects);
     const last = entries.at(-1);
@@ -97,18 +93,15 @@ function restoreParents(
   getState: (test: Test | undefined) => TestState,
 ): readonly TestState[] {
   const states = units.map(({ test, parent }) => ({ test, parent, state: getState(test) }));
-  const failureCounts = new Map<Test | undefined, number>();
-  for (const { parent, state } of states) {
-    if (parent === undefined || state.exclusion?.reason !== 'fails-alone') continue;
-    failureCounts.set(parent, (failureCounts.get(parent) ?? 0) + 1);
-  }
+  const failed = states.filter(
+    ({ parent, state }) => parent && state.exclusion?.reason === 'fails-alone',
+  );
+  const failedByParent = groupBy(failed, ({ parent }) => parent);
   // Once two tests with the same parent have failed alone, drop their siblings that have not run yet. These tests
   // are known to depend on each other, so the rest would fail too, perhaps only after a long timeout.
   const remaining = states.filter(
-    ({ test, state }) => state.baselines.length > 0 || (failureCounts.get(test?.parent) ?? 0) < 2,
+    ({ test, state }) =>
+      state.baselines.length > 0 || (failedByParent.get(test?.parent)?.length ?? 0) < 2,
   );
-  return [
-    ...remaining.map(({ state }) => state),
-    ...[...failureCounts.keys()].map((parent) => getState(parent)),
-  ];
+  return [...remaining.map(({ state }) => state), ...[...failedByParent.keys()].map(getState)];
 }

@@ -1,5 +1,6 @@
 // Finds the setup and cleanup requests that nearly all tests of a suite share.
 import type { RecordedRequest } from '@corral/witness';
+import { countBy } from '../runs/collections.js';
 
 const sharingTestsMin = 3;
 const sharingFractionMin = 0.8;
@@ -18,14 +19,10 @@ export function findSharedRequests(
   allTraces: readonly GeneralizedTrace[],
 ): ReadonlySet<RecordedRequest> {
   const traces = allTraces.filter(({ length }) => length > 0);
-  const testCounts = new Map<string, number>();
-  for (const trace of traces) {
-    for (const name of new Set(trace.map((entry) => entry.name)))
-      testCounts.set(name, (testCounts.get(name) ?? 0) + 1);
-  }
+  const names = traces.flatMap((trace) => [...new Set(trace.map(({ name }) => name))]);
+  const countTests = countBy(names, (name) => name);
   const threshold = Math.max(sharingTestsMin, sharingFractionMin * traces.length);
-  const isSpecific = ({ name }: GeneralizedTrace[number]): boolean =>
-    (testCounts.get(name) ?? 0) < threshold;
+  const isSpecific = ({ name }: GeneralizedTrace[number]): boolean => countTests(name) < threshold;
   // If most tests send nothing but the common requests, those requests are the subject of the tests. Do not treat
   // them as setup.
   if (traces.filter((trace) => trace.some(isSpecific)).length < traces.length / 3) return new Set();

@@ -4,6 +4,7 @@ import { classify } from '../classifier/classify.js';
 import type { Assessment } from '../classifier/classify.js';
 import type { FollowUp, Rule } from '../classifier/rule.js';
 import type { Tally } from '../classifier/statistics.js';
+import { groupBy } from '../runs/collections.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { findFaultedRequest, findRetry, wasFaultInjected } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -66,7 +67,11 @@ export function collectTrials(
   const findProbe = (fault: RequestFault): TestRun | undefined => probes.get(formatFaultId(fault));
   const attemptsMax = baselines.some(({ code }) => code !== 0) ? flakyTestAttemptsMax : 1;
 
-  return groupByFault(faultEntries).flatMap((entries): readonly Trial[] => {
+  const byFault = groupBy(
+    faultEntries,
+    ({ spec }) => spec.planned && formatFaultId(spec.planned.fault),
+  );
+  return [...byFault.values()].flatMap((entries): readonly Trial[] => {
     const attempts = entries.filter(({ spec }) => spec.purpose === 'fault');
     const first = attempts.find(({ run }) => wasFaultInjected(run)) ?? attempts[attemptsMax - 1];
     const planned = first?.spec.planned;
@@ -116,15 +121,6 @@ export function planSecondFault({ planned, run, outcome }: Trial): readonly Plan
   const wasRetried = request?.sort === 'write' && findRetry(request, run) !== undefined;
   if (outcome.classification.rank !== 'survived' || !isRepeatable || !wasRetried) return [];
   return [{ ...planned, fault: { ...fault, times: 2 }, priority: 'twice', key: `twice ${key}` }];
-}
-
-function groupByFault(entries: RunLog): readonly RunLog[] {
-  const groups = new Map<string, LogEntry[]>();
-  for (const entry of entries) {
-    const id = entry.spec.planned === undefined ? '' : formatFaultId(entry.spec.planned.fault);
-    groups.set(id, [...(groups.get(id) ?? []), entry]);
-  }
-  return [...groups.values()];
 }
 
 function selectRuns(entries: RunLog, purpose: LogEntry['spec']['purpose']): readonly TestRun[] {

@@ -3,7 +3,8 @@
 import { escapeHtml } from '@corral/checker';
 import { pluralize } from '@corral/kit';
 import type { Proof } from '../../classifier/outcome.js';
-import type { OutputLine, TestRun } from '../../runs/test-run.js';
+import { groupBy } from '../../runs/collections.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { getProtocolWording } from '../wording.js';
 import { alignRuns, findFirstDifference } from './alignment.js';
 import type { Row } from './alignment.js';
@@ -68,16 +69,11 @@ export function renderDiagram(
 }
 
 function assignOutput({ output, from }: TestRun, timeline: readonly Entry[]): Column['output'] {
-  const linesByEntry = new Map<Entry | undefined, OutputLine[]>();
   let next = 0;
-  for (const line of output) {
-    while ((timeline[next]?.at ?? Infinity) <= line.at - from) next += 1;
-    const entry = timeline[next - 1];
-    const lines = linesByEntry.get(entry) ?? [];
-    lines.push(line);
-    linesByEntry.set(entry, lines);
-  }
-  return linesByEntry;
+  return groupBy(output, ({ at }) => {
+    while ((timeline[next]?.at ?? Infinity) <= at - from) next += 1;
+    return timeline[next - 1];
+  });
 }
 
 function renderLanes(lanes: readonly string[], isLastShared: boolean, serverName: string): string {
