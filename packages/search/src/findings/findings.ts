@@ -121,31 +121,17 @@ export type Findings = {
   readonly coverage?: Coverage;
 };
 
-type SearchDetails = Partial<
-  Pick<
-    Findings,
-    | 'untried'
-    | 'similar'
-    | 'redundant'
-    | 'ofTest'
-    | 'failsAlone'
-    | 'problems'
-    | 'plain'
-    | 'coverage'
-  >
->;
-
 /** These rules report that the test failed, but cannot say why. Their runs come last in the list of runs to review. */
 const unspecificRules = new Set(['timed-out', 'short-wait', 'unknown-sender', 'unexplained']);
 
 /**
  * Sorts the outcomes into the categories of the final result. `outcomes` has one element for each fault that was
- * tried.
+ * tried. `details` has the fields that do not follow from the outcomes, such as the coverage.
  */
 export function collectFindings(
   outcomes: readonly ClassifiedOutcome[],
   accepted: ReadonlySet<string>,
-  details: SearchDetails = {},
+  details: Partial<Findings> = {},
 ): Findings {
   const select = (...categories: Category[]): readonly ClassifiedOutcome[] =>
     outcomes.filter(({ classification }) => categories.includes(classification.rank));

@@ -1,4 +1,5 @@
 // Reads the files of the user's project, and those that its test runner writes, up to a size limit.
+import { dirname } from 'node:path';
 import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
 
 const projectFileBytesMax = 64 * 1024 * 1024;
@@ -36,6 +37,12 @@ export function readEvents(path: string): readonly unknown[] {
  */
 export function rethrowIfTooLarge(error: unknown): void {
   if (error instanceof ClusterError && error.cause instanceof TooLargeError) throw error;
+}
+
+/** Returns `dir` and all its parent directories, innermost first. */
+export function listAncestors(dir: string): readonly string[] {
+  const parent = dirname(dir);
+  return parent === dir ? [dir] : [dir, ...listAncestors(parent)];
 }
 
 function read(path: string, bytesMax: number): Buffer {

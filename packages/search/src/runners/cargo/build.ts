@@ -3,7 +3,7 @@
 // the variables that Cargo sets, including those from build scripts and from `[env]` in its configuration.
 import { existsSync, mkdtempSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
-import { readOutput, readProjectFile } from '../files.js';
+import { listAncestors, readOutput, readProjectFile } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
@@ -127,10 +127,7 @@ function hasCustomHarness({ manifest_path, target }: Artifact): boolean {
 
 /** Returns the root of the workspace, which is the nearest directory that contains Cargo.lock. */
 function findWorkspaceRoot(root: string): string {
-  for (let directory = root; directory !== dirname(directory); directory = dirname(directory)) {
-    if (existsSync(join(directory, 'Cargo.lock'))) return directory;
-  }
-  return root;
+  return listAncestors(root).find((dir) => existsSync(join(dir, 'Cargo.lock'))) ?? root;
 }
 
 const readNulSeparated = (file: string): string[] => readOutput(file).split('\0').slice(0, -1);

@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { readOutput, readProjectFile, rethrowIfTooLarge } from '../files.js';
+import { installPlugin } from '../install-plugin.js';
 import { TestListingError } from '../runner.js';
 import type { Runner, RunnerContext } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags, removeListFlag } from './command-line.js';
-import { installPlugin } from './install-plugin.js';
 import { createListingError, createTests, runListing, sortByFile } from './listing.js';
 
 /** The output of `jest --showConfig`. */

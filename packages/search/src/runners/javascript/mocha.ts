@@ -1,9 +1,9 @@
 // The runner for mocha 3 and later. A run loads every spec file, as `--grep` does, because the files
 // share one process and may rely on each other's root hooks, globals and chai plug-ins.
+import { installPlugin } from '../install-plugin.js';
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
-import { installPlugin } from './install-plugin.js';
 import { createListingError, createTests, runListing } from './listing.js';
 
 const programPattern = /^_?mocha$/;

@@ -1,11 +1,11 @@
 // The runner for `node --test`. It runs one test at a time, from the top level of a file or of a `describe`.
 // Subtests created with `t.test` are not run alone, because they share their parent's state. A file that defines
 // no test, or fails to load, counts as one test.
+import { installPlugin } from '../install-plugin.js';
 import { TestListingError } from '../runner.js';
 import type { Exit, Runner } from '../runner.js';
 import { parseNodeCommand } from './command-line.js';
 import type { PluginEvent } from './events.js';
-import { installPlugin } from './install-plugin.js';
 import { createListingError, createTests, runListing, sortByFile } from './listing.js';
 import { toRelativePath } from './paths.js';
 

@@ -1,8 +1,7 @@
 // Parses the command lines of npm, npx, yarn and pnpm, and finds the package in which they run.
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { readProjectFile, rethrowIfTooLarge } from '../files.js';
-import { listAncestors } from './paths.js';
+import { listAncestors, readProjectFile, rethrowIfTooLarge } from '../files.js';
 
 export type Package = {
   readonly root: string;

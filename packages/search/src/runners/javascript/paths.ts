@@ -1,6 +1,6 @@
 // Formats paths for test IDs and reports. Runners report real paths, whereas the path of the user's
 // directory may contain a symlink.
-import { dirname, relative, resolve } from 'node:path';
+import { relative, resolve } from 'node:path';
 import { canonicalPath } from '@corral/kit';
 
 export function toRelativePath(file: string, cwd: string): string {
@@ -11,10 +11,4 @@ export function toRelativePath(file: string, cwd: string): string {
 export function toDisplayPath(file: string, cwd: string): string {
   const path = toRelativePath(file, cwd);
   return path.startsWith('../') ? resolve(cwd, file) : path;
-}
-
-/** Returns `dir` and all its parent directories, innermost first. */
-export function listAncestors(dir: string): readonly string[] {
-  const parent = dirname(dir);
-  return parent === dir ? [dir] : [dir, ...listAncestors(parent)];
 }

@@ -1,8 +1,8 @@
 // The runner for vitest 2.1 and later. A file that fails to load counts as one test.
+import { installPlugin } from '../install-plugin.js';
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { addFlags, parseProgramCommand, removeFlags } from './command-line.js';
-import { installPlugin } from './install-plugin.js';
 import { createListingError, createTests, runListing, sortByFile } from './listing.js';
 
 const programPattern = /^vitest$/;

@@ -1,9 +1,9 @@
 // The runner for pytest, started as a program or as `python -m pytest`.
 import { basename, dirname } from 'node:path';
+import { installPlugin } from '../install-plugin.js';
 import { TestListingError } from '../runner.js';
 import type { Runner } from '../runner.js';
 import { parseModuleCommand, findProgramIndex } from './command.js';
-import { installPlugin } from './install-plugin.js';
 import { listTests } from './suite.js';
 
 const programPattern = /^py\.?test(-3(\.\d+)?)?$/;
@@ -20,7 +20,7 @@ export const pytest: Runner = {
         "with -I or -E, Python ignores PYTHONPATH and cannot load Corral's plug-in",
       );
     }
-    const directory = dirname(installPlugin(context.scratch, `${pluginName}.py`));
+    const directory = dirname(installPlugin(context, `${pluginName}.py`));
     const words = [...command.slice(0, index), '-p', pluginName, ...command.slice(index)];
     return await listTests({ words, prepend: { PYTHONPATH: directory } }, context, 'pytest');
   },
