@@ -43,7 +43,7 @@ const pythonBugs: readonly Bug[] = [
   {
     title: 'a call that fails and keeps renewing the lease of its lock',
     suite: 'session-lock-kept',
-    test: 'test_door.DoorTest.test_visit',
+    test: 'test_room.RoomTest.test_visit',
     only: 'Put visitor#1=refused',
     buggy: finding('leaked-lock'),
     fixed: failedWithoutBug,

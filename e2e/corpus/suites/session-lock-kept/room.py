@@ -6,12 +6,12 @@ import gateway
 etcd = gateway.Client()
 
 
-class Door:
+class Room:
     def enter(self, visitor):
         self.lease = etcd.grant(2)
         self.has_left = threading.Event()
         threading.Thread(target=self.renew, daemon=True).start()
-        etcd.create(f"door/{self.lease:x}", "", self.lease)
+        etcd.create(f"room/{self.lease:x}", "", self.lease)
         etcd.put("visitor", visitor)
 
     def leave(self):
