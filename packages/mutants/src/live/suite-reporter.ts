@@ -28,15 +28,17 @@ export default class SuiteReporter implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
-    const count = (state: 'passed' | 'skipped'): number =>
-      modules.flatMap((module) => [...module.children.allTests(state)]).length;
+    const listTests = (state: 'passed' | 'failed' | 'skipped'): readonly TestCase[] =>
+      modules.flatMap((module) => [...module.children.allTests(state)]);
+    // When `--bail` cancels concurrent tests, vitest may not report the result of the one that failed.
+    for (const test of listTests('failed')) this.onTestCaseResult(test);
     const suiteErrors = modules
       .flatMap((module) => [module, ...module.children.allSuites()])
       .flatMap((suite) => suite.errors());
     const report: SuiteReport = {
       firstFailure: this.#firstFailure,
-      passed: count('passed'),
-      skipped: count('skipped'),
+      passed: listTests('passed').length,
+      skipped: listTests('skipped').length,
       errors: [...suiteErrors, ...unhandledErrors].map(({ message }) => message),
     };
     writeFileSync(join(tmpdir(), suiteReportName), JSON.stringify(report));
