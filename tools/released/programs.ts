@@ -81,6 +81,9 @@ function parseFlags(help: string, program: string): readonly string[] {
 }
 
 function parseSubcommands(help: string): readonly string[] {
-  const [, list = ''] = /^commands:\n((?:[ \t]+.*\n|\n)*)/im.exec(help) ?? [];
-  return list.split('\n').flatMap((line) => /^(?: {2,3}|\t)([a-z][\w-]*)/.exec(line)?.[1] ?? []);
+  const sections = help.match(/^commands(?: (?:to|for) .*)?:\n(?:[ \t]+.*\n|\n)*/gim) ?? [];
+  return sections
+    .join('')
+    .split('\n')
+    .flatMap((line) => /^(?: {2,3}|\t)([a-z][\w-]*)/.exec(line)?.[1] ?? []);
 }

@@ -21,7 +21,7 @@ import { addImageCommands } from './definitions/image.js';
 import { addInspectCommands } from './definitions/inspect.js';
 import { addLifecycleCommands } from './definitions/lifecycle.js';
 import { addNodeCommands } from './definitions/nodes.js';
-import { programDescription, helpFooter } from './definitions/overview.js';
+import { addOverview } from './definitions/overview.js';
 import { wrapSshOptions } from './args/ssh-args.js';
 import { findSubcommand, normalizeArgs } from './args/normalize.js';
 
@@ -30,7 +30,6 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   let commanderMessage = '';
   const { width } = context.terminal;
   const program = new Command('corral')
-    .description(programDescription)
     .enablePositionalOptions()
     .helpCommand(false)
     // suggestions.ts makes better suggestions than commander.
@@ -43,8 +42,7 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
       outputError: (text) => (commanderMessage += text),
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,
-    })
-    .addHelpText('after', helpFooter);
+    });
   const exit = (code: number): void => {
     exitCode = code;
   };
@@ -61,6 +59,7 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   addExportCommand(program, context);
   addCheckCommands(program, context, exit);
   addCloudConfigCommands(program, context, exit);
+  addOverview(program);
   const normalizedArgs = normalizeArgs(program, rawArgs);
   const args = delimitChildArgs(program, wrapSshOptions(normalizedArgs));
   const { command, path } = findCommand(program, args);

@@ -1,21 +1,11 @@
-// The text that `corral --help` prints before and after the list of commands.
+// The layout of `corral --help`: how to get started, the commands grouped by use, and the exit codes.
+import type { Command } from 'commander';
 
-export const programDescription =
+const summary =
   'Run a local CoreOS-style etcd cluster, and use fault injection to test your etcd application or ' +
-  'Kubernetes operator. New to Corral? See "Getting started" below.';
+  'Kubernetes operator.';
 
-export const helpFooter = `
-Exit codes:
-  0  success                          8  invalid configuration
-  1  failure                          9  a check or corral try found a problem
-  2  invalid command line            10  internal error
-  3  no such cluster or node         11  planned faults were not injected
-  4  cluster already exists         126  program cannot be executed
-  5  environment problem            127  program not found
-  6  timeout                        130  interrupted
-  7  no quorum
-
-Getting started:
+const gettingStarted = `Getting started:
   Boot a cluster, kill its leader, and remove the cluster:
     corral up
     corral fault kill leader
@@ -27,7 +17,42 @@ Getting started:
     npx nx e2e -- failover
   Inject faults into the tests of your etcd application or Kubernetes operator:
     corral try -- go test ./...
-    corral try --kubernetes -- go test ./controllers/...
+    corral try --kubernetes -- go test ./controllers/...`;
+
+/** In the order of the help text. */
+const commandsByHeading = {
+  'Commands to boot a cluster:': 'up status open ls stop start reset down gc',
+  'Commands to use a cluster:': 'etcdctl fleetctl env wait logs node exec shell ssh cp',
+  'Commands to change a component:': 'dev upgrade image',
+  'Commands to test failover:': 'fault check',
+  'Commands to test your application:': 'run try',
+  'Commands for other uses:': 'cloud-config export version help',
+};
+
+const footer = `
+Exit codes:
+  0  success                          8  invalid configuration
+  1  failure                          9  a check or corral try found a problem
+  2  invalid command line            10  internal error
+  3  no such cluster or node         11  planned faults were not injected
+  4  cluster already exists         126  program cannot be executed
+  5  environment problem            127  program not found
+  6  timeout                        130  interrupted
+  7  no quorum
 
 Run "corral help COMMAND" for the options of a command, "corral help errors" for
 a list of errors, and "corral help E_PORT_TAKEN" for the details of one error.`;
+
+/** Call this once all commands are defined. */
+export function addOverview(program: Command): void {
+  program.description(`${summary}\n\n${gettingStarted}`).addHelpText('after', footer);
+  const order: string[] = [];
+  for (const [heading, names] of Object.entries(commandsByHeading)) {
+    for (const name of names.split(' ')) {
+      program.commands.find((command) => command.name() === name)?.helpGroup(heading);
+      order.push(name);
+    }
+  }
+  // Commander lists the groups and their commands in the order of this array.
+  (program.commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));
+}

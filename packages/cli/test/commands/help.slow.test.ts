@@ -103,6 +103,23 @@ it("describes Corral's purpose in --help, with a command for each use", async ()
   );
 });
 
+it('starts --help with "Getting started", and lists every command under a use', async () => {
+  const { stdout } = await run('--help');
+
+  expect(stdout.match(/^\S.*:$/gm)).toEqual([
+    'Getting started:',
+    'Options:',
+    'Commands to boot a cluster:',
+    'Commands to use a cluster:',
+    'Commands to change a component:',
+    'Commands to test failover:',
+    'Commands to test your application:',
+    'Commands for other uses:',
+    'Exit codes:',
+  ]);
+  expect(stdout).toMatch(/^Commands to change a component:\n {2}dev /m);
+});
+
 describe('help and version output of etcdctl and fleetctl', () => {
   it.each([
     ['etcdctl --help', /^NAME:\n\s+etcdctl/],

@@ -80,7 +80,7 @@ export function processCases(dir: string, repository: string) {
       remedy: 'corral help *',
       printedAs: 'corral help',
       trigger: 'corral help qqqqqq',
-      expectedOutput: /Commands:/,
+      expectedOutput: /Commands to boot a cluster:/,
     },
     {
       remedy: 'corral ls',
