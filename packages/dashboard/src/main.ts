@@ -13,7 +13,7 @@
 //
 // The child exits as soon as the channel closes.
 import { Cluster, dashboardTokenVariable } from '@corral/cluster';
-import { errorMessage, systemClock } from '@corral/kit';
+import { errorMessage, systemClock, stackSuffix } from '@corral/kit';
 import { serveParentConnections } from './server/parent-connections.js';
 import { createDashboardServer } from './server/server.js';
 
@@ -33,6 +33,6 @@ async function main([home, name]: readonly string[]): Promise<void> {
 }
 
 main(process.argv.slice(2)).catch((error: unknown) => {
-  process.stderr.write(`the dashboard failed: ${errorMessage(error)}\n`);
+  process.stderr.write(`the dashboard failed: ${errorMessage(error)}${stackSuffix(error)}\n`);
   process.exit(1);
 });

@@ -7,6 +7,7 @@ import {
   randomPrng,
   systemClock,
   trustedCertificates,
+  stackSuffix,
 } from '@corral/kit';
 import { readServiceConfig, helpText } from './config.js';
 import type { ServiceConfig } from './config.js';
@@ -19,7 +20,7 @@ const logger = jsonLogger({
 });
 
 function fail(error: unknown, code: number): never {
-  process.stderr.write(`discovery-service: ${errorMessage(error)}\n`);
+  process.stderr.write(`discovery-service: ${errorMessage(error)}${stackSuffix(error)}\n`);
   process.exit(code);
 }
 

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { noSchemaController } from '@corral/kit';
-import type { Clock } from '@corral/kit';
+import { noSchemaController, errorFields } from '@corral/kit';
+import type { Clock, Logger } from '@corral/kit';
 import { DiscoveryServiceError } from './backing-store.js';
 import type { BackingStore } from './backing-store.js';
 import { renderTokenPage } from './token-page.js';
@@ -20,6 +20,7 @@ import type { Registration } from './tokens.js';
 export type AppOptions = {
   readonly store: BackingStore;
   readonly clock: Clock;
+  readonly logger: Logger;
   /** Returns the base of the URLs that /new issues. */
   readonly host: (request: FastifyRequest) => string;
   readonly strict: boolean;
@@ -45,10 +46,13 @@ export function createApp(options: AppOptions): FastifyInstance {
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
   app.setNotFoundHandler((_request, reply) => notFound(reply));
-  app.setErrorHandler((error: FastifyError, _request, reply) => {
+  app.setErrorHandler((error: FastifyError, request, reply) => {
     // Report a store failure as 503, so that the bootstrapping etcd retries. Other errors carry
     // their own status, such as 413 or 400.
     const code = error instanceof DiscoveryServiceError ? 503 : (error.statusCode ?? 500);
+    // The route's pattern, unlike the path, does not contain the token.
+    const route = request.routeOptions.url;
+    if (code === 500) options.logger.error('a request failed', { route, ...errorFields(error) });
     return reply
       .code(code)
       .type('application/json')

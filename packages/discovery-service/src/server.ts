@@ -66,7 +66,7 @@ export async function startDiscoveryService(
     await embedded?.close();
   };
   try {
-    app = createAppOrThrow({ store, clock, strict, tls, host: tokenBaseUrl });
+    app = createAppOrThrow({ store, clock, logger, strict, tls, host: tokenBaseUrl });
     acceptRawRequestLines(app.server);
     // Create the tokens before listening, because a booting node does not retry if its token is
     // unknown.

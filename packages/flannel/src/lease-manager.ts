@@ -1,7 +1,7 @@
 // Maintains a node's subnet lease while it runs, and reports the leases of other nodes. It rereads
 // all leases shortly after a change, and once a minute in case a watch hangs on a broken
 // connection.
-import { PeriodicTask, errorMessage, silentLogger } from '@corral/kit';
+import { PeriodicTask, errorMessage, silentLogger, errorFields } from '@corral/kit';
 import { etcdProblemPrefix } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
 import { acquireSubnet } from './acquire-subnet.js';
@@ -88,7 +88,7 @@ export class LeaseManager {
     if (problem !== this.#lastProblem) {
       const message =
         this.#subnet === undefined ? 'no subnet acquired yet' : 'cannot maintain the lease';
-      this.#options.logger.warn(message, { error: errorMessage(error) });
+      this.#options.logger.warn(message, errorFields(error));
       const prefix = error instanceof FlannelError ? 'cannot lease a subnet: ' : etcdProblemPrefix;
       this.#options.onProblem?.(`${prefix}${errorMessage(error)}`);
     }
@@ -125,7 +125,7 @@ export class LeaseManager {
       },
       (error: unknown) => {
         logger.warn('cannot watch the leases; polling instead', {
-          error: errorMessage(error),
+          ...errorFields(error),
         });
       },
     );

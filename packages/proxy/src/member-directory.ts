@@ -1,7 +1,7 @@
 // Keeps the proxy's list of members up to date. Their peer URLs are saved in DATA/proxy/cluster,
 // and each refresh fetches their advertised client URLs from a peer port (etcd 2.3, etcdmain
 // proxy).
-import { errorMessage } from '@corral/kit';
+import { errorFields } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
 import type { RemoteCluster } from '@corral/etcd-client';
@@ -158,7 +158,7 @@ export class MemberDirectory {
       this.#configuredPeerUrls = await findConfiguredPeers(signal);
     } catch (error) {
       if (!signal.aborted)
-        logger.warn('proxy: cannot look up the configured peers', { error: errorMessage(error) });
+        logger.warn('proxy: cannot look up the configured peers', errorFields(error));
     }
     this.#nextLookupAt = clock.now() + refreshIntervalMs;
   }
@@ -180,7 +180,7 @@ export class MemberDirectory {
       saveClusterId(dataDir, clusterId);
     } catch (error) {
       // The proxy still has the members in memory, and tries to save again at the next change.
-      logger.error('proxy: cannot save the peer list', { error: errorMessage(error) });
+      logger.error('proxy: cannot save the peer list', errorFields(error));
     }
   }
 

@@ -10,13 +10,13 @@ import {
   ProtocolDetector,
   isWebSocketRequest,
   bracketHost,
-  errorMessage,
   passToNodeServer,
   interceptConnections,
   listenBacklog,
   systemErrorCode,
   hijackConnection,
   unbracketHost,
+  errorFields,
 } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { parseListenAddress, readBody } from '@corral/server-kit';
@@ -220,7 +220,7 @@ class RequestHandler {
     try {
       await respond();
     } catch (error) {
-      this.#options.logger.error('a request failed in the proxy', { error: errorMessage(error) });
+      this.#options.logger.error('a request failed in the proxy', errorFields(error));
       client.abort();
     } finally {
       this.#inFlightCount -= 1;

@@ -11,6 +11,7 @@ import {
   trustedCertificates,
   dialPortsVariable,
   parseDialPorts,
+  errorFields,
 } from '@corral/kit';
 import { createNodeDialMap, readLocalEtcd } from '@corral/kit/internal';
 import type { LogLevel, Logger } from '@corral/kit';
@@ -95,7 +96,8 @@ export class ServerProcess {
   }
 
   fail(error: unknown): void {
-    this.#logger.error(errorMessage(error));
+    const { error: message, ...fields } = errorFields(error);
+    this.#logger.error(message, fields);
     this.#exit(1);
   }
 

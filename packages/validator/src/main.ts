@@ -1,5 +1,5 @@
 // The entry point of the validator process, which runs as PID 1 of a container.
-import { errorMessage, hasErrorCode } from '@corral/kit';
+import { errorMessage, hasErrorCode, stackSuffix } from '@corral/kit';
 import { helpText, readConfig } from './config.js';
 import { startValidator } from './server.js';
 
@@ -18,6 +18,6 @@ async function main(): Promise<void> {
 }
 
 main().catch((error: unknown) => {
-  process.stderr.write(`cloud-config-validator: ${errorMessage(error)}\n`);
+  process.stderr.write(`cloud-config-validator: ${errorMessage(error)}${stackSuffix(error)}\n`);
   process.exitCode = hasErrorCode(error, 'E_USAGE') ? 2 : 1;
 });

@@ -49,6 +49,7 @@ export function validatorRoutes(
   });
   app.setErrorHandler((error: FastifyError, _request, reply) => {
     const code = isDecodingError(error) ? 400 : (error.statusCode ?? 500);
+    if (code === 500) process.stderr.write(`a request failed: ${error.stack ?? error.message}\n`);
     return sendError(reply, code, code === 413 ? tooLargeMessage : error.message);
   });
 

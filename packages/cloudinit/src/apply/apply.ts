@@ -1,6 +1,6 @@
 // Executes the steps of a plan on a target, in order. Minor problems are only reported. The caller
 // decides whether a failed step aborts the run.
-import { errorMessage } from '@corral/kit';
+import { errorMessage, stackSuffix } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { UnitError } from '@corral/units';
 import { CloudinitError } from '../read/errors.js';
@@ -58,7 +58,7 @@ export async function applyPlan(
       for (const line of lines.slice(countsBefore.lines)) options.onLine?.(line);
       for (const problem of problems.slice(countsBefore.problems)) options.onProblem?.(problem);
     } catch (error) {
-      const message = `${describeStep(step)} failed: ${errorMessage(error)}`;
+      const message = `${describeStep(step)} failed: ${errorMessage(error)}${stackSuffix(error)}`;
       const failure =
         error instanceof CloudinitError
           ? error

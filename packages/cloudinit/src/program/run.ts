@@ -9,6 +9,7 @@ import {
   escapeControls,
   readLimitedSync,
   systemClock,
+  stackSuffix,
 } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
@@ -164,7 +165,7 @@ async function runOrLog<T>(
   try {
     return { value: await operation() };
   } catch (error) {
-    log(`Failed ${action}: ${errorMessage(error)}`);
+    log(`Failed ${action}: ${errorMessage(error)}${stackSuffix(error)}`);
     return undefined;
   }
 }

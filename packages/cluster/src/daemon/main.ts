@@ -14,6 +14,7 @@ import {
   prependToSearchPath,
   randomPrng,
   systemClock,
+  errorFields,
 } from '@corral/kit';
 import { isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
@@ -279,7 +280,13 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
     }
     await ready;
   }
-  return dispatchCall(handlers, call, params, context);
+  return dispatchCall(handlers, call, params, context).catch((error: unknown) => {
+    // The caller only receives the message.
+    const fields = errorFields(error);
+    if (fields.stack !== undefined && !context.signal.aborted)
+      logger.error('a call failed', { call, ...fields });
+    throw error;
+  });
 }
 
 /** Errors are only logged, because the cluster works without a dashboard. */
@@ -371,4 +378,7 @@ async function main(): Promise<void> {
   });
 }
 
-main().catch((error: unknown) => exitLog.exit({ reason: errorMessage(error), level: 'error' }));
+main().catch((error: unknown) => {
+  const { error: reason, ...fields } = errorFields(error);
+  exitLog.exit({ reason, level: 'error', ...fields });
+});

@@ -1,5 +1,5 @@
 // Converts errors to HTTP responses with a matching status and a human-readable body.
-import { ClusterError, describeLimit, errorMessage } from '@corral/kit';
+import { ClusterError, describeLimit, errorMessage, errorFields } from '@corral/kit';
 import type { ClusterErrorCode, Remedy } from '@corral/kit';
 import type { FastifyError, FastifyReply } from 'fastify';
 import type { ErrorResponse } from './api-types.js';
@@ -41,6 +41,8 @@ export function toErrorResponse(error: unknown): {
 
 export function sendError(reply: FastifyReply, error: unknown): FastifyReply {
   const { status, body } = toErrorResponse(error);
+  const { stack } = errorFields(error);
+  if (status === 500 && stack !== undefined) process.stderr.write(`a request failed: ${stack}\n`);
   return reply.code(status).send(body);
 }
 

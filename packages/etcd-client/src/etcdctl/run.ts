@@ -1,5 +1,5 @@
 // Runs one v2 etcdctl command against a cluster. Messages and exit codes match the original.
-import { errorMessage, systemClock } from '@corral/kit';
+import { errorMessage, systemClock, stackSuffix } from '@corral/kit';
 import { redirectEndpoints } from '@corral/kit/internal';
 import { splitUserPassword } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
@@ -188,7 +188,7 @@ function reportError(error: unknown, io: Io): number {
   }
   if (error instanceof EtcdApiError) io.stderr(`Error:  ${error.message} [${error.index}]\n`);
   else if (isUnavailable(error)) io.stderr(unavailableText(error));
-  else io.stderr(`Error:  ${errorMessage(error)}\n`);
+  else io.stderr(`Error:  ${errorMessage(error)}${stackSuffix(error)}\n`);
   return 4;
 }
 

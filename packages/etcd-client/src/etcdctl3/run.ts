@@ -1,6 +1,6 @@
 // Runs one v3 etcdctl command (ETCDCTL_API=3) against a cluster. Messages and exit codes match the
 // original.
-import { isSetByCorral, nearestName } from '@corral/kit';
+import { isSetByCorral, nearestName, stackSuffix } from '@corral/kit';
 import { failures } from '@corral/etcd3';
 import { DualApiAccounts } from '../both-apis/dual-api-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
@@ -206,7 +206,7 @@ function reportError(error: unknown, io: Io): number {
     if (error.message !== '') io.stderr(`Error: ${error.message}\n`);
     return error.exitCode;
   }
-  io.stderr(`Error: ${errorText(error)}\n`);
+  io.stderr(`Error: ${errorText(error)}${stackSuffix(error)}\n`);
   for (const reason of formatEndpointErrors(error)) io.stderr(`${reason}\n`);
   // The original authenticates while it connects, so a failed login counts as a connection error.
   const isAuthFailure = isEtcd3Failure(error, failures.authenticationFailed);

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashHistory, summarizeDatabase } from '@corral/etcd3';
-import { errorMessage, nearestName } from '@corral/kit';
+import { errorMessage, nearestName, stackSuffix } from '@corral/kit';
 import type { Io } from '../command-line/io.js';
 import { createPrinter, fieldLine, tableRenderers } from '../etcdctl3/cli/printer.js';
 import type { Printer } from '../etcdctl3/cli/printer.js';
@@ -46,7 +46,7 @@ export async function runEtcdutl(argv: readonly string[], io: EtcdutlIo): Promis
   } catch (error) {
     // An `ExitError` with an empty message means that the reason was already printed.
     const reason = error instanceof ExitError ? error.message : errorMessage(error);
-    if (reason !== '') io.stderr(`Error: ${reason}\n`);
+    if (reason !== '') io.stderr(`Error: ${reason}${stackSuffix(error)}\n`);
     if (error instanceof UsageError) {
       io.stderr(`${name === '' ? globalHelp(etcdutl) : helpText(name, etcdutl)}\n`);
     }

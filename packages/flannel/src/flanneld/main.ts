@@ -10,6 +10,7 @@ import {
   randomPrng,
   readClientTls,
   systemClock,
+  stackSuffix,
 } from '@corral/kit';
 import { redirectEndpoints } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
@@ -24,7 +25,7 @@ import type { FlanneldSettings } from './settings.js';
 const supervisor = connectToOwner(process.env, () => process.exit(1));
 
 function fail(error: unknown): never {
-  process.stderr.write(`${errorMessage(error)}\n`);
+  process.stderr.write(`${errorMessage(error)}${stackSuffix(error)}\n`);
   process.exit(1);
 }
 

@@ -1,7 +1,7 @@
 // Runs the user's --on-change command when subnet.env changes, because Docker and other programs
 // must then be restarted.
 import { spawn } from 'node:child_process';
-import { errorMessage, waitForExitCode } from '@corral/kit';
+import { waitForExitCode, errorFields } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 
 /**
@@ -19,7 +19,7 @@ export function runOnChange(command: string, subnetFileText: string, logger: Log
     (error: unknown) => {
       logger.warn('the --on-change command failed', {
         command,
-        error: errorMessage(error),
+        ...errorFields(error),
       });
     },
   );

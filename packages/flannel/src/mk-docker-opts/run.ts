@@ -7,6 +7,7 @@ import {
   readLimitedSync,
   replaceFile,
   systemErrorCode,
+  stackSuffix,
 } from '@corral/kit';
 import { formatDockerOptions } from '../docker-options.js';
 import { FlannelError } from '../errors.js';
@@ -57,7 +58,7 @@ export function runMkDockerOpts(
     replaceFile(values.docker, text);
     return 0;
   } catch (error) {
-    io.stderr(`mk-docker-opts: ${errorMessage(error)}\n`);
+    io.stderr(`mk-docker-opts: ${errorMessage(error)}${stackSuffix(error)}\n`);
     return 1;
   }
 }

@@ -1,7 +1,7 @@
 // The agent of one machine, which reconciles the machine's units with the registry. Each round
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
-import { PeriodicTask, errorMessage } from '@corral/kit';
+import { PeriodicTask, errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { UnitManager } from '@corral/units';
@@ -192,7 +192,7 @@ export class Agent {
     const { logger } = this.#options;
     this.#loaded.stopMovable().catch((error: unknown) => {
       logger.error('cannot stop units that other machines may start', {
-        error: errorMessage(error),
+        ...errorFields(error),
       });
     });
   }

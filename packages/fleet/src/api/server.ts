@@ -2,7 +2,7 @@
 // the server listens, usually on a Unix socket.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
-import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
+import { describeLimit, errorMessage, noSchemaController, errorFields } from '@corral/kit';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Registry } from '../registry/registry.js';
@@ -111,7 +111,7 @@ function createApp({
       return send(reply, errorResponse(error.statusCode, error.message));
     }
     const { method, url } = request;
-    logger.warn('could not handle a request', { method, url, error: errorMessage(error) });
+    logger.warn('could not handle a request', { method, url, ...errorFields(error) });
     if (!isUnavailable(error)) return send(reply, errorResponse(500));
     const reason = errorMessage(error);
     return send(

@@ -1,5 +1,5 @@
 // Runs one fleetctl command against a cluster. Each command's module is loaded on demand.
-import { errorMessage } from '@corral/kit';
+import { errorMessage, stackSuffix } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
 import { readCommandLine } from './cli/command-line.js';
@@ -17,7 +17,7 @@ export async function runFleetctl(args: readonly string[], io: Io): Promise<numb
     return 0;
   } catch (error) {
     if (io.signal.aborted) return 130;
-    io.stderr(`fleetctl: ${errorMessage(error)}\n`);
+    io.stderr(`fleetctl: ${errorMessage(error)}${stackSuffix(error)}\n`);
     return error instanceof FleetError && error.code === 'E_FLEETCTL_USAGE' ? 2 : 1;
   }
 }

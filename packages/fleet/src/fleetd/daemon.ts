@@ -2,7 +2,7 @@
 import type { RequestListener } from 'node:http';
 import { EtcdClient } from '@corral/etcd-client';
 import type { EtcdClientOptions } from '@corral/etcd-client';
-import { errorMessage, collectProcessMetrics, renderMetricFamily } from '@corral/kit';
+import { collectProcessMetrics, renderMetricFamily, errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { UnitManager } from '@corral/units';
@@ -147,7 +147,7 @@ export class Fleetd {
     for (const result of await Promise.allSettled(shutdowns)) {
       if (result.status === 'fulfilled') continue;
       this.#logger.warn('could not remove all entries from the registry; they will expire', {
-        error: errorMessage(result.reason),
+        ...errorFields(result.reason),
       });
     }
     await this.#view.close();

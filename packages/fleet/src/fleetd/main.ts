@@ -11,6 +11,8 @@ import {
   systemClock,
   trustedCertificates,
   uptimeMs,
+  errorFields,
+  stackSuffix,
 } from '@corral/kit';
 import { createNodeDialMap } from '@corral/kit/internal';
 import { localUnitManager } from '@corral/units';
@@ -34,7 +36,7 @@ const logger = jsonLogger({
 });
 
 function fail(error: unknown): never {
-  process.stderr.write(`fleetd: ${errorMessage(error)}\n`);
+  process.stderr.write(`fleetd: ${errorMessage(error)}${stackSuffix(error)}\n`);
   process.exit(1);
 }
 
@@ -130,7 +132,7 @@ async function reload(): Promise<void> {
     logger.info('reloaded the settings');
   } catch (error) {
     logger.error('cannot reload the settings; keeping the old ones', {
-      error: errorMessage(error),
+      ...errorFields(error),
     });
   }
 }

@@ -3,7 +3,7 @@
 // connection.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
-import { PeriodicTask, errorMessage } from '@corral/kit';
+import { PeriodicTask, errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Registry } from './registry.js';
 import type { SchedulingState } from '../model/snapshot.js';
@@ -95,7 +95,7 @@ export class ClusterView {
       },
       (error: unknown) => {
         logger.warn('cannot watch the registry; polling instead', {
-          error: errorMessage(error),
+          ...errorFields(error),
         });
       },
     );

@@ -15,21 +15,27 @@ export type LogLineParts = {
 
 /**
  * Formats a line as "15:01:39.725 lost leader term=4 leader=n3 (63a079a38431d44c)". Lines of other
- * programs are returned unchanged.
+ * programs are returned unchanged. A stack trace follows on indented lines.
  */
 export function formatLogLine(text: string): string {
-  const parts = splitLogLine(text);
-  if (parts === undefined) return text;
+  const record = parseRecord(text);
+  if (record === undefined) return text;
+  const { stack } = record;
+  const stackLines = typeof stack === 'string' ? stack.split('\n') : [];
+  const parts = splitRecord(stackLines.length === 0 ? record : { ...record, stack: undefined });
   const { clock, level, message, facts: fields } = parts;
   const levelPrefix = level === 'info' ? '' : `${level.toUpperCase()} `;
-  return [clock, `${levelPrefix}${message}`, fields].join('  ').trimEnd();
+  const firstLine = [clock, `${levelPrefix}${message}`, fields].join('  ').trimEnd();
+  return [firstLine, ...stackLines.map((line) => `    ${escapeControls(line)}`)].join('\n');
 }
 
 /** Splits a JSON log line from Corral or etcd into its parts. Returns undefined for any other line. */
 export function splitLogLine(text: string): LogLineParts | undefined {
   const record = parseRecord(text);
-  if (record === undefined) return undefined;
-  const { time, level, msg, ...fields } = record;
+  return record === undefined ? undefined : splitRecord(record);
+}
+
+function splitRecord({ time, level, msg, ...fields }: LogRecord): LogLineParts {
   const pairs = Object.entries(fields).flatMap(([key, value]) => {
     if (key === 'pkg' || value === undefined) return [];
     if (key.endsWith('Name') && key.slice(0, -4) in fields) return [];

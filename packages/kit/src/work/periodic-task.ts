@@ -1,5 +1,5 @@
 // Runs a task periodically, and sooner when `wake` is called. Each run is called a round.
-import { errorMessage } from '../errors/errors.js';
+import { errorFields } from '../errors/stacks.js';
 import type { Clock } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
 
@@ -84,7 +84,7 @@ export class PeriodicTask {
 
   #logFailure(error: unknown): void {
     const { logger, failure } = this.#options;
-    if (!this.#isFailing) logger.warn(failure, { error: errorMessage(error) });
+    if (!this.#isFailing) logger.warn(failure, errorFields(error));
     this.#isFailing = true;
   }
 

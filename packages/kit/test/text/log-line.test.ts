@@ -62,3 +62,14 @@ describe('formatting log lines for a terminal', () => {
     (text) => expect(formatLogLine(text)).toBe(text),
   );
 });
+
+it('prints a stack trace on indented lines, with control characters escaped', () => {
+  const stack = 'Error: \u001b[2J\n    at put (kv-calls.ts:58:13)';
+  const record = { time: '2026-01-01T15:01:39.725Z', level: 'error', msg: 'a call failed', stack };
+
+  expect(formatLogLine(JSON.stringify(record)).split('\n')).toEqual([
+    '15:01:39.725  ERROR a call failed',
+    '    Error: \\u001b[2J',
+    '        at put (kv-calls.ts:58:13)',
+  ]);
+});

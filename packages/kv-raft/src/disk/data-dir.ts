@@ -2,7 +2,7 @@
 // layout matches etcd's: member/wal and member/snap, with mode 0700.
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errorMessage, systemErrorCode } from '@corral/kit';
+import { systemErrorCode, errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
@@ -451,7 +451,7 @@ export async function loadNewestSnapshot(
       await fs.rename(path, `${path}.broken`);
       logger.error('a snapshot is damaged; trying the previous one', {
         path,
-        error: errorMessage(error),
+        ...errorFields(error),
       });
     }
   }

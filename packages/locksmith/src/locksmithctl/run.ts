@@ -1,5 +1,5 @@
 // Runs one locksmithctl command. Messages and exit codes match locksmith 0.6.
-import { errorMessage } from '@corral/kit';
+import { errorMessage, stackSuffix } from '@corral/kit';
 import { connect, describeConnectionError } from '../connect.js';
 import { LocksmithError } from '../errors.js';
 import { RebootLock } from '../reboot-lock.js';
@@ -30,7 +30,7 @@ export async function runLocksmithctl(args: readonly string[], io: Io): Promise<
     return await runCommand(commandLine, io);
   } catch (error) {
     if (io.signal.aborted) return 130;
-    io.stderr(`${formatError(error, commandLine.command)}\n`);
+    io.stderr(`${formatError(error, commandLine.command)}${stackSuffix(error)}\n`);
     return 1;
   }
 }

@@ -1,7 +1,7 @@
 // Starts locksmithd from its settings. Messages and exit codes match locksmith 0.6.
 import { dirname } from 'node:path';
 import type { EtcdClient } from '@corral/etcd-client';
-import { TlsFilesError, errorMessage, withoutPassword } from '@corral/kit';
+import { TlsFilesError, withoutPassword, errorFields } from '@corral/kit';
 import { startEtcdProbe } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
@@ -60,7 +60,8 @@ export async function runLocksmithd(args: readonly string[], io: Io): Promise<nu
       return 0;
     }
     const isTlsError = error instanceof TlsFilesError;
-    logger.error(`${isTlsError ? 'Failed to set up lock: ' : ''}${errorMessage(error)}`);
+    const { error: message, ...fields } = errorFields(error);
+    logger.error(`${isTlsError ? 'Failed to set up lock: ' : ''}${message}`, fields);
     return 1;
   }
 }

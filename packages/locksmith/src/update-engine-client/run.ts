@@ -1,6 +1,12 @@
 // Emulates CoreOS's update_engine_client on a node that has no update_engine, by reading and
 // writing the update status file.
-import { errorMessage, goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
+import {
+  errorMessage,
+  goFlagsMessage,
+  parseGoBoolean,
+  parseGoFlags,
+  stackSuffix,
+} from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
 import { idleUpdateStatus, formatUpdateStatus } from '../update-status.js';
 
@@ -52,7 +58,7 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
     if (isSet('reset_status')) saveStatus(io.statusFile, idleUpdateStatus);
     if (isSet('status')) io.stdout(formatUpdateStatus(loadStatus(io.statusFile)));
   } catch (error) {
-    io.stderr(`update_engine_client: ${errorMessage(error)}\n`);
+    io.stderr(`update_engine_client: ${errorMessage(error)}${stackSuffix(error)}\n`);
     return 1;
   }
   if (values.size === 0) io.stderr(`No flags specified. Exiting.\n${usage}`);

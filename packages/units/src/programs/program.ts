@@ -2,7 +2,7 @@
 // programs.
 import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
-import { parseArgsErrorMessage, errorMessage, systemClock } from '@corral/kit';
+import { parseArgsErrorMessage, errorMessage, systemClock, stackSuffix } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
 import { findControlSocket, createControlClient } from '../control/open-control.js';
@@ -78,7 +78,9 @@ export async function runReportingErrors(
   try {
     return await run();
   } catch (error) {
-    stderr(`${error instanceof UsageError ? `${name}: ` : ''}${errorMessage(error)}\n`);
+    stderr(
+      `${error instanceof UsageError ? `${name}: ` : ''}${errorMessage(error)}${stackSuffix(error)}\n`,
+    );
     return 1;
   }
 }

@@ -2,7 +2,7 @@
 // systemd.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { errorMessage, tryOrUndefined } from '@corral/kit';
+import { tryOrUndefined, errorFields } from '@corral/kit';
 import { disableUnit, enableUnit } from '../files/enable.js';
 import { resolveAlias } from '../files/load.js';
 import { resolveInRoot } from '../files/root-paths.js';
@@ -184,7 +184,8 @@ export class SupervisedUnits implements UnitManager {
   /** Nothing awaits the job, so its failure is only logged. */
   #runInBackground(unit: string, job: Promise<unknown>): void {
     job.catch((error: unknown) => {
-      this.#node.logger.error('job failed', { unit, reason: errorMessage(error) });
+      const { error: reason, ...fields } = errorFields(error);
+      this.#node.logger.error('job failed', { unit, reason, ...fields });
     });
   }
 }

@@ -1,7 +1,7 @@
 // Manages the nodes of a cluster: boots them, reports their status, adds and removes them, and
 // injects and heals faults. It reaches nodes only through the `NodeRuntime` interface. It runs in
 // the daemon (daemon/main.ts), and commands call it over the control socket.
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorMessage, errorFields } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
 import { getAffectedNodes } from '@corral/trials/faults';
@@ -342,7 +342,7 @@ export class Controller {
     // Only log the error if another process has taken a port, because the running nodes still need
     // a daemon.
     await this.#servePorts().catch((error: unknown) => {
-      this.#options.logger.error('cannot listen on a port', { error: errorMessage(error) });
+      this.#options.logger.error('cannot listen on a port', errorFields(error));
     });
   }
 
@@ -727,7 +727,7 @@ export class Controller {
     } catch (error) {
       logger.error('cannot apply the observed settings', {
         node: node.name,
-        error: errorMessage(error),
+        ...errorFields(error),
       });
     }
   }

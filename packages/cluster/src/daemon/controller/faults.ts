@@ -1,7 +1,7 @@
 // Tracks the active faults. Each fault has an ID and may heal automatically after a duration.
 // Healing undoes only that fault's own effect, so two faults on one link or node do not heal each
 // other.
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorFields } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { parseFault } from '@corral/trials';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
@@ -194,7 +194,7 @@ export class FaultManager {
     await this.#machines.update(node).catch((error: unknown) => {
       this.#options.logger.error('cannot end the disk and clock faults', {
         node,
-        error: errorMessage(error),
+        ...errorFields(error),
       });
     });
   }
@@ -238,7 +238,7 @@ export class FaultManager {
     };
     fault.timer = clock.setTimer(remainingMs, () => {
       this.heal(id).catch((error: unknown) => {
-        logger.error('failed to heal a fault automatically', { id, error: errorMessage(error) });
+        logger.error('failed to heal a fault automatically', { id, ...errorFields(error) });
       });
     });
     return fault.record;

@@ -1,6 +1,6 @@
 // Applies disk, power and clock faults through each node's `MachineFaultControl`, and brings a member
 // back when its disk is healed.
-import { errorMessage, seededPrng } from '@corral/kit';
+import { seededPrng, errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { getAffectedNodes } from '@corral/trials/faults';
 import { getMachineEffect } from '@corral/trials/internal/faults';
@@ -108,7 +108,7 @@ export class MachineFaults {
       .catch((error: unknown) => {
         logger.error('cannot restart a member after a disk fault', {
           node,
-          error: errorMessage(error),
+          ...errorFields(error),
         });
       })
       .finally(() => this.#restarting.delete(node));

@@ -1,6 +1,6 @@
 // Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
 // The daemon reports faults and node actions to it as they happen.
-import { errorMessage } from '@corral/kit';
+import { errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/trials';
 import { takesDown } from '@corral/trials/internal/faults';
@@ -146,7 +146,7 @@ export class ClusterMonitor {
       await this.#sleep(pollsFast ? pollIntervalMs.fast : pollIntervalMs.idle);
       if (this.#watchers.size === 0) break;
       await this.#poll().catch((error: unknown) => {
-        this.#logger.warn('failed to poll the cluster status', { error: errorMessage(error) });
+        this.#logger.warn('failed to poll the cluster status', errorFields(error));
       });
     }
     this.#isRunning = false;

@@ -1,7 +1,7 @@
 // Routes HTTP requests to handlers by method and path. The path is decoded once. As in Go's
 // ServeMux, a request with a non-canonical path is redirected, not executed.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { errorMessage, pathForLog } from '@corral/kit';
+import { pathForLog, errorFields } from '@corral/kit';
 import type { Clock, Logger, FastPathRequest } from '@corral/kit';
 import { AuthManager } from './auth/auth-changes.js';
 import { Authorizer, combineRootAuthorizers } from '../../auth/authorizer.js';
@@ -293,7 +293,7 @@ export class App implements FastPathHandler {
 
   #toInternalError(url: string | undefined, error: unknown): BufferedResponse {
     const { logger } = this.#options;
-    logger.error('a request failed', { path: pathForLog(url), error: errorMessage(error) });
+    logger.error('a request failed', { path: pathForLog(url), ...errorFields(error) });
     return internalErrorResponse();
   }
 }

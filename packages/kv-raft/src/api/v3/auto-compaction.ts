@@ -2,7 +2,7 @@
 // v3compactor). Every member samples the revisions, so that a new leader continues where the
 // previous one stopped.
 import { compactionRequest } from '@corral/etcd3';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, errorFields } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { commandType } from './machine/commands.js';
 import { etcdError } from './calls/errors.js';
@@ -76,7 +76,7 @@ export class AutoCompactor {
     } catch (error) {
       // A "compacted" error means that the revision was already compacted by someone else.
       if (errorMessage(error) === etcdError('compacted').message) this.#schedule.markCompacted();
-      else this.#logger.warn('cannot compact the history', { revision, error });
+      else this.#logger.warn('cannot compact the history', { revision, ...errorFields(error) });
     }
     this.#isCompacting = false;
   }

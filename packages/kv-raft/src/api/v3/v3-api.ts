@@ -7,7 +7,7 @@ import type {
   HttpResponse,
   HttpRequest,
 } from '@corral/grpc';
-import { errorMessage, createMemoryConnection } from '@corral/kit';
+import { createMemoryConnection, errorFields } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
@@ -119,7 +119,7 @@ export class V3Api implements V3Service {
     const admission = new Admission(member, clock, electionMs);
     this.#admission = admission;
     const onError = (error: unknown, path: string): void => {
-      logger.error('a call failed', { call: path, error: errorMessage(error) });
+      logger.error('a call failed', { call: path, ...errorFields(error) });
     };
     const health = healthMethods((client) => this.#watches.register(client));
     const messageBytesMax = member.limits.requestBytes + grpcOverheadBytes;

@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installedService from '@corral/discovery-service';
 import type { RunningDiscoveryService } from '@corral/discovery-service';
-import { errorMessage, issueCertificates } from '@corral/kit';
+import { issueCertificates, errorFields } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { loadCode } from '../../../model/installation/code-files.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
@@ -117,8 +117,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
       prng: prng.fork(`discovery ${this.#startCount++}`),
       logger: logger.child({ part: 'discovery' }),
       pid,
-      onFatal: (error) =>
-        logger.error('the discovery service failed', { error: errorMessage(error) }),
+      onFatal: (error) => logger.error('the discovery service failed', errorFields(error)),
     });
   }
 
