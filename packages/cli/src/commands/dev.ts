@@ -287,7 +287,7 @@ function canceledOnAbort(signal: AbortSignal): Promise<TypeReport> {
 
 function formatSummary(report: CodeRolloutReport, totalMs: number, built: BuiltCode): string {
   const { component, nodes } = report;
-  const changed = nodes.filter((node) => node.was !== node.now);
+  const changed = nodes.filter((node) => node.was !== node.now || node.ms > 0);
   const code = `${component} ${built.hash}`;
   if (nodes.length === 0) return `no node runs ${component}\n`;
   if (changed.length === 0) return `no change: ${code} is already on ${joinNodeNames(nodes)}\n`;

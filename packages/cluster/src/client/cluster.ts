@@ -604,7 +604,7 @@ export class Cluster extends FaultShorthands {
 
   /** Rolls out code from a working tree to the running nodes, one node at a time. See `deployCode`. */
   dev(options: DevOptions): Promise<CodeRolloutReport> {
-    return deployCode(this.#daemon, options);
+    return deployCode(this.#state, this.#daemon, options);
   }
 
   /** Reboots the running nodes into a new system, one node at a time. See `runUpgrade`. */

@@ -1,11 +1,12 @@
 // The client side of rollouts, which deploy new code or a new system (a node's image or programs)
 // to one node at a time. The client finds or builds the new system, and the daemon performs the
 // rollout.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
 import { buildComponent, findWorkingTree } from './dev/build.js';
-import { writeCode } from '../model/installation/code-files.js';
+import { splitAtSourceMap, writeCode } from '../model/installation/code-files.js';
 import { components } from '../daemon/dev/components.js';
 import type { ComponentName } from '../daemon/dev/components.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
@@ -36,10 +37,21 @@ export type DevOptions = {
  * `signal` aborts, the current node is finished first. Throws ClusterError E_FAILED or E_NO_QUORUM
  * if no node was changed, and E_DEV_WORSE if a step degraded the cluster and was rolled back.
  */
-export function deployCode(daemon: DaemonClient, options: DevOptions): Promise<CodeRolloutReport> {
-  const { component, text, nodes, bootLater = [], onProgress: onEvent, signal } = options;
-  const params = { component, text, nodes, bootLater };
-  return awaitRollout(daemon, daemon.call('dev', params, { onEvent, signal }), signal);
+export async function deployCode(
+  state: ClusterState,
+  daemon: DaemonClient,
+  options: DevOptions,
+): Promise<CodeRolloutReport> {
+  const { component, nodes, bootLater = [], onProgress: onEvent, signal } = options;
+  const [text, sourceMap = ''] = options.text === undefined ? [] : splitAtSourceMap(options.text);
+  const sourceMapFile = sourceMap === '' ? undefined : join(state.dir, `map-${randomUUID()}`);
+  const params = { component, text, sourceMapFile, nodes, bootLater };
+  try {
+    if (sourceMapFile !== undefined) writeFileSync(sourceMapFile, sourceMap);
+    return await awaitRollout(daemon, daemon.call('dev', params, { onEvent, signal }), signal);
+  } finally {
+    if (sourceMapFile !== undefined) rmSync(sourceMapFile, { force: true });
+  }
 }
 
 /**

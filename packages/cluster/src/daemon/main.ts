@@ -2,6 +2,7 @@
 // directory. It binds the control socket, which also serves as the cluster's lock, and boots the
 // cluster on request. If the caller disconnects before the boot has been verified, the boot is
 // rolled back.
+import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import {
   ClusterError,
@@ -231,7 +232,9 @@ const handlers: CallHandlers = {
     await controller.removeNode(node, warningEmitter(context), user);
     return controller.status();
   },
-  dev({ component, text, nodes, bootLater }, context) {
+  dev({ component, text: code, sourceMapFile, nodes, bootLater }, context) {
+    const sourceMap = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
+    const text = code === undefined ? undefined : `${code}${sourceMap}`;
     const request = { component: findComponent(component), text, names: nodes, bootLater };
     return controller.dev(request, withRolloutEvent(`new code for ${component}`, context));
   },

@@ -12,7 +12,7 @@ import type { Component } from '../../daemon/dev/components.js';
 
 export type BuiltCode = {
   readonly component: Component;
-  /** The bundled code with a header that holds its hash, as it is written to a node. */
+  /** The bundled code with its hash and its source map, as it is written to a node. */
   readonly text: string;
   readonly hash: string;
   readonly modules: number;
@@ -66,6 +66,7 @@ export async function buildComponent(component: Component, tree: string): Promis
   const unresolved: Rolldown.RolldownLog[] = [];
   let code = '';
   let modules: readonly string[] = [];
+  let map: Rolldown.SourceMap | null = null;
   try {
     const bundle = await rolldown({
       cwd: tree,
@@ -79,16 +80,24 @@ export async function buildComponent(component: Component, tree: string): Promis
         if (log.code === 'UNRESOLVED_IMPORT') unresolved.push(log);
       },
     });
-    const { output } = await bundle.generate({ format: 'esm', codeSplitting: false });
+    const { output } = await bundle.generate({
+      format: 'esm',
+      codeSplitting: false,
+      sourcemap: 'hidden',
+      // The bundle is moved to the nodes, so relative paths would not lead back to the sources.
+      sourcemapPathTransform: (source, mapPath) =>
+        pathToFileURL(resolve(dirname(mapPath), source)).href,
+    });
     await bundle.close();
-    [{ code, moduleIds: modules }] = output;
+    [{ code, map, moduleIds: modules }] = output;
   } catch (error) {
     throw buildError(component, tree, extractLogs(error));
   }
   // An unresolved import stays in the bundle, and would fail on the node at run time.
   if (unresolved.length > 0) throw buildError(component, tree, unresolved);
+  const stamped = stampCode(code, map ?? undefined);
   const ms = Math.round(performance.now() - startedAt);
-  return { component, ...stampCode(code), modules: modules.length, ms };
+  return { component, ...stamped, modules: modules.length, ms };
 }
 
 type Plugin = {

@@ -57,8 +57,10 @@ export class CodeChange implements NodeChange {
     return toCodeVersion(readCode(devDir, this.#options.component.program));
   }
 
-  isAppliedTo(node: NodeHandle): boolean {
-    return this.getVersion(node) === this.version;
+  /** Compares the whole text, because a new comment changes the source map but not the hash. */
+  isAppliedTo({ devDir }: NodeHandle): boolean {
+    const { component, text } = this.#options;
+    return readCode(devDir, component.program) === text;
   }
 
   async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {

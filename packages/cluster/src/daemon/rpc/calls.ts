@@ -98,6 +98,8 @@ export type DaemonCalls = {
     {
       readonly component: ComponentName;
       readonly text: string | undefined;
+      /** Holds the rest of `text`, which is too large for a call. An older daemon deploys the code without it. */
+      readonly sourceMapFile?: string | undefined;
       readonly nodes: readonly string[] | undefined;
       readonly bootLater: readonly string[];
     },
@@ -189,6 +191,7 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
     dev: (params) => ({
       component: params.oneOf('component', componentNames),
       text: params.optionalText('text'),
+      sourceMapFile: params.optionalText('sourceMapFile'),
       nodes: params.optionalTexts('nodes'),
       bootLater: params.optionalTexts('bootLater') ?? [],
     }),

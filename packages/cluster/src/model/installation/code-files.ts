@@ -18,13 +18,33 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { systemErrorCode } from '@corral/kit';
 
+/** Makes Node's stack traces name the TypeScript sources. docker/node/usr/lib/corral/launch also has it. */
+export const sourceMapsOption = '--enable-source-maps';
+
+const sourceMapPrefix = '\n//# sourceMappingURL=data:application/json;base64,';
 const headerBytes = 96;
 const headerPattern = /^#!.*\n\/\/ corral dev ([0-9a-f]{12})\n/;
 
-/** Adds a header with the code's hash, which is 12 hex digits and does not cover the header. */
-export function stampCode(code: string): { readonly text: string; readonly hash: string } {
+/**
+ * Adds a header with the code's hash, and inlines the source map, because a debugger cannot read the
+ * files of a container. The hash is 12 hex digits and covers only the code.
+ */
+export function stampCode(
+  code: string,
+  sourceMap?: { readonly mappings: string },
+): { readonly text: string; readonly hash: string } {
   const hash = createHash('sha256').update(code).digest('hex').slice(0, 12);
-  return { text: `#!/usr/bin/env node\n// corral dev ${hash}\n${code}`, hash };
+  const text = `#!/usr/bin/env -S node ${sourceMapsOption}\n// corral dev ${hash}\n${code}`;
+  if (sourceMap === undefined) return { text, hash };
+  // Each semicolon skips one line of the header.
+  const json = JSON.stringify({ ...sourceMap, mappings: `;;${sourceMap.mappings}` });
+  return { text: `${text}${sourceMapPrefix}${Buffer.from(json).toString('base64')}\n`, hash };
+}
+
+/** Splits stamped text before its source map. The second part is empty if there is none. */
+export function splitAtSourceMap(text: string): readonly [code: string, sourceMap: string] {
+  const index = text.lastIndexOf(sourceMapPrefix);
+  return index < 0 ? [text, ''] : [text.slice(0, index), text.slice(index)];
 }
 
 /** Returns undefined if the text was not stamped. */
@@ -115,6 +135,7 @@ function readHeader(path: string): string {
 export async function loadCode<T>(dir: string, program: string, installed: T): Promise<T> {
   const text = readCode(dir, program);
   if (text === undefined) return installed;
+  process.setSourceMapsEnabled(true);
   // Node caches modules by URL, so the hash gives each version its own URL.
   const url = pathToFileURL(join(dir, `${program}.mjs`));
   return (await import(`${url.href}?${parseCodeHash(text) ?? ''}`)) as T;

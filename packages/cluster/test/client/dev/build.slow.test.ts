@@ -66,6 +66,19 @@ describe('building a component', () => {
     expect(third.text).toBe(first.text);
   });
 
+  it('produces a program whose stack traces name the lines of the sources', async () => {
+    const { dir, write } = createTestTree();
+    write(
+      'packages/kv-raft/src/main.ts',
+      `type Removed = string;\n\nconsole.log(new Error('my bug').stack as Removed);\n`,
+    );
+    writeCode(dir, 'etcd2', (await buildComponent(storeComponent, dir)).text);
+
+    const { stdout } = spawnSync(join(dir, 'bin/etcd2'), { encoding: 'utf8' });
+
+    expect(stdout).toContain(`${dir}/packages/kv-raft/src/main.ts:3:13`);
+  });
+
   it('rejects an oversized package.json', async () => {
     const { dir, write } = createTestTree();
     write('packages/kit/package.json', '{}'.padEnd(1024 * 1024 + 1));

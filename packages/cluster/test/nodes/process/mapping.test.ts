@@ -122,7 +122,7 @@ describe('resolveExecutable', () => {
 
     expect(find('/usr/bin/etcd2')).toEqual({
       file: '/bin/node',
-      words: [join(devDir, 'etcd2.mjs')],
+      words: ['--enable-source-maps', join(devDir, 'etcd2.mjs')],
     });
     expect(find('/usr/bin/etcdctl')).toEqual({ file: '/bin/node', words: ['/repo/etcdctl.js'] });
     expect(find('/bin/sh')).toEqual({ file: '/bin/sh', words: [] });

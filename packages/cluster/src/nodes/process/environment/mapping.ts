@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Hint } from '@corral/kit';
 import { UnitError, resolveInRoot } from '@corral/units';
+import { sourceMapsOption } from '../../../model/installation/code-files.js';
 import type { ProgramPaths } from '../../../model/installation/installation.js';
 import { nameFlag } from '../../../model/status/missing-nodes.js';
 import { mapLocalHosts } from '../../../model/store-settings/store-urls.js';
@@ -247,7 +248,7 @@ export function resolveExecutable(
   const builtinFile = programs[basename(path)];
   const devFile = join(nodeDevDir(root), `${basename(path)}.mjs`);
   if (builtinFile !== undefined && existsSync(devFile))
-    return { file: nodeBinary, words: [...nodeOptions, devFile] };
+    return { file: nodeBinary, words: [...nodeOptions, sourceMapsOption, devFile] };
   const nodeFile = resolveInRoot(root, path);
   if (existsSync(nodeFile)) return { file: nodeFile, words: [] };
   if (builtinFile !== undefined) return { file: nodeBinary, words: [...nodeOptions, builtinFile] };

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { writeProgram } from '../../../model/installation/code-files.js';
+import { sourceMapsOption } from '../../../model/installation/code-files.js';
 import type { ProgramPaths } from '../../../model/installation/installation.js';
 import { machineDirName } from '../../machine/host-machine.js';
 import { clockPrograms, machineScripts } from '../../machine/machine-files.js';
@@ -129,11 +130,11 @@ function unsupportedShim(name: string, reason: string): string {
 function builtinWrapper(name: string, file: string): string {
   // The script is missing if the node runs a real etcd, or if an older daemon started it.
   const script = `${runtimeDir}/${machineDirName}/${machineScripts.clock}`;
-  const withClockFaults = `[ ! -e ${script} ] || exec ${runtimeDir}/node --require ${script} "$code" "$@"\n`;
+  const withClockFaults = `[ ! -e ${script} ] || exec ${runtimeDir}/node --require ${script} $corral_options "$code" "$@"\n`;
   return `#!/bin/sh
-code=${runtimeDir}/dev/${name}.mjs
-[ -e "$code" ] || code='${file.replaceAll("'", `'\\''`)}'
-${clockPrograms.includes(name) ? withClockFaults : ''}exec ${runtimeDir}/node "$code" "$@"
+code=${runtimeDir}/dev/${name}.mjs corral_options=${sourceMapsOption}
+[ -e "$code" ] || corral_options= code='${file.replaceAll("'", `'\\''`)}'
+${clockPrograms.includes(name) ? withClockFaults : ''}exec ${runtimeDir}/node $corral_options "$code" "$@"
 `;
 }
 
