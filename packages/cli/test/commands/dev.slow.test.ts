@@ -183,9 +183,9 @@ describe('corral dev', () => {
     expect(await readDevHashes()).toEqual(before);
   });
 
-  it('rolls back code that exits immediately, and reports the exit status', async () => {
+  it('rolls back code that crashes, and shows the exit status and the source line', async () => {
     const before = await fetchVersion('n1');
-    setVersion('kv-raft', '3.5.56', `process.exit(7);\n`);
+    setVersion('kv-raft', '3.5.56', `throw new Error('my bug');\n`);
 
     const { code, stderr } = await corral('dev', 'kv-raft', 'n1', '--from', tree);
 
@@ -193,7 +193,8 @@ describe('corral dev', () => {
     expect(stderr).toMatch(
       /E_DEV_WORSE \(1\) {2}kv-raft [0-9a-f]{12} failed the health check on n1: etcd2\.service/,
     );
-    expect(stderr).toMatch(/exited with 7.*n1 was rolled back to [0-9a-f]{12}/);
+    expect(stderr).toMatch(/exited with 1.*n1 was rolled back to [0-9a-f]{12}/);
+    expect(stderr).toMatch(/\| Error: my bug\n +\| +at .*kv-raft\/src\/config\/version\.ts:\d+:7/);
     expect(await fetchVersion('n1')).toBe(before);
   });
 

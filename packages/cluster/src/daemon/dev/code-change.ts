@@ -19,6 +19,8 @@ const storeSteadyMs = 100;
  * staying alive is its only health check.
  */
 const otherSteadyMs = 1_000;
+/** Runs coreos-cloudinit on a container node. */
+const cloudinitUnit = 'user-cloudinit@var-lib-coreos\\x2dinstall-user_data.service';
 
 export type CodeChangeOptions = {
   readonly component: Component;
@@ -34,6 +36,7 @@ export class CodeChange implements NodeChange {
   readonly errorCode = 'E_DEV_WORSE';
   readonly version: Version;
   readonly unit: string | undefined;
+  readonly bootUnit: string | undefined;
   readonly steadyMs: number;
   readonly #options: CodeChangeOptions;
   /** By node name. */
@@ -45,6 +48,7 @@ export class CodeChange implements NodeChange {
     this.version = toCodeVersion(text);
     this.title = `${component.name} ${this.version ?? 'the installed code'}`;
     this.unit = findWatchedUnit(component);
+    this.bootUnit = component.renewal.by === 'boot' ? cloudinitUnit : undefined;
     this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
   }
 

@@ -1,6 +1,6 @@
 // Rolls out one program's code to the running nodes, one at a time, or to the cluster's discovery
 // service.
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorMessage, errorFields } from '@corral/kit';
 import { runRollout } from '../rollout/rollout.js';
 import type { RolloutResult } from '../rollout/rollout.js';
 import type { Version } from '../rollout/node-change.js';
@@ -83,7 +83,7 @@ export async function rollOutDiscovery(
     throw new ClusterError(
       'E_DEV_WORSE',
       `${component.name} ${versions.now ?? ''} failed to start: ${errorMessage(error)}; ${rollbackText}`,
-      { cause: error },
+      { cause: error, details: { log: explainStartFailure(error) } },
     );
   }
   const ms = Math.round(clock.now() - startedAt);
@@ -96,4 +96,10 @@ export async function rollOutDiscovery(
     text: `${changeText} · ${discovery.url ?? 'stopped'}`,
   });
   return { ...report, nodes: [{ ...versions, ms }], ms };
+}
+
+/** A service in its own process reports its log. One that runs in the daemon throws its exception. */
+function explainStartFailure(error: unknown): unknown {
+  if (error instanceof ClusterError) return error.details['log'];
+  return errorFields(error).stack?.split('\n');
 }

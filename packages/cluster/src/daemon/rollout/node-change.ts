@@ -17,6 +17,8 @@ export interface NodeChange {
   readonly version: Version;
   /** The unit that is restarted and must then keep running. Undefined if nothing is restarted. */
   readonly unit: string | undefined;
+  /** The unit in which the changed program runs, if that is not `unit`. */
+  readonly bootUnit?: string | undefined;
   /** How long a node must stay healthy before the rollout moves on. */
   readonly steadyMs: number;
   /** Set if the entire node reboots. The units that were running must then not fail. */

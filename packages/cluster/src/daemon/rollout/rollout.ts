@@ -1,7 +1,8 @@
 // Rolls out a change to the running nodes, one at a time. After each node, it waits until that node
 // and the cluster are as healthy as before. If a step makes them less healthy, it is rolled back
 // and the rollout stops.
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorFields, errorMessage } from '@corral/kit';
+import { crashSearchLineCount, findCrash } from '../../model/logs/crash.js';
 import { viewLogsRemedy } from '../../model/status/boot-errors.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
@@ -104,6 +105,8 @@ class Rollout {
   readonly #env: RolloutEnvironment;
   readonly #baseline: ClusterStatus;
   readonly #previousVersions = new Map<string, Version>();
+  /** The wall time at which each node was changed. */
+  readonly #changeTimes = new Map<string, number>();
 
   constructor(change: NodeChange, rolloutEnv: RolloutEnvironment, baseline: ClusterStatus) {
     this.#change = change;
@@ -126,6 +129,7 @@ class Rollout {
     if (change.prepare !== undefined && !(await change.prepare(node))) return false;
     const startedAt = clock.now();
     this.#previousVersions.set(name, previousVersion);
+    this.#changeTimes.set(name, clock.wallTime());
     let outcomeText: string;
     try {
       outcomeText = (await change.apply(node, state)) ?? (await this.#waitAndDescribe(node, units));
@@ -170,9 +174,8 @@ class Rollout {
    * Returns the error to throw.
    */
   async #rollBack(node: NodeHandle, cause: unknown): Promise<ClusterError> {
-    const { title, noun, errorCode, unit } = this.#change;
+    const { title, noun, errorCode } = this.#change;
     const { name } = node.plan;
-    const log = await node.lastLogLines(10, unit);
     const current = await this.#env.status();
     const isDown = (other: string): boolean =>
       describeLag(current, other, 0) !== undefined &&
@@ -180,6 +183,7 @@ class Rollout {
     const nodesToRestore = [...this.#previousVersions.keys()].filter(
       (other) => other === name || isDown(other),
     );
+    const log = await this.#explainFailure(node, nodesToRestore, cause);
     const rollbackText = await this.#restore(nodesToRestore);
     const stillChanged = this.results.filter(
       (result) => result.was !== result.now && !nodesToRestore.includes(result.node),
@@ -201,6 +205,24 @@ class Rollout {
         remedies: [...healRemedies, viewLogsRemedy(node), `corral status -o wide${clusterFlag}`],
       },
     );
+  }
+
+  /** Returns the crash of one of `failedNodes`, or else the end of the log of `node`. */
+  async #explainFailure(
+    node: NodeHandle,
+    failedNodes: readonly string[],
+    cause: unknown,
+  ): Promise<readonly string[]> {
+    const { unit, bootUnit } = this.#change;
+    for (const name of failedNodes.toReversed()) {
+      for (const logUnit of bootUnit === undefined ? [unit] : [unit, bootUnit]) {
+        const lines = await this.#env.getHandle(name).lastLogLines(crashSearchLineCount, logUnit);
+        const crash = findCrash(lines, this.#changeTimes.get(name));
+        if (crash !== undefined) return name === node.plan.name ? crash : [`on ${name}:`, ...crash];
+      }
+    }
+    // On a process node, coreos-cloudinit runs in the daemon.
+    return errorFields(cause).stack?.split('\n') ?? node.lastLogLines(10, unit);
   }
 
   /**

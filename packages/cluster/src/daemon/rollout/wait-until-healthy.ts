@@ -1,5 +1,5 @@
 // Waits until a restarted node and its cluster are as healthy as before, and stay that way.
-import { backoff } from '@corral/kit';
+import { backoff, ClusterError } from '@corral/kit';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import type { NodeInfo, NodeHandle } from '../../model/runtime/runtime.js';
 import type { ClusterStatus } from '../../model/status/status.js';
@@ -74,7 +74,7 @@ export async function waitUntilHealthy(
     const waitedMs = clock.now() - startedAt;
     const timeoutMs = isHostBusy(current, name) ? bootTimeoutMs : healthTimeoutMs;
     if (problem !== undefined && waitedMs >= (signal.aborted ? abortTimeoutMs : timeoutMs)) {
-      throw new Error(`${problem} after ${Math.round(waitedMs / 1000)} s`);
+      throw new ClusterError('E_FAILED', `${problem} after ${Math.round(waitedMs / 1000)} s`);
     }
     await clock.sleep(delays.next());
   }
@@ -100,7 +100,7 @@ function checkSameProcess(
   if (info.pid === identity.pid && (identity.pid !== null || mayHaveNoProcess)) return identity;
   const reason = info.units.find(({ name }) => name === unit)?.reason;
   const unitLabel = unit === storeUnit ? 'its store' : unit;
-  throw new Error(`${unitLabel} exited again (${reason ?? 'it was restarted'})`);
+  throw new ClusterError('E_FAILED', `${unitLabel} exited again (${reason ?? 'it was restarted'})`);
 }
 
 /** Units that fleet has moved to other nodes are no longer listed, so they do not count as broken. */

@@ -7,6 +7,7 @@ import { createContainer, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, issueCertificates, poll } from '@corral/kit';
 import type { Certificate, Clock } from '@corral/kit';
+import { crashSearchLineCount, findCrash } from '../../model/logs/crash.js';
 import { clusterNetwork } from '../../model/plan/addresses.js';
 import { publicHost } from '../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
@@ -129,14 +130,15 @@ export class DockerDiscovery {
 
   async #startupError(): Promise<ClusterError> {
     const container = this.#options.engine.docker.getContainer(this.containerName);
-    const log = await container.logs({ stdout: true, stderr: true, tail: 3 });
+    const log = await container.logs({ stdout: true, stderr: true, tail: crashSearchLineCount });
     // Without a TTY, Docker prefixes each log frame with an 8-byte header. Strip it.
     const lines = log
       .toString('utf8')
       .split('\n')
-      .map((line) => line.replace(/^[^]{7}./, ''));
+      .map((line) => line.replace(/^[^]{7}./, ''))
+      .filter((line) => line !== '');
     return new ClusterError('E_FAILED', 'the discovery service exited during startup', {
-      details: { container: this.containerName, log: lines.filter((line) => line !== '') },
+      details: { container: this.containerName, log: findCrash(lines) ?? lines.slice(-3) },
       remedies: [`docker logs ${this.containerName}`],
     });
   }

@@ -85,6 +85,7 @@ describe('development code for the discovery service', () => {
         /^discovery-service [0-9a-f]{12} failed to start: broken on purpose; the previous code was restored/,
       ) as string,
     });
+    await expect(failure).rejects.toHaveProperty('details.log.0', 'Error: broken on purpose');
     expect(runtime.discovery.url).toBe(initialUrl);
     expect(listCode(runtime.discovery.devDir ?? '')).toEqual({});
   });
