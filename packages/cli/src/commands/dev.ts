@@ -26,6 +26,7 @@ import { findNode, openCluster, createProgress, splitNodeList } from '../options
 
 export type DevFlags = CommonOptions & {
   readonly watch?: boolean;
+  readonly inspect?: boolean;
   readonly reset?: boolean;
   readonly from?: string;
   /** Whether to run the type checker. By default it runs only with `watch`, in the background. */
@@ -36,6 +37,10 @@ export type DevFlags = CommonOptions & {
 /** Editors write a file in several steps. */
 const debounceMs = 20;
 const printedProblemsMax = 10;
+const attachInstructions =
+  'Chrome: open chrome://inspect. VS Code: run "Attach to corral dev". Both try port 9229 by default\n';
+const leadershipWarning =
+  'a leader that stops at a breakpoint loses its leadership. To debug a leader, boot a cluster with --central 1';
 
 export async function runDev(
   componentName: string | undefined,
@@ -138,6 +143,7 @@ type DevSessionOptions = {
 
 class DevSession {
   readonly #options: DevSessionOptions;
+  #inspectorsText = '';
 
   constructor(options: DevSessionOptions) {
     this.#options = options;
@@ -167,12 +173,14 @@ class DevSession {
       const report = await cluster.dev({
         component: component.name,
         text: built.text,
+        inspect: flags.inspect,
         nodes,
         onProgress: progress.on,
         signal,
       });
       const totalMs = Math.round(performance.now() - startedAt);
       if (format === 'table') printOut(context, formatSummary(report, totalMs, built));
+      await this.#announceInspectors(report, progress);
       // In watch mode, the next change does not wait for this type check.
       const reportingTypes =
         typeCheck === undefined ? undefined : reportTypeCheck(typeCheck, flags, context, signal);
@@ -181,6 +189,24 @@ class DevSession {
     } finally {
       progress.close();
     }
+  }
+
+  /** With `--watch`, prints the addresses again only if they have changed. */
+  async #announceInspectors(
+    { inspectors = [] }: CodeRolloutReport,
+    progress: ReturnType<typeof createProgress>,
+  ): Promise<void> {
+    const { cluster, format, context } = this.#options;
+    const text = inspectors
+      .map(({ node, address }) => `the inspector of ${node} listens on ${address}\n`)
+      .join('');
+    if (text === this.#inspectorsText) return;
+    this.#inspectorsText = text;
+    if (format === 'table') printOut(context, `${text}${attachInstructions}`);
+    const { nodes } = await cluster.status({ units: false });
+    const members = nodes.filter(({ raft }) => raft !== null).map(({ name }) => name);
+    if (members.length > 1 && inspectors.some(({ node }) => members.includes(node)))
+      progress.on({ kind: 'warning', text: leadershipWarning });
   }
 
   async #print(
@@ -304,6 +330,7 @@ async function reset(
   context: Context,
 ): Promise<void> {
   if (flags.watch === true) throw new UsageError('--reset and --watch cannot be used together');
+  if (flags.inspect === true) throw new UsageError('--reset and --inspect cannot be used together');
   const namedComponent = componentName === undefined ? undefined : lookUpComponent(componentName);
   const nodeTargets =
     componentName === undefined || namedComponent !== undefined

@@ -18,6 +18,7 @@ export function addDevCommand(
         .argument('[component]', componentLabels.join(', '))
         .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
         .option('-w, --watch', 'rebuild and roll out whenever a source file changes, until Ctrl-C')
+        .option('--inspect', 'accept a debugger on 127.0.0.1 (kv-raft, proxy, discovery-service)')
         .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')
         .option(
           '--from <dir>',
@@ -33,6 +34,10 @@ The component is built from packages/*/src and rolled out one node at a time:
 workers first, the leader last. The rollout continues only when the node is up
 and has caught up, and the cluster is as healthy as before. Otherwise that node
 is rolled back to its previous code.
+
+With --inspect, attach Chrome or VS Code to the printed address. A rollout waits
+while a program is paused there. The inspector stays open until the next rollout
+without --inspect, or --reset.
 
 With --check or --watch, type errors are reported but do not stop the rollout.
 To see which code each node runs, use corral status -o wide.`,

@@ -4,7 +4,7 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
@@ -294,12 +294,31 @@ describe('corral dev', () => {
       2,
       /discovery-service does not run on a node; omit the node names/,
     ],
+    [['dev', 'etcdctl', '--inspect'], 2, /only kv-raft, the proxy and discovery-service can be/],
+    [['dev', '--reset', '--inspect'], 2, /--reset and --inspect cannot be used together/],
     [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
   ] as const)('rejects %j', async (args, exitCode, message) => {
     const { code, stdout, stderr } = await corral(...args);
 
     expect([code, stdout]).toEqual([exitCode, '']);
     expect(stderr).toMatch(message);
+  });
+});
+
+describe('corral dev --inspect', () => {
+  it('prints the address, and warns that a leader of several members loses its leadership', async () => {
+    setVersion('kv-raft', '3.5.59');
+    await corral('up', 'three', '--workers', '0');
+    onTestFinished(async () => {
+      await corral('down', 'three');
+    });
+
+    const args = ['dev', 'kv-raft', 'follower', '--inspect', '--from', tree, '-n', 'three'];
+    const { code, stdout, stderr } = await corral(...args);
+
+    expect(code, stderr).toBe(0);
+    expect(stdout).toMatch(/^the inspector of n\d listens on 127\.0\.0\.1:\d+$/m);
+    expect(stderr).toMatch(/warning {2}a leader .* loses its leadership.* --central 1\n/);
   });
 });
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
 import { buildComponent, findWorkingTree } from './dev/build.js';
 import { splitAtSourceMap, writeCode } from '../model/installation/code-files.js';
-import { components } from '../daemon/dev/components.js';
+import { components, findComponent, requireInspectable } from '../daemon/dev/components.js';
 import type { ComponentName } from '../daemon/dev/components.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import type { DaemonClient } from './daemon-client.js';
@@ -26,6 +26,11 @@ export type DevOptions = {
   readonly text: string | undefined;
   /** The names of the nodes to update. Defaults to all nodes that run the component. */
   readonly nodes?: readonly string[] | undefined;
+  /**
+   * Opens Node's inspector on 127.0.0.1, until the next deployment without this option. The report
+   * has the addresses. Only for kv-raft and discovery-service.
+   */
+  readonly inspect?: boolean | undefined;
   /** Nodes that are about to boot anyway. They are not restarted, and run the code from their next boot. */
   readonly bootLater?: readonly string[];
   readonly onProgress?: ((event: RolloutEvent) => void) | undefined;
@@ -43,12 +48,15 @@ export async function deployCode(
   options: DevOptions,
 ): Promise<CodeRolloutReport> {
   const { component, nodes, bootLater = [], onProgress: onEvent, signal } = options;
+  const inspect = options.inspect === true && options.text !== undefined;
+  if (inspect) requireInspectable(findComponent(component));
   const [text, sourceMap = ''] = options.text === undefined ? [] : splitAtSourceMap(options.text);
   const sourceMapFile = sourceMap === '' ? undefined : join(state.dir, `map-${randomUUID()}`);
   const params = { component, text, sourceMapFile, nodes, bootLater };
   try {
     if (sourceMapFile !== undefined) writeFileSync(sourceMapFile, sourceMap);
-    return await awaitRollout(daemon, daemon.call('dev', params, { onEvent, signal }), signal);
+    const rollout = daemon.call(inspect ? 'devWithInspector' : 'dev', params, { onEvent, signal });
+    return await awaitRollout(daemon, rollout, signal);
   } finally {
     if (sourceMapFile !== undefined) rmSync(sourceMapFile, { force: true });
   }

@@ -26,7 +26,7 @@ import { ExitLog } from './exit-log.js';
 import type { ExitCause } from './exit-log.js';
 import { ClusterState } from '../model/state/cluster-state.js';
 import { dispatchCall, parseCallName } from './rpc/calls.js';
-import type { CallHandlers } from './rpc/calls.js';
+import type { CallHandlers, DaemonCalls } from './rpc/calls.js';
 import { serveControlSocket } from './rpc/control-socket.js';
 import type { Warn } from '../model/runtime/stop-node.js';
 import { findInstallation, installationFingerprint } from '../model/installation/installation.js';
@@ -232,12 +232,8 @@ const handlers: CallHandlers = {
     await controller.removeNode(node, warningEmitter(context), user);
     return controller.status();
   },
-  dev({ component, text: code, sourceMapFile, nodes, bootLater }, context) {
-    const sourceMap = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
-    const text = code === undefined ? undefined : `${code}${sourceMap}`;
-    const request = { component: findComponent(component), text, names: nodes, bootLater };
-    return controller.dev(request, withRolloutEvent(`new code for ${component}`, context));
-  },
+  dev: (params, context) => deployCode(params, context, false),
+  devWithInspector: (params, context) => deployCode(params, context, true),
   upgrade: (request, context) =>
     controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
   upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),
@@ -271,6 +267,17 @@ function withRolloutEvent(text: string, context: CallContext): CallContext {
       return context.emit(event);
     },
   };
+}
+
+function deployCode(
+  { component, text: code, sourceMapFile, nodes, bootLater }: DaemonCalls['dev']['words'],
+  context: CallContext,
+  inspect: boolean,
+): Promise<DaemonCalls['dev']['answer']> {
+  const sourceMap = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
+  const text = code === undefined ? undefined : `${code}${sourceMap}`;
+  const request = { component: findComponent(component), text, names: nodes, bootLater, inspect };
+  return controller.dev(request, withRolloutEvent(`new code for ${component}`, context));
 }
 
 async function handleCall({ method, params }: Call, context: CallContext): Promise<unknown> {

@@ -16,7 +16,9 @@ import { bootCluster, joinNames, verifyAddedNode } from './boot.js';
 import type { BootContext } from './boot.js';
 import { BootRoster } from './boot-roster.js';
 import { resetCluster } from './reset.js';
-import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
+import { discoveryName, rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
+import { InspectorRelays } from '../dev/inspector-relays.js';
+import { opensInspector } from '../../model/installation/inspector-code.js';
 import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
 import type { RolloutCaller, RolloutEnvironment } from '../rollout/environment.js';
@@ -47,7 +49,9 @@ import type { ClusterPlan, NodePlan, Role } from '../../model/plan/cluster-plan.
 import type {
   HealTarget,
   NodeAction,
+  DiscoveryHandle,
   InspectOptions,
+  InspectorAccess,
   NodeStopResult,
   NodeInfo,
   NodeHandle,
@@ -101,6 +105,7 @@ export class Controller {
   readonly #collector: StatusCollector;
   readonly #membership: MembershipTracker;
   readonly #damage: DamageTracker;
+  readonly #inspectors: InspectorRelays;
   readonly faults: FaultManager;
   readonly requestFaults: RequestFaultTracker;
   readonly upgrades: UpgradeManager;
@@ -123,6 +128,7 @@ export class Controller {
     this.upgrades = new UpgradeManager(options.prng);
     this.#membership = new MembershipTracker(clock, this.#store, options.membershipFile);
     this.#damage = new DamageTracker(clock);
+    this.#inspectors = new InspectorRelays(clock);
     this.#collector = new StatusCollector({
       runtime,
       clock,
@@ -174,6 +180,7 @@ export class Controller {
       bootCluster({ ...this.#bootContext(bootSignal), steps, emit }),
     );
     this.#timings = { total, steps };
+    await this.#updateInspectors();
     this.#collector.markDisturbed();
     if (this.#options.hasBooted === true) await this.#reportDamage(emit);
     // Ignore errors here, because the next upgrade also releases the locks.
@@ -339,6 +346,7 @@ export class Controller {
   async adopt(): Promise<void> {
     await this.#options.runtime.setPlan(this.#plan);
     await this.#options.runtime.adopt();
+    await this.#updateInspectors();
     // Only log the error if another process has taken a port, because the running nodes still need
     // a daemon.
     await this.#servePorts().catch((error: unknown) => {
@@ -352,6 +360,7 @@ export class Controller {
     warn: Warn = () => undefined,
   ): Promise<void> {
     this.faults.close();
+    this.#inspectors.close();
     const handles = [...this.#handles.values()];
     if (!options.remove)
       await Promise.all(handles.map(({ plan }) => this.faults.releaseMachine(plan.name)));
@@ -412,7 +421,7 @@ export class Controller {
     const handle = this.#getHandle(name);
     this.#countAction(name);
     if (action === 'reboot') {
-      await this.#reboot(handle, warn);
+      await this.#inspectors.whileDetached(name, () => this.#reboot(handle, warn));
       this.faults.forgetNode(name);
       return;
     }
@@ -529,20 +538,25 @@ export class Controller {
   }
 
   /** Deploys code from a working tree, or removes such code. See `rollOutCode`. */
-  dev(request: CodeRolloutRequest, context: RolloutCaller): Promise<CodeRolloutReport> {
+  async dev(request: CodeRolloutRequest, context: RolloutCaller): Promise<CodeRolloutReport> {
     const { runtime } = this.#options;
     const { name, etcd } = this.#plan;
     if (etcd !== undefined && request.component.program === 'etcd2') {
       const message = `"${name}" runs etcd ${etcd.version}, so none of its nodes would run this code`;
       const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
-      return Promise.reject(new ClusterError('E_CONFIG', message, { remedies }));
+      throw new ClusterError('E_CONFIG', message, { remedies });
     }
     const rolloutEnv = this.#rolloutEnvironment(context);
-    return this.#serialize(() =>
+    const report = await this.#serialize(() =>
       request.component.renewal.by === 'cluster'
         ? rollOutDiscovery(request, runtime.discovery, rolloutEnv)
         : rollOutCode(request, rolloutEnv),
     );
+    if (request.inspect !== true) return report;
+    const inspectors = await Promise.all(
+      report.nodes.map(({ node }) => this.#inspectors.describe(node)),
+    );
+    return { ...report, inspectors: inspectors.sort((a, b) => a.address.localeCompare(b.address)) };
   }
 
   upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {
@@ -586,6 +600,7 @@ export class Controller {
         ),
       isServing: serves,
       actionCount: (name) => this.#actionCounts.get(name) ?? 0,
+      debuggers: this.#inspectors,
       emit,
       clock: this.#options.clock,
       signal,
@@ -606,7 +621,9 @@ export class Controller {
   }
 
   #stopNode(handle: NodeHandle, warn: Warn): Promise<void> {
-    return stopWithProgress(handle, () => handle.stop(), { clock: this.#options.clock, warn });
+    const stop = (): Promise<NodeStopResult> =>
+      this.#inspectors.whileDetached(handle.plan.name, () => handle.stop());
+    return stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
   }
 
   /** The boot timeout does not include the time that the node takes to stop. */
@@ -708,11 +725,30 @@ export class Controller {
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */
   #serialize<T>(change: () => Promise<T>): Promise<T> {
     this.#pendingChanges += 1;
-    const result = this.#lastChange.then(change).finally(() => {
+    const result = this.#lastChange.then(change).finally(async () => {
+      await this.#updateInspectors();
       this.#pendingChanges -= 1;
     });
     this.#lastChange = result.catch(() => undefined);
     return result;
+  }
+
+  /** Offers the inspector of each program whose code opens one. A failure is only logged. */
+  async #updateInspectors(): Promise<void> {
+    const { runtime, logger } = this.#options;
+    const targets = new Map<string, InspectorAccess>();
+    const add = (name: string, program: string, handle: NodeHandle | DiscoveryHandle): void => {
+      const { devDir, inspectorAccess } = handle;
+      if (devDir !== undefined && inspectorAccess && opensInspector(devDir, program))
+        targets.set(name, inspectorAccess);
+    };
+    try {
+      for (const [name, handle] of this.#handles) add(name, 'etcd2', handle);
+      add(discoveryName, 'discovery-service', runtime.discovery);
+      await this.#inspectors.update(targets);
+    } catch (error) {
+      logger.error('cannot offer an inspector', errorFields(error));
+    }
   }
 
   /** Saves a node's observed role and settings, which then apply to its links and while it is down. */

@@ -1,6 +1,7 @@
 // The `NodeChange` that deploys new code for one program.
+import { ClusterError } from '@corral/kit';
 import type { NodeChange, Version } from '../rollout/node-change.js';
-import type { NodeHandle, NodeState } from '../../model/runtime/runtime.js';
+import type { DiscoveryHandle, NodeHandle, NodeState } from '../../model/runtime/runtime.js';
 import type { NodeStatus } from '../../model/status/status.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import {
@@ -9,6 +10,7 @@ import {
   removeCode,
   writeCode,
 } from '../../model/installation/code-files.js';
+import { withInspector } from '../../model/installation/inspector-code.js';
 import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
@@ -26,6 +28,8 @@ export type CodeChangeOptions = {
   readonly component: Component;
   /** The code, as stamped by `stampCode`. Undefined removes the code that was deployed earlier. */
   readonly text: string | undefined;
+  /** Whether the program opens an inspector. */
+  readonly inspect?: boolean | undefined;
   /** Nodes that are about to boot anyway, and are therefore not restarted. */
   readonly bootLater?: readonly string[] | undefined;
 };
@@ -62,15 +66,15 @@ export class CodeChange implements NodeChange {
   }
 
   /** Compares the whole text, because a new comment changes the source map but not the hash. */
-  isAppliedTo({ devDir }: NodeHandle): boolean {
-    const { component, text } = this.#options;
-    return readCode(devDir, component.program) === text;
+  isAppliedTo(node: NodeHandle): boolean {
+    const options = this.#options;
+    return readCode(node.devDir, options.component.program) === codeFor(node, options);
   }
 
   async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {
-    const { component, text, bootLater = [] } = this.#options;
+    const { component, bootLater = [] } = this.#options;
     this.#previousCode.set(node.plan.name, readCode(node.devDir, component.program));
-    await this.#install(node, text);
+    await this.#install(node, codeFor(node, this.#options));
     if (state !== 'running') return state;
     if (component.renewal.by === 'nothing')
       return `applies at the next start of ${component.program}`;
@@ -99,6 +103,17 @@ export class CodeChange implements NodeChange {
     await node.stop();
     await node.start();
   }
+}
+
+/** Returns the text to write for a node or the discovery service. Throws ClusterError E_FAILED. */
+export function codeFor(
+  { inspectorAccess }: Pick<DiscoveryHandle, 'inspectorAccess'>,
+  { text, inspect }: CodeChangeOptions,
+): string | undefined {
+  if (text === undefined || inspect !== true) return text;
+  if (inspectorAccess === undefined)
+    throw new ClusterError('E_FAILED', 'this runtime cannot open an inspector');
+  return withInspector(text, inspectorAccess.host);
 }
 
 export function toCodeVersion(text: string | undefined): Version {

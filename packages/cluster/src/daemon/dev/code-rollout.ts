@@ -5,9 +5,11 @@ import { runRollout } from '../rollout/rollout.js';
 import type { RolloutResult } from '../rollout/rollout.js';
 import type { Version } from '../rollout/node-change.js';
 import type { RolloutEnvironment } from '../rollout/environment.js';
-import { CodeChange, toCodeVersion } from './code-change.js';
+import { waitForDebuggers } from '../rollout/wait-for-debuggers.js';
+import { CodeChange, codeFor, toCodeVersion } from './code-change.js';
 import type { CodeChangeOptions } from './code-change.js';
 import type { Component } from './components.js';
+import type { Inspector } from './inspector-relays.js';
 import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
 import { readCode, removeCode, writeCode } from '../../model/installation/code-files.js';
 
@@ -16,6 +18,8 @@ export type CodeRolloutReport = RolloutResult & {
   readonly program: string;
   /** The code's hash, or null for the installed code. */
   readonly code: Version;
+  /** Set if inspectors were requested. */
+  readonly inspectors?: readonly Inspector[];
 };
 
 export type CodeRolloutRequest = CodeChangeOptions & {
@@ -37,7 +41,8 @@ export async function rollOutCode(
   return { component: name, program, code: change.version, nodes, skipped, ms };
 }
 
-const discoveryStepName = 'discovery';
+/** Takes the place of a node's name. */
+export const discoveryName = 'discovery';
 
 /**
  * Restarts the cluster's discovery service, which does not run on a node, with new code. If that
@@ -45,10 +50,14 @@ const discoveryStepName = 'discovery';
  * the runtime cannot change the service's code.
  */
 export async function rollOutDiscovery(
-  { component, text }: CodeRolloutRequest,
+  request: CodeRolloutRequest,
   discovery: DiscoveryHandle,
-  { clock, emit }: Pick<RolloutEnvironment, 'clock' | 'emit'>,
+  rolloutEnv: Pick<RolloutEnvironment, 'clock' | 'emit' | 'debuggers' | 'signal'>,
 ): Promise<CodeRolloutReport> {
+  const { clock, emit, debuggers, signal } = rolloutEnv;
+  if (await waitForDebuggers(rolloutEnv)) signal.throwIfAborted();
+  const { component } = request;
+  const text = codeFor(discovery, request);
   const { devDir } = discovery;
   const { program } = component;
   const startedAt = clock.now();
@@ -59,7 +68,7 @@ export async function rollOutDiscovery(
   }
   const previousCode = readCode(devDir, program);
   const versions = {
-    node: discoveryStepName,
+    node: discoveryName,
     was: toCodeVersion(previousCode),
     now: toCodeVersion(text),
   };
@@ -68,10 +77,12 @@ export async function rollOutDiscovery(
   const apply = async (code: string | undefined): Promise<void> => {
     if (code === undefined) removeCode(devDir, program);
     else writeCode(devDir, program, code);
-    await discovery.stop();
-    if (wasRunning) await discovery.start();
+    await debuggers.whileDetached(discoveryName, async () => {
+      await discovery.stop();
+      if (wasRunning) await discovery.start();
+    });
   };
-  emit({ kind: 'step', name: discoveryStepName, state: 'started' });
+  emit({ kind: 'step', name: discoveryName, state: 'started' });
   try {
     await apply(text);
   } catch (error) {
@@ -90,7 +101,7 @@ export async function rollOutDiscovery(
   const changeText = `${versions.was ?? 'installed code'} → ${versions.now ?? 'installed code'}`;
   emit({
     kind: 'step',
-    name: discoveryStepName,
+    name: discoveryName,
     state: 'done',
     ms,
     text: `${changeText} · ${discovery.url ?? 'stopped'}`,

@@ -54,6 +54,13 @@ export function findComponent(nameOrAlias: string): Component {
   throw new ClusterError('E_USAGE', `unknown component "${nameOrAlias}". Components: ${list}`);
 }
 
+/** Throws ClusterError E_USAGE if the component cannot open an inspector. */
+export function requireInspectable({ name }: Component): void {
+  if (name === 'kv-raft' || name === 'discovery-service') return;
+  const message = `only kv-raft, the proxy and discovery-service can be inspected, not ${name}`;
+  throw new ClusterError('E_USAGE', message);
+}
+
 /** Whether the node runs the component, or is configured to. */
 export function runsOn(
   { renewal: reloadStrategy }: Component,

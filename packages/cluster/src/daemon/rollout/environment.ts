@@ -6,6 +6,17 @@ import type { ClusterStatus } from '../../model/status/status.js';
 
 export type RolloutEvent = Progress;
 
+/** The debuggers that are attached to the nodes' stores and to the discovery service. */
+export interface Debuggers {
+  /** Returns the names of the nodes whose program is paused, for example at a breakpoint. */
+  listPaused(): readonly string[];
+  /**
+   * Keeps debuggers off a node while `work` stops or restarts it. A paused program ignores SIGTERM,
+   * and Node does not exit while a debugger is attached.
+   */
+  whileDetached<T>(node: string, work: () => Promise<T>): Promise<T>;
+}
+
 export type RolloutEnvironment = {
   readonly getHandle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
@@ -24,6 +35,7 @@ export type RolloutEnvironment = {
    * fault. Those restarts do not count against the change.
    */
   readonly actionCount: (node: string) => number;
+  readonly debuggers: Debuggers;
   readonly emit: (event: RolloutEvent) => void;
   readonly clock: Clock;
   /**

@@ -12,6 +12,7 @@ import { storeUnit } from '../../model/store-settings/store-unit.js';
 import type { NodeChange, Version } from './node-change.js';
 import { selectNodesInAnyState, selectNodes } from './select-nodes.js';
 import { canCheckHealth, describeLag } from './health.js';
+import { waitForDebuggers } from './wait-for-debuggers.js';
 import { waitUntilHealthy } from './wait-until-healthy.js';
 import { healthTimeoutMs, pollIntervalMs } from './environment.js';
 import type { RolloutEnvironment } from './environment.js';
@@ -49,6 +50,7 @@ export async function runRollout(
   rolloutEnv: RolloutEnvironment,
 ): Promise<RolloutResult> {
   const { clock, emit, signal } = rolloutEnv;
+  if (await waitForDebuggers(rolloutEnv)) signal.throwIfAborted();
   const startedAt = clock.now();
   const baseline = await readBaselineStatus(rolloutEnv);
   const { nodes, skipped } = inAnyState
@@ -62,6 +64,7 @@ export async function runRollout(
   if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
   const rollout = new Rollout(change, rolloutEnv, baseline);
   for (const node of nodes) {
+    await waitForDebuggers(rolloutEnv);
     if (signal.aborted) break;
     if (!nodesToChange.includes(node)) rollout.recordUnchanged(node);
     else if (!(await rollout.changeNode(node))) break;
@@ -132,7 +135,8 @@ class Rollout {
     this.#changeTimes.set(name, clock.wallTime());
     let outcomeText: string;
     try {
-      outcomeText = (await change.apply(node, state)) ?? (await this.#waitAndDescribe(node, units));
+      const note = await this.#whileDetached(node, () => change.apply(node, state));
+      outcomeText = note ?? (await this.#waitAndDescribe(node, units));
     } catch (error) {
       throw await this.#rollBack(node, error);
     }
@@ -144,6 +148,11 @@ class Rollout {
     const text = `${previousVersion === change.version ? `${newVersion}, restarted` : `${previousVersion ?? installedLabel} → ${newVersion}`} · ${outcomeText}`;
     emit({ kind: 'step', name, state: 'done', ms, text });
     return true;
+  }
+
+  #whileDetached<T>({ plan }: NodeHandle, work: () => Promise<T>): Promise<T> {
+    const restartsStore = this.#change.unit === storeUnit;
+    return restartsStore ? this.#env.debuggers.whileDetached(plan.name, work) : work();
   }
 
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
@@ -179,6 +188,7 @@ class Rollout {
     const current = await this.#env.status();
     const isDown = (other: string): boolean =>
       describeLag(current, other, 0) !== undefined &&
+      !this.#env.debuggers.listPaused().includes(other) &&
       current.nodes.find((candidate) => candidate.name === other)?.slowToAnswer !== true;
     const nodesToRestore = [...this.#previousVersions.keys()].filter(
       (other) => other === name || isDown(other),
@@ -240,7 +250,7 @@ class Rollout {
         });
       }
     };
-    await forEachNode((node) => change.undo(node));
+    await forEachNode((node) => this.#whileDetached(node, () => change.undo(node)));
     // Refresh the cached node states, since some nodes may have been down.
     await this.#env.status();
     await forEachNode((node) => this.#waitUntilHealthy(node));

@@ -15,6 +15,7 @@ import {
 } from './health.js';
 import { healthTimeoutMs, pollIntervalMs } from './environment.js';
 import type { RolloutEnvironment } from './environment.js';
+import { waitForDebuggers } from './wait-for-debuggers.js';
 import { isCentral } from '../../model/status/status.js';
 
 /** Short, because after an abort the user is waiting for the command to exit. */
@@ -44,7 +45,7 @@ export async function waitUntilHealthy(
 ): Promise<ClusterStatus> {
   const { before, unit, units = [], steadyMs } = expected;
   const { clock, quickStatus, signal } = rolloutEnv;
-  const startedAt = clock.now();
+  let startedAt = clock.now();
   // Back off, because each poll queries all members and takes CPU time away from the starting node.
   const delays = backoff({ firstMs: pollIntervalMs, maxMs: 4 * pollIntervalMs });
   const { name } = handle.plan;
@@ -58,6 +59,12 @@ export async function waitUntilHealthy(
   let healthySince: number | undefined;
   for (let current = firstStatus; ; current = await quickStatus()) {
     let problem = await findProblem(handle, before, current, targetIndex, rolloutEnv);
+    if (await waitForDebuggers(rolloutEnv)) {
+      // The change cannot be verified, so the node keeps it.
+      if (signal.aborted) return current;
+      startedAt = clock.now();
+      continue;
+    }
     if (problem === undefined) healthySince ??= clock.now();
     else healthySince = undefined;
     const isSteady = healthySince !== undefined && clock.now() - healthySince >= steadyMs;

@@ -106,6 +106,8 @@ export type DaemonCalls = {
     CodeRolloutReport,
     Progress
   >;
+  /** A call of its own, because an older daemon would ignore an unknown parameter of `dev`. */
+  readonly devWithInspector: DaemonCalls['dev'];
   readonly upgrade: CallSignature<
     // `isNamed` is true if the user chose the system with `--to` or `--from`.
     { readonly system: NewSystem; readonly isNamed: boolean },
@@ -195,6 +197,7 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       nodes: params.optionalTexts('nodes'),
       bootLater: params.optionalTexts('bootLater') ?? [],
     }),
+    devWithInspector: (params) => paramParsers.dev(params),
     upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
     upgradePlan: (params) => ({ system: parseSystem(params) }),
     upgradeProgress: noParams,

@@ -105,7 +105,7 @@ function linkPath(dir: string, program: string): string {
   return join(codeBinDir(dir), program);
 }
 
-function codePath(dir: string, program: string): string {
+export function codePath(dir: string, program: string): string {
   return join(dir, `${program}.mjs`);
 }
 

@@ -1,6 +1,7 @@
 // The interfaces of a node runtime, whose nodes are processes, containers or in-memory fakes. The
 // daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
+import type { Readable, Writable } from 'node:stream';
 import type { DirectedLink } from '@corral/trials';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
@@ -78,6 +79,14 @@ export interface ClientListeners {
   servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void>;
 }
 
+/** The path from the host to the inspector of a node's etcd, or of the discovery service. */
+export interface InspectorAccess {
+  /** The loopback address on which the program is to open its inspector. */
+  readonly host: string;
+  /** Connects the streams to the inspector. Settles when that connection has closed. */
+  forward(input: Readable, output: Writable): Promise<void>;
+}
+
 /** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */
 export interface NodeHandle {
   readonly cluster: string;
@@ -99,6 +108,8 @@ export interface NodeHandle {
   readonly devDir: string;
   /** Absent if the runtime cannot inject disk, power and clock faults. */
   readonly machine?: MachineFaultControl;
+  /** Absent if the node has no loopback address of its own. */
+  readonly inspectorAccess?: InspectorAccess;
   /** Makes a change in `devDir` visible to the node. Absent if the node always reads that directory itself. */
   syncDevDir?(): Promise<void>;
   /**
@@ -180,6 +191,7 @@ export interface DiscoveryHandle {
   readonly url: string | undefined;
   /** Like `NodeHandle.devDir`. Undefined if the service's code cannot be changed. */
   readonly devDir?: string | undefined;
+  readonly inspectorAccess?: InspectorAccess | undefined;
   /**
    * Whether nodes may start before the service responds. They already know its address, and retry
    * until it is up.

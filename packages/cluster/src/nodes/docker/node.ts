@@ -27,6 +27,7 @@ import { attachBootReport } from './exec/boot-report.js';
 import type { BootReport } from './exec/boot-report.js';
 import { execInContainer } from './exec/exec.js';
 import type { ExecResult } from './exec/exec.js';
+import { containerInspectorAccess } from './exec/inspector-access.js';
 import { changeImage, requireNodeImage, recoverImageChange } from './container/change-image.js';
 import type { ContainerRef } from './container/change-image.js';
 import { belongsToCluster, pinnedImageLabel, reportsBootLabel } from './engine/labels.js';
@@ -61,6 +62,7 @@ export class DockerNode implements NodeHandle {
   readonly cluster: string;
   readonly containerName: string;
   readonly devDir: string;
+  readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafWrapper]);
   readonly machine: ContainerMachine;
   plan: NodePlan;
   readonly #factory: NodeContainerFactory;

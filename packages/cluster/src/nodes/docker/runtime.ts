@@ -27,6 +27,7 @@ import { DockerLinks } from './links/links.js';
 import { ensureNetwork } from './engine/network.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
+import { containerInspectorAccess } from './exec/inspector-access.js';
 import { DockerNode } from './node.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
@@ -79,6 +80,9 @@ export class DockerRuntime implements NodeRuntime {
     this.discovery = {
       canStartAfterNodes: true,
       devDir: this.#discovery.devDir,
+      inspectorAccess: containerInspectorAccess(() =>
+        options.engine.docker.getContainer(this.#discovery.containerName),
+      ),
       get url() {
         return isUp() ? `http://127.0.0.1:${plan.discoveryPort}` : undefined;
       },

@@ -24,6 +24,7 @@ import { clientProxyAddress } from '../../model/plan/client-proxy-addresses.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
   InspectOptions,
+  InspectorAccess,
   NodeStopResult,
   NodeInfo,
   NodeHandle,
@@ -37,6 +38,7 @@ import { HostMachine } from '../machine/host-machine.js';
 import { requirePorts } from '../host/preflight.js';
 import { writeAccounts, replaceInRoot } from './system-files.js';
 import { configureNode } from './configure.js';
+import { hostInspectorAccess } from '../host/inspector-access.js';
 import { newBootId } from './sandbox/devices.js';
 import { runtimeDir } from './sandbox/mount-points.js';
 import type { ProcessNodeOptions } from './node-options.js';
@@ -70,6 +72,7 @@ import { StoreObserver, readStoreProcess } from './store-observer.js';
 export class ProcessNode implements NodeHandle {
   readonly cluster: string;
   readonly devDir: string;
+  readonly inspectorAccess: InspectorAccess;
   readonly machine: HostMachine;
   plan: NodePlan;
   readonly #root: string;
@@ -98,6 +101,7 @@ export class ProcessNode implements NodeHandle {
     this.plan = options.node;
     this.#root = options.root;
     this.devDir = nodeDevDir(options.root);
+    this.inspectorAccess = hostInspectorAccess(options.node.address);
     this.#sandbox = this.#createSandbox();
     this.machine = new HostMachine({
       ...options,

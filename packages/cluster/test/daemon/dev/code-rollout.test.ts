@@ -153,6 +153,46 @@ describe('rolling out code', () => {
   });
 });
 
+describe('rolling out code while a member is paused in a debugger', () => {
+  const pauseMs = 600_000;
+
+  function pause(cluster: FakeCluster, name: string, onTimeout: () => void): void {
+    cluster.pausedNodes.add(name);
+    cluster.clock.setTimer(pauseMs, onTimeout);
+  }
+
+  it('restarts no node until the member is resumed', async () => {
+    const cluster = await FakeCluster.start(3, 0);
+    pause(cluster, 'n2', () => {
+      cluster.events.push('resume');
+      cluster.pausedNodes.clear();
+    });
+
+    await cluster.rollOut('good', ['n2']);
+
+    expect(cluster.events).toEqual(['resume', 'restart etcd2.service n2']);
+    expect(cluster.rolloutEvents[0]).toEqual({
+      kind: 'warning',
+      text: 'n2 is paused in a debugger: waiting until you resume it or disconnect',
+    });
+  });
+
+  it.each([
+    ['resumed', (cluster: FakeCluster) => cluster.pausedNodes.clear()],
+    ['interrupted', (cluster: FakeCluster) => cluster.interrupt()],
+  ])(
+    'does not roll back a member that pauses during its health check, once %s',
+    async (_name, end) => {
+      const cluster = await FakeCluster.start(3, 0);
+      cluster.node('n2').onEvent = () => pause(cluster, 'n2', () => end(cluster));
+
+      await cluster.rollOut('good', ['n2']);
+
+      expect(codeHashes(cluster, 'n2')).toEqual([goodCode.hash]);
+    },
+  );
+});
+
 describe('rolling out unhealthy code', () => {
   it.each([
     ['does not come up', "console.error('boom'); process.exit(1)", /does not come up/],

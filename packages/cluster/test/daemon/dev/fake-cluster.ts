@@ -73,6 +73,8 @@ export class FakeCluster {
   /** For each node, how many start and stop commands it has received from outside the rollout. */
   readonly commandCounts = new Map<string, number>();
   readonly unresponsiveWorkers = new Set<string>();
+  /** The nodes that are paused in a debugger. */
+  readonly pausedNodes = new Set<string>();
   readonly faults = new Map<string, readonly string[]>();
 
   readonly plan: ClusterPlan;
@@ -126,6 +128,10 @@ export class FakeCluster {
       },
       isServing: ({ plan }) => Promise.resolve(!this.unresponsiveWorkers.has(plan.name)),
       actionCount: (name) => this.commandCounts.get(name) ?? 0,
+      debuggers: {
+        listPaused: () => [...this.pausedNodes],
+        whileDetached: (_node, work) => work(),
+      },
       emit: (event) => this.rolloutEvents.push(event),
       clock: this.clock,
       signal: this.#abortController.signal,
@@ -176,7 +182,11 @@ export class FakeCluster {
   async #nodeStatus(node: FakeNode): Promise<NodeStatus> {
     const { plan, code } = node;
     const info = await MemoryNode.prototype.inspect.call(node);
-    const isUp = info.pid !== null && info.state === 'running' && !node.crashed;
+    const isUp =
+      info.pid !== null &&
+      info.state === 'running' &&
+      !node.crashed &&
+      !this.pausedNodes.has(plan.name);
     const isMember = plan.role === 'central' && isUp;
     const isLeaderless = this.#nodes.some((other) => other.code?.includes('splits'));
     const role = isLeaderless ? 'candidate' : plan.name === this.leader ? 'leader' : 'follower';

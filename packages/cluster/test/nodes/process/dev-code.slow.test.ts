@@ -7,12 +7,19 @@ import { listCode, stampCode, writeCode } from '../../../src/model/installation/
 import { findComponent } from '../../../src/daemon/dev/components.js';
 import { rollOutDiscovery } from '../../../src/daemon/dev/code-rollout.js';
 import type { CodeRolloutReport } from '../../../src/daemon/dev/code-rollout.js';
+import { InspectorRelays } from '../../../src/daemon/dev/inspector-relays.js';
 import type { RolloutEvent } from '../../../src/daemon/rollout/environment.js';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import type { ProcessRuntime } from '../../../src/nodes/process/runtime.js';
 import { createTempDir } from '../../support/temp-dir.js';
 import { startNode } from '../../support/process-node.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
+
+const rolloutEnv = {
+  clock: systemClock,
+  debuggers: new InspectorRelays(systemClock),
+  signal: new AbortController().signal,
+};
 
 async function createFixture(): Promise<{
   readonly runtime: ProcessRuntime;
@@ -38,7 +45,7 @@ describe('development code for the discovery service', () => {
     const component = findComponent('discovery-service');
     const emit = (event: RolloutEvent): void => void events.push(event);
     return rollOutDiscovery({ component, text, names: undefined }, discovery, {
-      clock: systemClock,
+      ...rolloutEnv,
       emit,
     });
   }
@@ -102,7 +109,7 @@ describe('development code for the discovery service', () => {
     const component = findComponent('discovery-service');
     const rollOutWithoutDevDir = (text: string | undefined): Promise<CodeRolloutReport> =>
       rollOutDiscovery({ component, text, names: undefined }, discoveryWithoutDevDir, {
-        clock: systemClock,
+        ...rolloutEnv,
         emit: () => undefined,
       });
 

@@ -2,6 +2,7 @@
 // reach the containers' addresses. A member advertises its client proxy, at 127.0.0.1:PORT, and
 // each node translates that address back to the member's own. The kernel translates before it
 // filters, so link faults between nodes still apply. Does no I/O.
+import { inspectorPort } from '../../../model/installation/inspector-code.js';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
 import { storeVariables } from '../../../model/store-settings/store-settings.js';
 import { storeUnit } from '../../../model/store-settings/store-unit.js';
@@ -61,7 +62,8 @@ ExecStart=${routeScriptPath}
 
 /**
  * Returns an idempotent script. A translated packet still has the source address 127.0.0.1, so it
- * needs `route_localnet` and masquerading to leave the node.
+ * needs `route_localnet` and masquerading to leave the node. `route_localnet` would also let other
+ * containers connect to the node's loopback address, where an inspector may listen.
  */
 export function routeScript(nodes: readonly NodePlan[]): string {
   const rules = nodes
@@ -80,8 +82,9 @@ iptables-restore -w -n <<'END'
 :${chain} - [0:0]
 ${rules.join('')}COMMIT
 END
-ensure() { iptables -w -t nat -C "$@" 2>/dev/null || iptables -w -t nat -I "$@"; }
-ensure OUTPUT -d 127.0.0.1/32 -j ${chain}
-ensure POSTROUTING -s 127.0.0.1/32 -o eth0 -j MASQUERADE
+ensure() { iptables -w -C "$@" 2>/dev/null || iptables -w -I "$@"; }
+ensure OUTPUT -t nat -d 127.0.0.1/32 -j ${chain}
+ensure POSTROUTING -t nat -s 127.0.0.1/32 -o eth0 -j MASQUERADE
+ensure INPUT -i eth0 -d 127.0.0.0/8 -p tcp --dport ${inspectorPort} -j DROP
 `;
 }

@@ -3,17 +3,22 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installedService from '@corral/discovery-service';
-import type { RunningDiscoveryService } from '@corral/discovery-service';
+import type { DiscoveryServiceOptions } from '@corral/discovery-service';
 import { issueCertificates, errorFields } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import { loadCode } from '../../../model/installation/code-files.js';
+import { codePath, loadCode } from '../../../model/installation/code-files.js';
+import { opensInspector } from '../../../model/installation/inspector-code.js';
+import { nodeAddress } from '../../../model/plan/addresses.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import type { DiscoveryHandle } from '../../../model/runtime/runtime.js';
+import type { DiscoveryHandle, InspectorAccess } from '../../../model/runtime/runtime.js';
 import { caCertPath } from '../environment/node-environment.js';
+import { hostInspectorAccess } from '../../host/inspector-access.js';
 import { requireDiscoveryPort } from '../../host/preflight.js';
 import { startDiscoveryProxy } from './discovery-proxy.js';
 import type { DiscoveryProxy } from './discovery-proxy.js';
+import { startServiceProcess } from './service-process.js';
+import type { DiscoveryService } from './service-process.js';
 
 export type ClusterDiscoveryOptions = {
   readonly plan: ClusterPlan;
@@ -25,6 +30,9 @@ export type ClusterDiscoveryOptions = {
 };
 
 const dataDirName = 'discovery';
+const program = 'discovery-service';
+/** The last part of the inspector's address. No node has this number. */
+const addressNumber = 250;
 
 export class ClusterDiscovery implements DiscoveryHandle {
   /**
@@ -33,8 +41,9 @@ export class ClusterDiscovery implements DiscoveryHandle {
    * and would delay the handling of a member that exits at once.
    */
   readonly canStartAfterNodes: boolean;
+  readonly inspectorAccess: InspectorAccess | undefined;
   readonly #options: ClusterDiscoveryOptions;
-  #service: RunningDiscoveryService | undefined;
+  #service: DiscoveryService | undefined;
   #publicProxy: DiscoveryProxy | undefined;
   #startCount = 0;
   #starting: Promise<void> | undefined;
@@ -46,6 +55,10 @@ export class ClusterDiscovery implements DiscoveryHandle {
     const { plan, clusterDir } = options;
     const usesProxy = plan.portBlock === undefined && plan.etcd === undefined;
     this.canStartAfterNodes = usesProxy && !existsSync(join(clusterDir, dataDirName));
+    if (plan.portBlock === undefined)
+      this.inspectorAccess = hostInspectorAccess(
+        nodeAddress('process', plan.number, addressNumber),
+      );
   }
 
   get devDir(): string {
@@ -99,12 +112,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     const { plan, clusterDir, clock, prng, logger, pid } = this.#options;
     const { discoveryPort: port, token, size, publicTokens } = plan;
     await this.#openProxy();
-    const { startDiscoveryService } = await loadCode(
-      this.devDir,
-      'discovery-service',
-      installedService,
-    );
-    this.#service ??= await startDiscoveryService({
+    this.#service ??= await this.#startService({
       listen: { host: '127.0.0.1', port },
       // Unlike the public host name, this address also works without the discovery proxy.
       host: `http://127.0.0.1:${port}`,
@@ -119,6 +127,13 @@ export class ClusterDiscovery implements DiscoveryHandle {
       pid,
       onFatal: (error) => logger.error('the discovery service failed', errorFields(error)),
     });
+  }
+
+  async #startService(options: DiscoveryServiceOptions): Promise<DiscoveryService> {
+    if (opensInspector(this.devDir, program))
+      return startServiceProcess(codePath(this.devDir, program), options);
+    const { startDiscoveryService } = await loadCode(this.devDir, program, installedService);
+    return startDiscoveryService(options);
   }
 
   /** First waits for a start in progress, which could otherwise write to a directory that has been removed. */

@@ -1,0 +1,174 @@
+// Offers the inspectors of a cluster's programs on ports of 127.0.0.1. Every debugger connects
+// through these relays, so the daemon knows which programs are paused at a breakpoint.
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { ClusterError, systemErrorCode } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import type { InspectorAccess } from '../../model/runtime/runtime.js';
+import { httpProbe } from '../../model/store-adapters/http-probe.js';
+import type { Debuggers } from '../rollout/environment.js';
+
+export type Inspector = {
+  /** The name of a node, or `discovery`. */
+  readonly node: string;
+  /** HOST:PORT, for Chrome and VS Code. */
+  readonly address: string;
+  /** The WebSocket URL for the Chrome DevTools Protocol. It changes when the program restarts. */
+  readonly url: string;
+};
+
+const host = '127.0.0.1';
+/** Chrome and .vscode/launch.json look for an inspector on this port. */
+const firstPort = 9229;
+const portCount = 300;
+const probeTimeoutMs = 20_000;
+/** Stepping resumes a program for a moment, during which it still counts as paused. */
+const resumeGraceMs = 1_000;
+/** Node sends its messages neither masked nor compressed. Within a JSON string, the quotes would be escaped. */
+const pauseEventPattern = /\{"method":"Debugger\.(paused|resumed)"/g;
+const pauseEventLengthMax = 32;
+
+export class InspectorRelays implements Debuggers {
+  readonly #clock: Clock;
+  /** By node name. */
+  readonly #relays = new Map<string, Relay>();
+  #isClosed = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Opens and closes relays to match `targets`, by node name. A relay that stays keeps its port. */
+  async update(targets: ReadonlyMap<string, InspectorAccess>): Promise<void> {
+    for (const [node, relay] of this.#relays) {
+      if (targets.has(node)) continue;
+      relay.close();
+      this.#relays.delete(node);
+    }
+    for (const [node, access] of targets) {
+      if (this.#relays.has(node)) continue;
+      const relay = new Relay(access, this.#clock);
+      await relay.listen();
+      if (this.#isClosed) relay.close();
+      else this.#relays.set(node, relay);
+    }
+  }
+
+  /** Throws ClusterError E_FAILED if the inspector does not respond. */
+  async describe(node: string): Promise<Inspector> {
+    const address = this.#relays.get(node)?.address;
+    const response =
+      address && (await httpProbe(`http://${address}/json/list`, { timeoutMs: probeTimeoutMs }));
+    const url = response ? /"(ws:[^"]+)"/.exec(response.body)?.[1] : undefined;
+    if (address !== undefined && url !== undefined) return { node, address, url };
+    throw new ClusterError('E_FAILED', `${node} has the code, but its inspector does not respond`, {
+      remedies: ['corral dev --reset  # then try again'],
+    });
+  }
+
+  listPaused(): readonly string[] {
+    return [...this.#relays].filter(([, relay]) => relay.isPaused).map(([node]) => node);
+  }
+
+  whileDetached<T>(node: string, work: () => Promise<T>): Promise<T> {
+    return this.#relays.get(node)?.whileDetached(work) ?? work();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const relay of this.#relays.values()) relay.close();
+    this.#relays.clear();
+  }
+}
+
+class Relay {
+  address = '';
+  readonly #access: InspectorAccess;
+  readonly #clock: Clock;
+  readonly #server: Server = createServer({ noDelay: true }, (client) => this.#serve(client));
+  readonly #clients = new Set<Socket>();
+  readonly #pausedClients = new Set<Socket>();
+  #resumedAt = -Infinity;
+  #detachCount = 0;
+
+  constructor(access: InspectorAccess, clock: Clock) {
+    this.#access = access;
+    this.#clock = clock;
+  }
+
+  get isPaused(): boolean {
+    return this.#pausedClients.size > 0 || this.#clock.now() - this.#resumedAt < resumeGraceMs;
+  }
+
+  /** Takes the first free port. */
+  async listen(): Promise<void> {
+    for (let port = firstPort; this.address === ''; port++) {
+      try {
+        await once(this.#server.listen({ host, port }), 'listening');
+        this.address = `${host}:${port}`;
+      } catch (error) {
+        if (systemErrorCode(error) !== 'EADDRINUSE' || port >= firstPort + portCount) throw error;
+      }
+    }
+    // A failed accept must not crash the daemon.
+    this.#server.on('error', () => undefined);
+  }
+
+  async whileDetached<T>(work: () => Promise<T>): Promise<T> {
+    this.#detachCount += 1;
+    this.#disconnect();
+    try {
+      return await work();
+    } finally {
+      this.#detachCount -= 1;
+    }
+  }
+
+  close(): void {
+    this.#server.close();
+    this.#disconnect();
+  }
+
+  #disconnect(): void {
+    for (const client of this.#clients) client.destroy();
+  }
+
+  #serve(client: Socket): void {
+    client.on('error', () => undefined);
+    if (this.#detachCount > 0) {
+      client.destroy();
+      return;
+    }
+    const [input, output] = [new PassThrough(), new PassThrough()];
+    this.#clients.add(client);
+    client.on('close', () => {
+      this.#clients.delete(client);
+      this.#setPaused(client, false);
+      // The inspector resumes the program when its input ends.
+      input.end();
+      output.unpipe(client).resume();
+    });
+    client.pipe(input);
+    output.pipe(client);
+    let tail = '';
+    output.on('data', (chunk: Buffer) => {
+      const text = `${tail}${chunk.toString('latin1')}`;
+      tail = text.slice(-pauseEventLengthMax);
+      const event = [...text.matchAll(pauseEventPattern)].at(-1)?.[1];
+      if (event !== undefined && !client.destroyed) this.#setPaused(client, event === 'paused');
+    });
+    // The debugger reports a failure, such as a node that is down, as a closed connection.
+    const finish = (): void => {
+      this.#setPaused(client, false);
+      output.end();
+    };
+    this.#access.forward(input, output).then(finish, finish);
+  }
+
+  #setPaused(client: Socket, isPaused: boolean): void {
+    if (isPaused) this.#pausedClients.add(client);
+    else if (this.#pausedClients.delete(client)) this.#resumedAt = this.#clock.now();
+  }
+}

@@ -1,0 +1,28 @@
+// Connects to the inspector of a program in a container. Whoever reaches an inspector can run any
+// code, and a published port would be open to the other containers too. The inspector therefore
+// listens on the container's loopback address, and each connection is tunneled through an exec.
+import { PassThrough } from 'node:stream';
+import type Docker from 'dockerode';
+import { inspectorPort } from '../../../model/installation/inspector-code.js';
+import type { InspectorAccess } from '../../../model/runtime/runtime.js';
+import { execStreaming } from './streaming-exec.js';
+
+const host = '127.0.0.1';
+const tunnelScript = `const socket = net.connect({ host: '${host}', port: ${inspectorPort}, noDelay: true });
+process.stdin.pipe(socket).pipe(process.stdout);
+socket.on('close', () => process.stdin.destroy());`;
+
+/** `wrapper` precedes the tunnel's command line. */
+export function containerInspectorAccess(
+  getContainer: () => Docker.Container,
+  wrapper: readonly string[] = [],
+): InspectorAccess {
+  return {
+    host,
+    async forward(stdin, stdout) {
+      const args = [...wrapper, '/usr/bin/node', '--eval', tunnelScript];
+      const stdio = { stdin, stdout, stderr: new PassThrough().resume() };
+      await execStreaming(getContainer(), args, stdio, { environment: {}, cwd: '/', tty: false });
+    },
+  };
+}

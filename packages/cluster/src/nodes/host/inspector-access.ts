@@ -1,0 +1,17 @@
+// Connects to the inspector of a program that runs on the host.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { inspectorPort } from '../../model/installation/inspector-code.js';
+import type { InspectorAccess } from '../../model/runtime/runtime.js';
+
+/** `host` is a loopback address that no other inspector uses. */
+export function hostInspectorAccess(host: string): InspectorAccess {
+  return {
+    host,
+    async forward(input, output) {
+      const socket = connect({ host, port: inspectorPort, noDelay: true });
+      input.pipe(socket).pipe(output);
+      await once(socket, 'close');
+    },
+  };
+}

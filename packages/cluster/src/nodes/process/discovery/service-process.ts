@@ -1,0 +1,82 @@
+// Runs the discovery service in a process of its own, for a debugger. In the daemon, a breakpoint
+// would also stop the links between the nodes, and every command.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { request as httpRequest } from 'node:http';
+import type { RequestListener } from 'node:http';
+import type { Readable } from 'node:stream';
+import type { DiscoveryServiceOptions, RunningDiscoveryService } from '@corral/discovery-service';
+import { ClusterError, ownerPipeVariable } from '@corral/kit';
+import { sourceMapsOption } from '../../../model/installation/code-files.js';
+import { findCrash } from '../../../model/logs/crash.js';
+import { bootTimeoutMs } from '../../../model/runtime/boot-timeout.js';
+
+export type DiscoveryService = Pick<RunningDiscoveryService, 'url' | 'handle' | 'close'>;
+
+const stopTimeoutMs = 5_000;
+const outputLengthMax = 16 * 1024;
+
+/** Runs the program in `file`. Throws ClusterError E_FAILED with its log if it exits before it is ready. */
+export async function startServiceProcess(
+  file: string,
+  { listen, dataDir, tokens, clock, onFatal }: DiscoveryServiceOptions,
+): Promise<DiscoveryService> {
+  const address = `${listen.host}:${listen.port}`;
+  const url = `http://${address}`;
+  const tokenFlags = tokens.flatMap(({ name, size }) => ['--token', `${name}=${size}`]);
+  const flags = ['--addr', address, '--host', url, '--data-dir', dataDir, ...tokenFlags];
+  const child = spawn(process.execPath, [sourceMapsOption, file, ...flags], {
+    env: { [ownerPipeVariable]: '3' },
+    stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+  });
+  await once(child, 'spawn');
+  const [, , stderr, ownerPipe] = child.stdio as readonly unknown[] as readonly Readable[];
+  let output = '';
+  stderr?.setEncoding('utf8').on('data', (text: string) => {
+    // The service shares the daemon's log, as it does when it runs in the daemon.
+    process.stderr.write(text);
+    output = `${output}${text}`.slice(-outputLengthMax);
+  });
+  const exited = new Promise<ClusterError>((resolve) => {
+    child.once('close', (code, signal) => {
+      const lines = output.trimEnd().split('\n');
+      const details = { log: findCrash(lines) ?? lines.slice(-3) };
+      resolve(new ClusterError('E_FAILED', `it exited with ${code ?? signal}`, { details }));
+    });
+  });
+  const killAfter = async <T>(timeoutMs: number, work: Promise<T>): Promise<T> => {
+    const timer = clock.setTimer(timeoutMs, () => child.kill('SIGKILL'));
+    return work.finally(() => timer.cancel());
+  };
+  const ready = new Promise<undefined>((resolve) => {
+    ownerPipe?.on('data', () => resolve(undefined)).on('error', () => undefined);
+  });
+  const startError = await killAfter(bootTimeoutMs, Promise.race([ready, exited]));
+  if (startError !== undefined) throw startError;
+  void exited.then((error) => child.killed || onFatal(error));
+  return {
+    url,
+    handle: forwardTo(listen),
+    async close() {
+      child.kill('SIGTERM');
+      await killAfter(stopTimeoutMs, exited);
+    },
+  };
+}
+
+function forwardTo(address: DiscoveryServiceOptions['listen']): RequestListener {
+  return (request, response) => {
+    const { method, url: path, headers } = request;
+    const upstream = httpRequest({ ...address, method, path, headers, agent: false });
+    upstream.on('response', (upstreamResponse) => {
+      // A watch sends its headers long before its body.
+      response
+        .writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers)
+        .flushHeaders();
+      upstreamResponse.on('error', () => response.destroy()).pipe(response);
+    });
+    upstream.on('error', () => response.destroy());
+    response.on('close', () => upstream.destroy());
+    request.pipe(upstream);
+  };
+}

@@ -1,0 +1,74 @@
+// Tests the daemon's relays between debuggers and inspectors, with an inspector that echoes its input.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { Socket } from 'node:net';
+import { ManualClock } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { InspectorRelays } from '../../../src/daemon/dev/inspector-relays.js';
+import type { InspectorAccess } from '../../../src/model/runtime/runtime.js';
+
+const echoInspector: InspectorAccess = {
+  host: '127.0.0.1',
+  async forward(input, output) {
+    for await (const chunk of input) {
+      if (String(chunk).startsWith('GET')) output.end('HTTP/1.0 200 OK\r\n\r\n"ws://inspector"');
+      else output.write(chunk);
+    }
+  },
+};
+
+async function createFixture() {
+  const clock = new ManualClock();
+  const relays = new InspectorRelays(clock);
+  onTestFinished(() => relays.close());
+  await relays.update(new Map(['n1', 'n2'].map((node) => [node, echoInspector])));
+  const { address } = await relays.describe('n1');
+  const attach = (): Socket => connect(Number(address.split(':')[1]), '127.0.0.1');
+  return { clock, relays, address, attach };
+}
+
+async function echo(socket: Socket, ...chunks: readonly string[]): Promise<void> {
+  for (const chunk of chunks) {
+    socket.write(chunk);
+    await once(socket, 'data');
+  }
+}
+
+describe('InspectorRelays', () => {
+  it('gives each node its own port, which stays the same when another node leaves', async () => {
+    const { relays, address } = await createFixture();
+    const second = await relays.describe('n2');
+
+    await relays.update(new Map([['n2', echoInspector]]));
+
+    expect(second.address).not.toBe(address);
+    expect(await relays.describe('n2')).toEqual(second);
+    await expect(relays.describe('n1')).rejects.toThrow('its inspector does not respond');
+  });
+
+  it('counts a node as paused from a split event until a second after it resumes', async () => {
+    const { clock, relays, attach } = await createFixture();
+    const socket = attach();
+
+    await echo(socket, '{"method":"Debug', 'ger.paused","params":{}}');
+    await clock.advance(5_000);
+    const atBreakpoint = relays.listPaused();
+    await echo(socket, '{"method":"Debugger.resumed","params":{}}');
+    const whileStepping = relays.listPaused();
+    await clock.advance(1_000);
+
+    expect([atBreakpoint, whileStepping, relays.listPaused()]).toEqual([['n1'], ['n1'], []]);
+  });
+
+  it('disconnects and rejects debuggers only while their node is being stopped', async () => {
+    const { relays, attach } = await createFixture();
+    const socket = attach();
+    await echo(socket, 'before');
+
+    await relays.whileDetached('n1', () =>
+      Promise.all([socket, attach()].map((client) => once(client.resume(), 'close'))),
+    );
+
+    await expect(echo(attach(), 'after')).resolves.toBeUndefined();
+  });
+});
