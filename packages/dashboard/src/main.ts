@@ -13,7 +13,8 @@
 //
 // The child exits as soon as the channel closes.
 import { Cluster, dashboardTokenVariable } from '@corral/cluster';
-import { errorMessage, systemClock, stackSuffix } from '@corral/kit';
+import { errorMessage, systemClock } from '@corral/kit';
+import { stackSuffix } from '@corral/kit/internal';
 import { serveParentConnections } from './server/parent-connections.js';
 import { createDashboardServer } from './server/server.js';
 

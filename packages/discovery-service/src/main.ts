@@ -7,8 +7,8 @@ import {
   randomPrng,
   systemClock,
   trustedCertificates,
-  stackSuffix,
 } from '@corral/kit';
+import { stackSuffix } from '@corral/kit/internal';
 import { readServiceConfig, helpText } from './config.js';
 import type { ServiceConfig } from './config.js';
 import { startDiscoveryService } from './server.js';

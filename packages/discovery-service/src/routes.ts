@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { noSchemaController, errorFields } from '@corral/kit';
+import { noSchemaController } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import { DiscoveryServiceError } from './backing-store.js';
 import type { BackingStore } from './backing-store.js';

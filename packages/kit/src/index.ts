@@ -8,7 +8,6 @@ export {
   systemErrorCode,
 } from './errors/errors.js';
 export type { CodedErrorOptions } from './errors/errors.js';
-export { errorFields, stackSuffix } from './errors/stacks.js';
 export { ClusterError, exitCodes, hasErrorCode } from './errors/cluster-error.js';
 export type { ClusterErrorCode } from './errors/cluster-error.js';
 export { uncheckedRemedy, joinRemedies } from './errors/remedies.js';

@@ -32,3 +32,4 @@ export {
 } from './net/local-etcd.js';
 export type { LocalEtcd, Redirection } from './net/local-etcd.js';
 export { connectTls, createHttpsAgent } from './net/tls-connect.js';
+export { errorFields, stackSuffix } from './errors/stacks.js';

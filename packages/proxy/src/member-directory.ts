@@ -1,10 +1,10 @@
 // Keeps the proxy's list of members up to date. Their peer URLs are saved in DATA/proxy/cluster,
 // and each refresh fetches their advertised client URLs from a peer port (etcd 2.3, etcdmain
 // proxy).
-import { errorFields } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
 import type { RemoteCluster } from '@corral/etcd-client';
+import { errorFields } from '@corral/kit/internal';
 import type { EndpointBalancer } from './endpoints.js';
 import { fetchMembers, fetchTimeoutMs } from './fetch-members.js';
 import {

@@ -16,8 +16,8 @@ import {
   systemErrorCode,
   hijackConnection,
   unbracketHost,
-  errorFields,
 } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { parseListenAddress, readBody } from '@corral/server-kit';
 import { NodeClient, FastPathClient } from './client.js';

@@ -11,9 +11,8 @@ import {
   trustedCertificates,
   dialPortsVariable,
   parseDialPorts,
-  errorFields,
 } from '@corral/kit';
-import { createNodeDialMap, readLocalEtcd } from '@corral/kit/internal';
+import { errorFields, createNodeDialMap, readLocalEtcd } from '@corral/kit/internal';
 import type { LogLevel, Logger } from '@corral/kit';
 import type { ServerContext } from './context.js';
 import { LogLevels, formatConsoleLine } from './log-levels.js';

@@ -15,9 +15,8 @@ import {
   prependToSearchPath,
   randomPrng,
   systemClock,
-  errorFields,
 } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { errorFields, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { Controller } from './controller/controller.js';
 import { needsRepair } from './controller/node-damage.js';

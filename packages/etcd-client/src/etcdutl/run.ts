@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashHistory, summarizeDatabase } from '@corral/etcd3';
-import { errorMessage, nearestName, stackSuffix } from '@corral/kit';
+import { errorMessage, nearestName } from '@corral/kit';
+import { stackSuffix } from '@corral/kit/internal';
 import type { Io } from '../command-line/io.js';
 import { createPrinter, fieldLine, tableRenderers } from '../etcdctl3/cli/printer.js';
 import type { Printer } from '../etcdctl3/cli/printer.js';

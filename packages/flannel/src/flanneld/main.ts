@@ -10,9 +10,8 @@ import {
   randomPrng,
   readClientTls,
   systemClock,
-  stackSuffix,
 } from '@corral/kit';
-import { redirectEndpoints } from '@corral/kit/internal';
+import { stackSuffix, redirectEndpoints } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { rejectingRunner, runProgram } from '../backend/run-program.js';
 import { LeaseRegistry } from '../lease-registry.js';

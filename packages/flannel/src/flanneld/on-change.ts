@@ -1,7 +1,8 @@
 // Runs the user's --on-change command when subnet.env changes, because Docker and other programs
 // must then be restarted.
 import { spawn } from 'node:child_process';
-import { waitForExitCode, errorFields } from '@corral/kit';
+import { waitForExitCode } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 
 /**

@@ -7,8 +7,8 @@ import {
   readLimitedSync,
   replaceFile,
   systemErrorCode,
-  stackSuffix,
 } from '@corral/kit';
+import { stackSuffix } from '@corral/kit/internal';
 import { formatDockerOptions } from '../docker-options.js';
 import { FlannelError } from '../errors.js';
 import { parseSubnetFile, subnetFileBytesMax } from '../subnet-file.js';

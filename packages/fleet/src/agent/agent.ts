@@ -1,9 +1,10 @@
 // The agent of one machine, which reconciles the machine's units with the registry. Each round
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
-import { PeriodicTask, errorFields } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
+import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { desiredUnitsOn } from '../engine/desired-units.js';

@@ -2,7 +2,8 @@
 // the server listens, usually on a Unix socket.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
-import { describeLimit, errorMessage, noSchemaController, errorFields } from '@corral/kit';
+import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Registry } from '../registry/registry.js';

@@ -2,9 +2,10 @@
 import type { RequestListener } from 'node:http';
 import { EtcdClient } from '@corral/etcd-client';
 import type { EtcdClientOptions } from '@corral/etcd-client';
-import { collectProcessMetrics, renderMetricFamily, errorFields } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import { collectProcessMetrics, renderMetricFamily } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
+import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { FastifyInstance } from 'fastify';
 import { Agent } from '../agent/agent.js';

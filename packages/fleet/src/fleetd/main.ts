@@ -11,10 +11,8 @@ import {
   systemClock,
   trustedCertificates,
   uptimeMs,
-  errorFields,
-  stackSuffix,
 } from '@corral/kit';
-import { createNodeDialMap } from '@corral/kit/internal';
+import { errorFields, stackSuffix, createNodeDialMap } from '@corral/kit/internal';
 import { localUnitManager } from '@corral/units';
 import { readConfig } from './config.js';
 import type { FleetdConfig } from './config.js';

@@ -3,7 +3,8 @@
 // connection.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
-import { PeriodicTask, errorFields } from '@corral/kit';
+import { PeriodicTask } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { Registry } from './registry.js';
 import type { SchedulingState } from '../model/snapshot.js';

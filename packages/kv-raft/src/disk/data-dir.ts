@@ -2,7 +2,8 @@
 // layout matches etcd's: member/wal and member/snap, with mode 0700.
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemErrorCode, errorFields } from '@corral/kit';
+import { systemErrorCode } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';

@@ -1,8 +1,8 @@
 // Starts locksmithd from its settings. Messages and exit codes match locksmith 0.6.
 import { dirname } from 'node:path';
 import type { EtcdClient } from '@corral/etcd-client';
-import { TlsFilesError, withoutPassword, errorFields } from '@corral/kit';
-import { startEtcdProbe } from '@corral/kit/internal';
+import { TlsFilesError, withoutPassword } from '@corral/kit';
+import { errorFields, startEtcdProbe } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { connect, describeConnectionError } from '../connect.js';

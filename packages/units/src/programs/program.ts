@@ -2,7 +2,8 @@
 // programs.
 import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
-import { parseArgsErrorMessage, errorMessage, systemClock, stackSuffix } from '@corral/kit';
+import { parseArgsErrorMessage, errorMessage, systemClock } from '@corral/kit';
+import { stackSuffix } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
 import { findControlSocket, createControlClient } from '../control/open-control.js';

@@ -1,7 +1,8 @@
 // Manages the nodes of a cluster: boots them, reports their status, adds and removes them, and
 // injects and heals faults. It reaches nodes only through the `NodeRuntime` interface. It runs in
 // the daemon (daemon/main.ts), and commands call it over the control socket.
-import { ClusterError, errorMessage, errorFields } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
 import { getAffectedNodes } from '@corral/trials/faults';

@@ -1,7 +1,8 @@
 // Tracks the active faults. Each fault has an ID and may heal automatically after a duration.
 // Healing undoes only that fault's own effect, so two faults on one link or node do not heal each
 // other.
-import { ClusterError, errorFields } from '@corral/kit';
+import { ClusterError } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { parseFault } from '@corral/trials';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';

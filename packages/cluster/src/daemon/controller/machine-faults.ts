@@ -1,6 +1,7 @@
 // Applies disk, power and clock faults through each node's `MachineFaultControl`, and brings a member
 // back when its disk is healed.
-import { seededPrng, errorFields } from '@corral/kit';
+import { seededPrng } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import { getAffectedNodes } from '@corral/trials/faults';
 import { getMachineEffect } from '@corral/trials/internal/faults';

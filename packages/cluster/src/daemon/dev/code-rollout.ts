@@ -1,6 +1,7 @@
 // Rolls out one program's code to the running nodes, one at a time, or to the cluster's discovery
 // service.
-import { ClusterError, errorMessage, errorFields } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import { runRollout } from '../rollout/rollout.js';
 import type { RolloutResult } from '../rollout/rollout.js';
 import type { Version } from '../rollout/node-change.js';

@@ -1,6 +1,6 @@
 // Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
 // The daemon reports faults and node actions to it as they happen.
-import { errorFields } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/trials';
 import { takesDown } from '@corral/trials/internal/faults';

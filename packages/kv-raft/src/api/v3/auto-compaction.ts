@@ -2,7 +2,8 @@
 // v3compactor). Every member samples the revisions, so that a new leader continues where the
 // previous one stopped.
 import { compactionRequest } from '@corral/etcd3';
-import { errorMessage, errorFields } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import { commandType } from './machine/commands.js';
 import { etcdError } from './calls/errors.js';
