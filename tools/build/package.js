@@ -1,6 +1,6 @@
 // Builds dist/, which holds the code of the `corral` npm package. Corral's code and its libraries
-// are bundled into a few files, so that the package has no dependencies. npm runs this script
-// before it packs, including for an install from a git URL.
+// are bundled into a few files, so that the package has no dependencies. npm runs it through
+// build.sh before it packs, including for an install from a git URL.
 //
 //   node tools/build/package.js
 import assert from 'node:assert/strict';

@@ -11,7 +11,9 @@ function run(...args: readonly string[]) {
 it('prints the usage for --help', () => {
   const { stdout, stderr, status } = run('--help');
 
-  expect(stdout).toMatch(/^usage: node tools\/try-cloud-configs\.js DIRECTORY \[--units\]/);
+  expect(stdout).toMatch(
+    /^usage: node tools\/testing\/try-cloud-configs\.js DIRECTORY \[--units\]/,
+  );
   expect([stderr, status]).toEqual(['', 0]);
 });
 

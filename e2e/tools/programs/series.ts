@@ -41,7 +41,7 @@ export async function runSeries(series: Series): Promise<number> {
     process.stdout.write(series.usage);
     return 0;
   } catch (error) {
-    const hint = `See npm run trial:${series.name} -- --help`;
+    const hint = `See npx nx trial-${series.name} -- --help`;
     process.stderr.write(`${parseArgsErrorMessage(error)}\n${hint}\n`);
     return 2;
   }
