@@ -554,10 +554,9 @@ export class Controller {
         : rollOutCode(request, rolloutEnv),
     );
     if (request.inspect !== true) return report;
-    const inspectors = await Promise.all(
-      report.nodes.map(({ node }) => this.#inspectors.describe(node)),
-    );
-    return { ...report, inspectors: inspectors.sort((a, b) => a.address.localeCompare(b.address)) };
+    const names = report.nodes.map(({ node }) => node);
+    const warn = (text: string): void => rolloutEnv.emit({ kind: 'warning', text });
+    return { ...report, inspectors: await this.#inspectors.describeAll(names, warn) };
   }
 
   upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {

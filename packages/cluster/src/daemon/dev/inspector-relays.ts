@@ -1,10 +1,10 @@
-// Offers the inspectors of a cluster's programs on ports of 127.0.0.1. Every debugger connects
-// through these relays, so the daemon knows which programs are paused at a breakpoint.
+// Offers the inspectors of a cluster's programs on ports of 127.0.0.1. `corral dev` prints only these
+// addresses, so that the daemon knows which programs are paused at a breakpoint.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
-import { ClusterError, systemErrorCode } from '@corral/kit';
+import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { InspectorAccess } from '../../model/runtime/runtime.js';
 import { httpProbe } from '../../model/store-adapters/http-probe.js';
@@ -54,6 +54,21 @@ export class InspectorRelays implements Debuggers {
       if (this.#isClosed) relay.close();
       else this.#relays.set(node, relay);
     }
+  }
+
+  /** Warns about a node that is down, unless no inspector responds: then it throws as `describe` does. */
+  async describeAll(
+    nodes: readonly string[],
+    warn: (text: string) => void,
+  ): Promise<readonly Inspector[]> {
+    const results = await Promise.allSettled(nodes.map((node) => this.describe(node)));
+    const inspectors = results.flatMap((result) => ('value' in result ? result.value : []));
+    for (const result of results) {
+      if (result.status === 'fulfilled') continue;
+      if (inspectors.length === 0) throw result.reason;
+      warn(errorMessage(result.reason));
+    }
+    return inspectors.sort((a, b) => a.address.localeCompare(b.address));
   }
 
   /** Throws ClusterError E_FAILED if the inspector does not respond. */

@@ -46,6 +46,16 @@ describe('InspectorRelays', () => {
     await expect(relays.describe('n1')).rejects.toThrow('its inspector does not respond');
   });
 
+  it('warns about a node that is down, and fails only if no inspector responds', async () => {
+    const { relays } = await createFixture();
+    const warnings: string[] = [];
+    const warn = (text: string): void => void warnings.push(text);
+
+    expect(await relays.describeAll(['n3', 'n1'], warn)).toMatchObject([{ node: 'n1' }]);
+    await expect(relays.describeAll(['n3'], warn)).rejects.toThrow('does not respond');
+    expect(warnings).toEqual(['n3 has the code, but its inspector does not respond']);
+  });
+
   it('counts a node as paused from a split event until a second after it resumes', async () => {
     const { clock, relays, attach } = await createFixture();
     const socket = attach();
