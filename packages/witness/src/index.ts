@@ -20,7 +20,7 @@ export {
 } from './etcd/requests/select-faults.js';
 export { digestValue } from './etcd/requests/digest.js';
 export { conditionUnmet } from './etcd/requests/request-record.js';
-export type { EtcdRequestRecord, KeyWrite } from './etcd/requests/request-record.js';
+export type { EtcdRequestRecord, KeyWrite, RequestCaller } from './etcd/requests/request-record.js';
 export { getRequestClass, requestFaultKinds, injectedMark } from './requests/types.js';
 export type {
   RequestFault,

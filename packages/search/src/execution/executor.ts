@@ -30,6 +30,7 @@ export async function executeRun(
     invocation: prepared?.invocation,
     testId: test?.id,
     inspector: prepared?.inspector,
+    findCaller: prepared?.findCaller,
     failure: fault,
     vocabulary: context?.vocabulary,
     spares: context?.isTestRequest,

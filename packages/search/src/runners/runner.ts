@@ -1,5 +1,6 @@
 // The interface that Corral uses to drive a test runner: list the tests, start one, and read its
 // result.
+import type { RecordedRequest, RequestCaller } from '@corral/witness';
 
 /**
  * The environment variable that holds the path of the "hold file". While that file exists, the
@@ -118,6 +119,8 @@ export type PreparedRun = {
   hasFinished?(): boolean;
   /** Set if the running process can report what its test is doing. */
   readonly inspector?: Inspector;
+  /** Set if the running process can tell which code has sent a request that is still in flight. */
+  readonly findCaller?: (request: RecordedRequest) => RequestCaller;
 };
 
 /** Tests that can run in one process, so that the suite's setup runs only once for all of them. */
@@ -217,10 +220,17 @@ export type TestFailure = {
    */
   readonly origin?: 'test' | 'application';
   /**
-   * Whether the test may have discarded an error before it failed. Only set for Go, where a test
-   * can ignore an error by accident.
+   * Whether the test may have discarded an error before it failed, whichever code sent the request. Only set for Go,
+   * where a test can ignore an error by accident. See also `RequestCaller.errorPath`.
    */
   readonly mayIgnoreErrors?: boolean;
+  /**
+   * True if a hold pauses the test at this failure, and false if it cannot pause the test in time at all. By default,
+   * a hold pauses the test before its cleanup.
+   */
+  readonly isHoldable?: boolean;
+  /** The locations of all calls that led to the failed check. They tell apart the failures in one helper. */
+  readonly stack?: string;
   /**
    * The file in which the test failed, as a relative path if it is inside the working directory.
    * For JavaScript and Python, this is the test's own file even if a helper failed (in Python, it

@@ -1,7 +1,7 @@
 // The interface through which a search runs commands. The CLI implements it for each protocol.
 import type { RequestFault, KeyVocabulary, RecordedRequest } from '@corral/witness';
 import type { Pause } from '@corral/witness/kubernetes';
-import type { Inspector, Invocation, RunnerContext } from '../runners/runner.js';
+import type { Inspector, Invocation, PreparedRun, RunnerContext } from '../runners/runner.js';
 import type { TestRun } from './test-run.js';
 
 /** Runs one command at a time, each time against an empty store behind the fault proxy. */
@@ -39,6 +39,7 @@ export type RunOptions = {
   /** The test that the invocation runs, for messages. */
   readonly testId?: string | undefined;
   readonly inspector?: Inspector | undefined;
+  readonly findCaller?: PreparedRun['findCaller'] | undefined;
   /** Whether the command prepares the tests. The daemons that it starts then live until the search ends. */
   readonly isSetupStep?: boolean;
   /**

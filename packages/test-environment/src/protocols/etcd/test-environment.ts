@@ -96,7 +96,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
   }
 
   async run(options: RunOptions = {}): Promise<TestRun> {
-    const { failure: fault, vocabulary } = options;
+    const { failure: fault, vocabulary, findCaller } = options;
     this.#isPreparing = true;
     await this.#reset();
     await this.#ports.reopen();
@@ -119,7 +119,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
       onStart: () => {
         faultProxy.begin({
           clients,
-          ...(fault && { failure: fault }),
+          ...(fault && { failure: fault, findCaller }),
           ...(vocabulary && { vocabulary }),
           ...(hold && { hold }),
         });

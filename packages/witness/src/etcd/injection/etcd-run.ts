@@ -3,7 +3,7 @@
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { mapKeys } from '../../requests/request-label.js';
-import type { RequestFaultKind } from '../../requests/types.js';
+import type { RecordedRequest, RequestFaultKind } from '../../requests/types.js';
 import type { Connection } from '../../injection/client-registry.js';
 import type {
   RequestSource,
@@ -13,7 +13,7 @@ import type {
 import { Run } from '../../injection/run.js';
 import type { RunOptions, FaultAction } from '../../injection/run.js';
 import type { LeaderRequirement } from '../requests/leader-requirement.js';
-import type { EtcdRequestRecord } from '../requests/request-record.js';
+import type { EtcdRequestRecord, RequestCaller } from '../requests/request-record.js';
 import { toKeyWrite } from '../requests/v3-keys.js';
 import type { KeyChange } from '../requests/v3-keys.js';
 import type { EtcdRequestSource } from './request-source.js';
@@ -27,6 +27,8 @@ import { RestartOutage } from './restart-outage.js';
 import type { StoreAdmin } from './store-admin.js';
 
 const etcdctlPattern = /(^|\/)etcdctl(\.js)?$/;
+/** Lookups of callers block the proxy, and must not slow a test down by more than this in total. */
+const callerLookupBudgetMs = 2_000;
 
 type EtcdRequest = InterceptedRequest &
   Pick<EtcdRequestRecord, 'isV2'> & {
@@ -34,7 +36,14 @@ type EtcdRequest = InterceptedRequest &
     readonly leaderRequirement?: LeaderRequirement | undefined;
   };
 
-export type EtcdRunOptions = RunOptions & { readonly hold?: HoldOptions };
+export type EtcdRunOptions = RunOptions & {
+  readonly hold?: HoldOptions;
+  /**
+   * Called for a faulted request, before its client can observe the fault. No code waits for a watch event or a lease
+   * renewal, so it is also called for the requests that create watches and leases.
+   */
+  readonly findCaller?: ((request: RecordedRequest) => RequestCaller) | undefined;
+};
 
 export class EtcdRun extends Run {
   readonly leases: LeaseTracker;
@@ -48,6 +57,9 @@ export class EtcdRun extends Run {
   readonly #hold: RequestHold | undefined;
   readonly #connectionNumbers = new WeakMap<Connection, number>();
   #connectionCount = 0;
+  readonly #findCaller: EtcdRunOptions['findCaller'];
+  #callerLookupMs = 0;
+  #hasExpiredLeases = false;
 
   constructor(clock: Clock, storeAdmin: StoreAdmin, options: EtcdRunOptions = {}) {
     const expiresLeases = options.failure?.kind === 'lease-expired';
@@ -66,6 +78,7 @@ export class EtcdRun extends Run {
     this.restartOutage = new RestartOutage(clock);
     this.#leaderOutage = new LeaderOutage(clock);
     this.#hold = options.hold && new RequestHold(options.hold);
+    this.#findCaller = options.findCaller;
   }
 
   override get isIdle(): boolean {
@@ -81,6 +94,10 @@ export class EtcdRun extends Run {
     const hold = this.#hold?.isActive === true ? this.#hold : undefined;
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
     this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
+    // After an expiry, etcd may reject any write for its lease.
+    const mayFail =
+      initialAction !== undefined || (this.#hasExpiredLeases && entry.sort === 'write');
+    if (mayFail || entry.sort === 'watch' || entry.name === 'LeaseGrant') this.#recordCaller(entry);
     const released = hold?.getDelay(entry);
     // A held request is exempt from a leader outage, which an earlier request has started.
     if (
@@ -154,11 +171,13 @@ export class EtcdRun extends Run {
     entry: RequestEntry,
     { token, connection }: RequestSource,
   ): Promise<unknown> | undefined {
+    this.#recordCaller(entry);
     // `no-leader` may affect only later requests, so `#applyLeaderOutage` calls `beforeFault`.
     if (kind === 'no-leader') this.#leaderOutage.start();
     else this.beforeFault();
     if (kind === 'unavailable') this.restartOutage.start();
     if (kind === 'lease-expired') {
+      this.#hasExpiredLeases = true;
       const expire = (): Promise<ReadonlySet<bigint>> => this.leases.expire(token);
       return this.#leaseLosses?.trackExpiry(expire, entry) ?? expire();
     }
@@ -168,6 +187,20 @@ export class EtcdRun extends Run {
   protected settlesLater({ sort }: RequestEntry, kind: RequestFaultKind | undefined): boolean {
     if (kind === 'no-leader') return sort === 'read' || sort === 'write';
     return kind === 'watch-compacted';
+  }
+
+  #recordCaller(entry: EtcdRequestRecord): void {
+    if (this.#findCaller === undefined || entry.caller !== undefined) return;
+    // The first faulted request is the one that a report shows, so only other requests count against the limit.
+    const isFirstFault =
+      entry.failure !== undefined && this.requests.find(({ failure }) => failure) === entry;
+    const startedAt = this.clock.now();
+    const caller: RequestCaller =
+      isFirstFault || this.#callerLookupMs < callerLookupBudgetMs
+        ? this.#findCaller(entry)
+        : { frames: [], errorPath: 'discarded' };
+    this.#callerLookupMs += this.clock.now() - startedAt;
+    Object.assign(entry, { caller });
   }
 
   #getConnectionNumber(connection: Connection): number {

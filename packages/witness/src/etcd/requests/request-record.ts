@@ -40,6 +40,25 @@ export type EtcdRequestRecord = RecordedRequest & {
   readonly isInterrupted?: boolean;
   /** The key that an event is about. */
   readonly eventKey?: KeyRange;
+  /** Set if the test runner has looked for the code that sent the request. See `EtcdRunOptions.findCaller`. */
+  readonly caller?: RequestCaller;
+};
+
+/** The code that sent a request. */
+export type RequestCaller = {
+  /** The application's innermost calls, starting with the one that sent the request. Empty if they are unknown. */
+  readonly frames: readonly { readonly file: string; readonly line: number }[];
+  /** Whether test code sent the request without involving the application. */
+  readonly isTest?: boolean;
+  /** The application's function that test code has called, and the thread of that call. */
+  readonly entry?: { readonly name: string; readonly thread: string } | undefined;
+  /**
+   * What would become of an error that the application returns. It is undefined for work in the background.
+   * - `checked`: the test uses it.
+   * - `discarded`: the test may ignore it.
+   * - `none`: the test waits for a function that has no error result.
+   */
+  readonly errorPath?: 'checked' | 'discarded' | 'none' | undefined;
 };
 
 /** A put or a delete that etcd has applied. */
