@@ -7,6 +7,14 @@ export type Frame = {
   readonly line: number;
 };
 
+export type Goroutine = {
+  readonly id: string;
+  /** The goroutine that started this one. Go prints it since version 1.21. */
+  readonly creatorId: string | undefined;
+  /** Innermost first. The last frame is the `go` statement that started the goroutine. */
+  readonly frames: readonly Frame[];
+};
+
 export type Panic = {
   readonly message: string;
   /** Whether Go's `testing` package panicked because the test exceeded -timeout. */
@@ -73,6 +81,16 @@ export function listProjectFrames({ frames }: Panic): readonly Frame[] {
 export const isInTestFile = ({ file }: { readonly file: string }): boolean =>
   file.endsWith('_test.go');
 
+export function parseGoroutines(dump: readonly string[]): Goroutine[] {
+  return splitBefore(goroutineHeader, dump)
+    .slice(1)
+    .map((trace) => ({
+      id: /\d+/.exec(trace[0] ?? '')?.[0] ?? '',
+      creatorId: /^created by .* in goroutine (\d+)$/m.exec(trace.join('\n'))?.[1],
+      frames: parseFrames(trace),
+    }));
+}
+
 /** Parses the frames of a stack trace. Go prints each frame on two lines: the call, then its location. */
 export function parseFrames(trace: readonly string[]): Frame[] {
   return trace.flatMap((text, i) => {
@@ -116,7 +134,7 @@ function splitBefore(header: RegExp, lines: readonly string[]): string[][] {
  * Whether a frame is outside the standard library and the test frameworks. This checks the function name, because
  * file paths depend on -trimpath and GOPATH.
  */
-function isProjectFrame({ name, file }: Frame): boolean {
+export function isProjectFrame({ name, file }: Frame): boolean {
   if (name === '') return !/(?:^|\/src\/)(?:runtime|testing)\//.test(file);
   if (isInTestFile({ file })) return true;
   const [root = ''] = name.split(name.includes('/') ? '/' : '.');
@@ -124,8 +142,11 @@ function isProjectFrame({ name, file }: Frame): boolean {
 }
 
 /** Whether a frame is in test code: a `_test.go` file, or a package such as `testutil` that holds shared helpers. */
-function isTestFrame(frame: Frame): boolean {
+export function isTestFrame(frame: Frame): boolean {
   // Skip the host and the owner, which are the first two elements of an import path.
   const directories = frame.name.split('/').slice(2);
-  return isInTestFile(frame) || directories.some((name) => /^test(?:s|utils?)?(?:\.|$)/.test(name));
+  return (
+    isInTestFile(frame) ||
+    directories.some((name) => /^test(?:s|utils?|suite|helpers?)?(?:\.|$)/.test(name))
+  );
 }

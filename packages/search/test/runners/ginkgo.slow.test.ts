@@ -255,9 +255,9 @@ describe.skipIf(ginkgo === undefined)('the Ginkgo runner with a precompiled test
       '',
       { kind: 'crash', origin: 'application', ...locate('divide(0)') },
     ],
-    ['outcome gets an error', '', { kind: 'error', origin: 'application', mayIgnoreErrors: false }],
-    ['outcome gets no error', '', { kind: 'assertion', mayIgnoreErrors: false }],
-    ['outcome ignores an error', '', { kind: 'assertion', mayIgnoreErrors: true }],
+    ['outcome gets an error', '', { kind: 'error', origin: 'application' }],
+    ['outcome gets no error', '', { kind: 'assertion' }],
+    ['outcome ignores an error', '', { kind: 'assertion' }],
     ['outcome flakes', '', { kind: 'assertion', ...locate('"flakes"') }],
     [
       'outcome times out',
@@ -359,7 +359,6 @@ describe.skipIf(ginkgo === undefined)('the Ginkgo runner with a precompiled test
     expect(result.failure).toEqual({
       kind: 'error',
       origin: 'application',
-      mayIgnoreErrors: false,
       message: 'Unexpected error:\n    get: refused\noccurred',
       ...locate('"errs"'),
     });

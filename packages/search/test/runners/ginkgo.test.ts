@@ -284,7 +284,6 @@ describe('findPrintedFailure, which parses the output when Ginkgo wrote no JSON 
     expect(findPrintedFailure(lines, roots)).toEqual({
       kind: 'crash',
       origin: 'test',
-      mayIgnoreErrors: true,
       message: expect.stringMatching(
         /GinkgoRecover.*\nExpect\(manager.*\nlogged before: .*already in use$/,
       ) as unknown,

@@ -1,6 +1,7 @@
-// Tests how the Go runner finds and classifies a failure, given a test's source and its output.
+// Tests how the Go runner finds and classifies a failure, given a test's source, its output and the plug-in's events.
 import { describe, expect, it } from 'vitest';
 import { parseOutput } from '../../src/runners/go/output.js';
+import type { PluginEvent } from '../../src/runners/go/plugin.js';
 import { toGoResult } from '../../src/runners/go/result.js';
 import type { TestFailure } from '../../src/runners/runner.js';
 import { createRunnerContext } from './runner-context.js';
@@ -14,23 +15,29 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
-func load(t *testing.T) {
-	t.Helper()
-	t.Logf("loading %s", key)
-	value, err := get()
-	must(t, err)
-	if value == "" {
-		t.Errorf("empty %s", key)
-	}
-}`;
+`;
 
-/**
- * Returns the failure that the runner finds in `output`. `body` is the source of the test function,
- * and starts at line 2 of `a_test.go`. If it is undefined, no source files exist.
- */
+const runner = 'testing.tRunner /go/src/testing/testing.go:1';
+
+/** An event for a failure on a line of `TestA`. Each of the `inner` frames has the form `FUNCTION FILE:LINE`. */
+function failAt(
+  line: number,
+  message: string,
+  inner: string[] = [],
+  outer = [runner],
+): PluginEvent {
+  const frames = [...inner, `p.TestA a_test.go:${line}`, ...outer].map((frame) => {
+    const [name = '', file = '', lineNumber] = frame.split(/[ :]/);
+    return { name, file, line: Number(lineNumber) };
+  });
+  return { type: 'failure', at: 7, location: { file: 'a_test.go', line }, message, frames };
+}
+
+/** Returns the failure that the runner finds. `body` is the test function's body, from line 2 of `a_test.go`. */
 function readFailure(
   body: string | undefined,
   output: string[],
+  events: readonly PluginEvent[] = [],
   code = 1,
 ): TestFailure | undefined {
   const source = `func TestA(t *testing.T) {\n${body?.replace(/^/gm, '\t')}\n}\n`;
@@ -40,26 +47,97 @@ function readFailure(
       : {
           'a_test.go': source,
           'b_test.go': helpers,
-          'go.mod': 'module p',
-          'conformance/suite.go': 't.Errorf("update: %v", err)\nt.Errorf("wrong token")',
-          'app.go': 'logf("put: %v", err)\nmock.Send()',
+          'app.go': 'func Each(visit func()) {\n\tvisit()\n}',
         },
   );
   const lines = ['=== RUN   TestA', ...output].flatMap((text) => text.split('\n'));
   const roots = { directory: cwd, cwd };
-  return toGoResult('TestA', parseOutput(lines, 'TestA'), { code, lines }, roots).failure;
+  return toGoResult('TestA', parseOutput(lines, 'TestA'), { code, lines }, roots, events).failure;
 }
 
 const outputLine = (line: number, text: string, file = 'a_test.go'): string =>
   `    ${file}:${line}: ${text.replaceAll('\n', '\n        ')}`;
 
-describe('the failure that is extracted from the output of a Go test', () => {
-  it('is the first failed check, ignoring log messages and later failures', () => {
+describe('the failure that the plug-in reports', () => {
+  const mark = '=== FIRST FAILURE';
+
+  it('is the first one, with its time and its stack', () => {
+    const events = [failAt(2, 'first\n'), failAt(3, 'second\n')];
+
+    expect(readFailure('t.Error("first")\nt.Fatal("second")', [failLine], events)).toEqual({
+      kind: 'assertion',
+      message: 'first',
+      file: 'a_test.go',
+      line: 2,
+      at: 7,
+      stack: 'a_test.go:2',
+      isHoldable: true,
+    });
+  });
+
+  it.each(['have: connection reset', 'have: 0'])(
+    'has the message %j that was printed before t.Fail, and not the last lines of output',
+    (text) => {
+      const output = [text, zapWarning, mark, ...Array<string>(20).fill('have: 2'), failLine];
+
+      expect(readFailure('t.Fail()', output, [failAt(2, '')])).toMatchObject({
+        message: text,
+        line: 2,
+      });
+    },
+  );
+
+  it('has the t.Log message that t.FailNow follows', () => {
+    const output = [outputLine(2, 'EOF'), mark, failLine];
+
+    expect(readFailure('t.Log(err)\nt.FailNow()', output, [failAt(3, '')])).toMatchObject({
+      kind: 'error',
+      message: 'EOF',
+    });
+  });
+
+  it('is classified by the check inside a helper, and located at the call of the helper', () => {
+    const events = [failAt(2, 'EOF', ['p.must b_test.go:5'])];
+
+    expect(readFailure('must(t, put())', [failLine], events)).toMatchObject({
+      kind: 'error',
+      file: 'a_test.go',
+      stack: 'b_test.go:5\na_test.go:2',
+    });
+  });
+
+  it('is reported even if the process was killed later', () => {
+    const failure = readFailure('t.Error(err)\n<-done', [], [failAt(2, 'EOF')], 137);
+
+    expect(failure).toMatchObject({ kind: 'error', message: 'EOF', line: 2 });
+  });
+
+  it.each([
+    [
+      false,
+      'a callback of the application',
+      ['p.TestA.func1 a_test.go:2', 'p.Each app.go:2'],
+      [runner],
+    ],
+    [
+      false,
+      'the end of a gocheck suite',
+      ['gopkg.in/check%2ev1.TestingT /check/run.go:1'],
+      [runner],
+    ],
+    [undefined, 'another goroutine', [], []],
+  ])('has isHoldable %s in %s', (expected, _, inner, outer) => {
+    const failure = readFailure('run()', [failLine], [failAt(2, '', inner, outer)]);
+
+    expect(failure?.isHoldable).toBe(expected);
+  });
+});
+
+describe('the failure of a Go test without the plug-in', () => {
+  it('is the first failed check that the source shows', () => {
     const output = [
       outputLine(2, 'connecting'),
-      outputLine(130, '2026-01-02T10:00:00.000Z\tWARN\tlease lost', 'logger.go'),
       outputLine(3, 'first'),
-      zapWarning,
       outputLine(4, 'second'),
       failLine,
     ];
@@ -70,56 +148,9 @@ describe('the failure that is extracted from the output of a Go test', () => {
         message: 'first',
         file: 'a_test.go',
         line: 3,
-        mayIgnoreErrors: false,
+        isHoldable: false,
       },
     );
-  });
-
-  it('is the first failed check even when the checks are in another package of the module', () => {
-    const output = [
-      outputLine(1, 'update: EOF', 'suite.go'),
-      outputLine(2, 'wrong token', 'suite.go'),
-      failLine,
-    ];
-
-    expect(readFailure('conformance.Run(t)', output)).toMatchObject({
-      kind: 'error',
-      message: 'update: EOF',
-      file: 'conformance/suite.go',
-    });
-  });
-
-  it('is the t.Errorf message when a helper calls both t.Logf and t.Errorf', () => {
-    const output = [
-      outputLine(2, 'loading a'),
-      outputLine(2, 'empty a'),
-      outputLine(2, 'loading b'),
-      failLine,
-    ];
-
-    expect(readFailure('load(t)', output)?.message).toBe('empty a');
-  });
-
-  it('is the t.Log message when t.FailNow follows it', () => {
-    const failure = readFailure('t.Log(err)\nt.FailNow()', [outputLine(2, 'EOF'), failLine]);
-
-    expect(failure).toMatchObject({ kind: 'error', message: 'EOF' });
-  });
-
-  it('says "failed without a message" when the test only called t.Log', () => {
-    const output = [outputLine(2, 'EOF'), zapWarning, failLine];
-
-    expect(readFailure('t.Log(err)', output)?.message).toBe('TestA failed without a message');
-  });
-
-  it('is the message of a mock, not a log message that the application prints afterward', () => {
-    const output = [
-      outputLine(2, 'Unexpected call', 'app.go'),
-      outputLine(1, 'put: EOF', 'app.go'),
-      failLine,
-    ];
-
-    expect(readFailure('run()', output)?.message).toBe('Unexpected call');
   });
 
   it('is the last message from a test file when the source code is unavailable', () => {
@@ -130,22 +161,13 @@ describe('the failure that is extracted from the output of a Go test', () => {
       failLine,
     ];
 
-    expect(readFailure(undefined, output)).toMatchObject({
-      message: 'gone',
-      mayIgnoreErrors: true,
-    });
-  });
-
-  it('is the failed check when the process was killed after that check', () => {
-    const failure = readFailure('t.Error(err)\n<-done', [outputLine(2, 'EOF'), zapWarning], 137);
-
-    expect(failure).toMatchObject({ kind: 'error', message: 'EOF', line: 2 });
+    expect(readFailure(undefined, output)?.message).toBe('gone');
   });
 
   it.each([1, 137])(
     'states only the exit code when the process logs messages and then exits with %i',
     (code) => {
-      const failure = readFailure('t.Log(err)', [outputLine(2, 'EOF'), zapWarning], code);
+      const failure = readFailure('t.Log(err)', [outputLine(2, 'EOF'), zapWarning], [], code);
 
       expect(failure?.message).toBe(`the test binary exited with ${code}`);
     },
@@ -163,8 +185,6 @@ describe('the classification of a failed Go check as a returned error or a faile
     ['error', 't.Fatalf("got %v, %v", response, err)', 'got <nil>, EOF'],
     ['error', 't.Fatalf("got %v, want %v", err, test.wantErr)', 'got EOF, want <nil>'],
     ['error', 'if err := put(); err != nil { t.Fatal("cannot put") }', 'cannot put'],
-    ['error', 'must(t, put())', 'EOF'],
-    ['error', 'load(t)', 'EOF'],
     ['error', 'testutil.Ok(t, err)', 'EOF'],
     ['error', 'require.NoError(t, put())', testify('Received unexpected error:\nEOF')],
     ['error', 'assert.Nil(t, put())', testify('Expected nil, but got: &errors.errorString{}')],
@@ -173,7 +193,6 @@ describe('the classification of a failed Go check as a returned error or a faile
     ['assertion', 't.Fatalf("got %d, %v", count, err)', 'got 2, <nil>'],
     ['assertion', 't.Fatalf("got %v, want %v", err, ErrLocked)', 'got <nil>, want locked'],
     ['assertion', 'if err == nil { t.Fatalf("want %v", e) }', 'want locked'],
-    ['assertion', 'load(t)', 'empty a'],
     ['assertion', 'require.Error(t, err)', testify('An error is expected but got nil.')],
     ['assertion', 'assert.True(t, errors.Is(err, ErrLocked))', testify('Should be true')],
     ['assertion', 'assert.Nil(t, value)', testify('Expected nil, but got: "a"')],
@@ -183,7 +202,7 @@ describe('the classification of a failed Go check as a returned error or a faile
       '\nTimed out after 1.0s.\nUnexpected error:',
     ],
   ])('is "%s" when the statement `%s` prints %j', (kind, statement, message) => {
-    const failure = readFailure(statement, [outputLine(2, message), failLine]);
+    const failure = readFailure(statement, [failLine], [failAt(2, message)]);
 
     expect([failure?.kind, failure?.origin]).toEqual([
       kind,
@@ -196,7 +215,7 @@ describe('the classification of a failed Go check as a returned error or a faile
     ['assertion', 'if err := waitCtx.Err(); err != nil {\n\tt.Fatalf("no event: %v", err)'],
     ['assertion', 'require.NoError(t, ctx.Err())'],
     ['error', 'select {\ncase <-session.Done():\n\tt.Fatalf("no event: %v", session.Err())'],
-    ['error', 'for ctx.Err() == nil {\n\tmust(t, put(ctx))'],
+    ['error', 'for ctx.Err() == nil {\n\tt.Fatal(err)'],
   ])('is "%s" when the code %j reports an expired context', (kind, code) => {
     const output = [
       outputLine(code.split('\n').length + 1, 'no event: context deadline exceeded'),
@@ -238,54 +257,27 @@ describe('the classification of a failed Go check as a returned error or a faile
 
 describe('mayIgnoreErrors, which tells whether a Go test may have discarded an error', () => {
   it.each([
-    [true, 'value, _ := store.Get(key)'],
-    [true, '_ = store.Put(key)'],
-    [true, 'store.Put(ctx,\n\tkey)'],
-    [true, 'go store.Run()'],
-    [true, 'go func() { b.Put(key) }()'],
-    [true, 'mutex.Lock(ctx)'],
-    [true, 'if value, _ := get(); value != "" {\n}'],
-    [false, '_, err := store.Get(key)'],
-    [false, 'value, _ := item.(string)\nfor i, _ := range keys() {\n}'],
-    [false, 'if err := put(); isFatal(err) {\n}'],
-    [false, 'defer store.Close()\ndefer func() {\n\t_ = store.Delete(key)\n}()'],
-    [false, 't.Cleanup(func() { store.Close() })\nseed(t, store)\nrequire.NoError(t, put())'],
-    [false, 'wg.Add(1)\nmu.Lock()\ncancel()\nclose(done)\ntime.Sleep(1)\nfmt.Println()'],
-    [false, 'ops := []Op{\n\tOpPut(a),\n\tOpPut(b),\n}'],
-    [false, '// store.Put(key)\ntext := `\nstore.Put(key)\n`'],
-  ])('is %s when the code before the failure is %j', (expected, code) => {
-    const output = [outputLine(code.split('\n').length + 2, 'gone'), failLine];
-
-    const failure = readFailure(`${code}\nt.Fatal("gone")\nstore.Delete(key)`, output);
-
-    expect(failure).toMatchObject({ message: 'gone', mayIgnoreErrors: expected });
-  });
-
-  it.each([
     [true, 'err != nil || v != "x"', 't.Fatalf("got %q", v)', 'got ""'],
     [true, 'v, err := get(); v != "x" || err != nil', 't.Fatal("wrong")', 'wrong'],
-    [false, 'err != nil || v != "x"', 't.Fatalf("got %q, %v", v, err)', 'got "", <nil>'],
-    [false, 'v == "" || v == "y"', 't.Fatal("wrong")', 'wrong'],
+    [undefined, 'err != nil || v != "x"', 't.Fatalf("got %q, %v", v, err)', 'got "", <nil>'],
+    [undefined, 'v == "" || v == "y"', 't.Fatal("wrong")', 'wrong'],
   ])('is %s when the failed check is `if %s { %s }`', (expected, condition, statement, message) => {
     const failure = readFailure(`if ${condition} {\n\t${statement}\n}`, [
       outputLine(3, message),
       failLine,
     ]);
 
-    expect(failure).toMatchObject({ kind: 'assertion', mayIgnoreErrors: expected });
+    expect([failure?.kind, failure?.mayIgnoreErrors]).toEqual(['assertion', expected]);
   });
 
-  it('is true when a later t.Fatal reports an error, and false when t.Log reports it', () => {
-    const output = [outputLine(2, 'wrong'), outputLine(3, 'EOF'), failLine];
+  it.each([
+    [true, 't.Fatal(err)'],
+    [undefined, 't.Fatal(count)'],
+  ])('is %s when a later failure is `%s`', (expected, statement) => {
+    const events = [failAt(2, 'wrong'), failAt(3, 'EOF')];
 
-    expect(readFailure('t.Errorf("wrong")\nt.Fatal(err)', output)?.mayIgnoreErrors).toBe(true);
-    expect(readFailure('t.Errorf("wrong")\nt.Log(err)', output)?.mayIgnoreErrors).toBe(false);
-  });
-
-  it('also considers the calling test function when the failure is inside a helper', () => {
-    const output = [outputLine(14, 'empty a', 'b_test.go'), failLine];
-
-    expect(readFailure('load(t)', output)?.mayIgnoreErrors).toBe(false);
-    expect(readFailure('store.Put(key)\nload(t)', output)?.mayIgnoreErrors).toBe(true);
+    expect(
+      readFailure(`t.Errorf("wrong")\n${statement}`, [failLine], events)?.mayIgnoreErrors,
+    ).toBe(expected);
   });
 });

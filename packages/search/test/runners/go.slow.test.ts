@@ -122,7 +122,7 @@ func TestOther(t *testing.T) {}`;
     expect(exit.lines.filter((line) => line.startsWith('got'))).toEqual([
       "got it's two true [rest]",
     ]);
-    expect(result).toEqual({ status: 'passed' });
+    expect(result.status).toBe('passed');
   });
 
   it('discovers the leaf subtests by running their parent, and can then run each one on its own', async () => {
@@ -225,7 +225,7 @@ func Example() {
       context,
     );
 
-    expect(results['TestSkip']).toEqual({ status: 'skipped' });
+    expect(results['TestSkip']?.status).toBe('skipped');
     expect(
       Object.fromEntries(Object.entries(results).map(([id, { failure }]) => [id, failure])),
     ).toMatchObject({
@@ -329,17 +329,18 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
     const [subtest] = (await runAlone(parent!, context)).result.subtests!;
     const runInMode = async (MODE: string): Promise<TestResult> => {
       const run = subtest!.start();
-      return run.read(await context.exec({ ...run.invocation, env: { MODE } }));
+      return run.read(
+        await context.exec({ ...run.invocation, env: { ...run.invocation.env, MODE } }),
+      );
     };
 
-    expect(await runInMode('down')).toEqual({
+    expect(await runInMode('down')).toMatchObject({
       status: 'failed',
       failure: {
         kind: 'assertion',
         message: 'cannot connect',
         file: 'p/a_test.go',
         line: 4,
-        mayIgnoreErrors: false,
         phase: 'set-up',
       },
     });
@@ -364,10 +365,9 @@ func TestRepanic(t *testing.T) { defer func() { panic(recover()) }(); Read(nil) 
       compile: (step) => context.compile({ ...step, env: { ...step.env, ...env } }),
     });
 
-    expect((await runAll(tests, context))['old.TestA']?.failure).toEqual({
+    expect((await runAll(tests, context))['old.TestA']?.failure).toMatchObject({
       kind: 'error',
       origin: 'application',
-      mayIgnoreErrors: false,
       message: 'Received unexpected error:\nleader changed\nput 1',
       file: 'src/old/a_test.go',
       line: 4,

@@ -1,10 +1,9 @@
 // Finds why a spec failed: in Ginkgo's report, or in its output if the process wrote no report.
 import { classifyCheck } from '../go/checks.js';
 import { toPanicFailure } from '../go/failure.js';
-import { mayIgnoreErrors } from '../go/ignored-errors.js';
-import { isInTestFile, parseFrames, parsePanics, toPanic } from '../go-panic.js';
+import { isInTestFile, parsePanics, toPanic } from '../go-panic.js';
 import { resolveLocation } from '../go/source.js';
-import type { PrintedLocation, SourceRoots } from '../go/source.js';
+import type { SourceRoots } from '../go/source.js';
 import type { TestFailure } from '../runner.js';
 import { onlySpec, toPhase } from './phases.js';
 import type { Position } from './phases.js';
@@ -54,7 +53,7 @@ function findCause(state: string, failure: Failure, roots: SourceRoots): TestFai
     return {
       ...classifyCheck(location, Message, roots),
       message: simplifyMessage(Message),
-      ...describeLocation(location, roots, parseFrames(trace)),
+      ...resolveLocation(location, roots),
     };
   }
 
@@ -69,7 +68,7 @@ function findCause(state: string, failure: Failure, roots: SourceRoots): TestFai
   return {
     kind: 'timeout',
     message: simplifyMessage([heading, ...expectation].join('\n')),
-    ...describeLocation(frames.find(isInTestFile) ?? location, roots, frames),
+    ...resolveLocation(frames.find(isInTestFile) ?? location, roots),
   };
 }
 
@@ -95,7 +94,7 @@ function findCompletedFailure(
   return {
     ...(isTimeout ? { kind: 'timeout' } : classifyCheck(location, message, roots)),
     message: simplifyMessage(message),
-    ...describeLocation(location, roots),
+    ...resolveLocation(location, roots),
     ...toHookPhase(nodeType),
   };
 }
@@ -116,7 +115,7 @@ function findAnnouncedFailure(
   return {
     ...classifyCheck(location, undefined, roots),
     message: `an assertion failed in [${nodeType}], and the process exited before Ginkgo printed its message`,
-    ...describeLocation(location, roots),
+    ...resolveLocation(location, roots),
     ...toHookPhase(nodeType),
   };
 }
@@ -132,7 +131,7 @@ function findInterruption(lines: readonly string[], roots: SourceRoots): TestFai
   return {
     kind: 'timeout',
     message: formatInterruption(nodeType, step),
-    ...describeLocation(frames.find(isInTestFile), roots, frames),
+    ...resolveLocation(frames.find(isInTestFile), roots),
     ...toHookPhase(nodeType),
   };
 }
@@ -164,22 +163,6 @@ function findCrash(lines: readonly string[], roots: SourceRoots): TestFailure | 
 
 function formatInterruption(nodeType = 'It', step = ''): string {
   return `still waiting in [${nodeType}] when the run was stopped${step && `, at the step "${step}"`}`;
-}
-
-/**
- * Returns the source location of a failure, and whether the test may have ignored an error before it. The callers
- * in `stack` are checked too, because the failure may be in a helper.
- */
-function describeLocation(
-  location: PrintedLocation | undefined,
-  roots: SourceRoots,
-  stack: readonly PrintedLocation[] = [],
-): Pick<TestFailure, 'file' | 'line' | 'mayIgnoreErrors'> {
-  const locations = [...(location ? [location] : []), ...stack.filter(isInTestFile)];
-  return {
-    ...resolveLocation(location, roots),
-    mayIgnoreErrors: mayIgnoreErrors(locations, roots),
-  };
 }
 
 function toHookPhase(nodeType = 'It', position = onlySpec): Pick<TestFailure, 'phase'> {

@@ -1,12 +1,14 @@
 // The runner for `go test` and prebuilt test binaries. Each test is one run of its package's binary.
 import { SuiteListingError, findSuite } from '../ginkgo/suite.js';
 import { TestListingError } from '../runner.js';
-import type { Runner, Test, RunnerContext } from '../runner.js';
-import { buildBinaries, isGoTest } from '../go/build.js';
+import type { PreparedRun, Runner, Test, RunnerContext } from '../runner.js';
+import { buildBinaries, isGoTest, withoutPluginNotice } from '../go/build.js';
 import type { TestBinary } from '../go/build.js';
 import { parseFilter } from '../go/filter.js';
 import { parseFlags } from '../go/flags.js';
 import { parseOutput } from '../go/output.js';
+import { openChannel } from '../go/plugin.js';
+import type { Channel } from '../go/plugin.js';
 import { isTestBinary, listBinary } from '../go/prebuilt.js';
 import { toGoResult, findSubtests } from '../go/result.js';
 
@@ -28,6 +30,14 @@ export async function listAllTests(
   binaries: readonly TestBinary[],
   context: RunnerContext,
 ): Promise<Test[]> {
+  if (
+    context.isOperatorSuite !== true &&
+    binaries.some(({ hasPlugin }) => hasPlugin === undefined)
+  ) {
+    context.warn?.(
+      `${withoutPluginNotice}, because they are already compiled. Run \`go test\` instead.`,
+    );
+  }
   const tests: Test[] = [];
   for (const binary of binaries) {
     tests.push(...(await listTests(binary, binaries.length > 1, context)));
@@ -50,24 +60,40 @@ async function listTests(
   const filter = parseFilter({ run, skip });
   const formatId = (name: string): string => (binary.name === '' ? name : `${binary.name}.${name}`);
 
+  const roots = { directory: binary.directory, cwd };
+  const connect = (name?: string): Channel | undefined =>
+    binary.hasPlugin === true ? openChannel(context.scratch, roots, name) : undefined;
+
   const createTest = (name: string, group: string): Test => ({
     id: formatId(name),
     group,
-    start: () => ({
-      invocation: {
-        ...binary.start,
-        // These flags come first, because Go stops parsing flags at the first positional argument.
-        words: [binary.path, '-test.v', `-test.run=${filter.patternFor(name)}`, ...forwarded],
-      },
-      read(exit) {
-        const output = parseOutput(exit.lines, name);
-        const result = toGoResult(name, output, exit, { directory: binary.directory, cwd });
-        const subtests = findSubtests(name, output).map((subtest) =>
-          createTest(subtest, formatId(name)),
-        );
-        return subtests.length === 0 ? result : { ...result, subtests };
-      },
-    }),
+    start() {
+      const channel = connect(name);
+      // These flags come first, because Go stops parsing flags at the first positional argument.
+      const words = [binary.path, '-test.v', `-test.run=${filter.patternFor(name)}`, ...forwarded];
+      return withChannel(channel, {
+        invocation: { ...binary.start, words },
+        read(exit) {
+          const events = channel?.events() ?? [];
+          const output = parseOutput(exit.lines, name);
+          const failures = events.filter(({ type }) => type === 'failure');
+          const cleanup = events.find(({ type }) => type === 'cleanup');
+          const subtests = findSubtests(name, output).map((subtest) =>
+            createTest(subtest, formatId(name)),
+          );
+          return {
+            ...toGoResult(name, output, exit, roots, failures),
+            ...(cleanup && { phases: [{ phase: 'clean-up', at: cleanup.at }] }),
+            ...(subtests.length > 0 && { subtests }),
+          };
+        },
+      });
+    },
+  });
+  const connectSpec = (spec: Test): Test => ({
+    ...spec,
+    parent: spec.parent && connectSpec(spec.parent),
+    start: () => withChannel(connect(), spec.start()),
   });
 
   const selected = binary.tests.filter(({ name }) => filter.selects(name));
@@ -81,7 +107,24 @@ async function listTests(
   );
   return selected.flatMap(({ name, file }) =>
     name === suite?.entry
-      ? suite.tests
+      ? context.isOperatorSuite === true
+        ? suite.tests
+        : suite.tests.map(connectSpec)
       : [createTest(name, [binary.name, file].filter(Boolean).join('/'))],
   );
+}
+
+function withChannel(channel: Channel | undefined, run: PreparedRun): PreparedRun {
+  if (channel !== undefined) {
+    const invocation = { ...run.invocation, env: { ...run.invocation.env, ...channel.env } };
+    return { ...run, invocation, findCaller: channel.findCaller };
+  }
+  return {
+    ...run,
+    read(exit) {
+      // Without the plug-in, nothing shows what the test did with an error.
+      const { failure, ...result } = run.read(exit);
+      return { ...result, ...(failure && { failure: { ...failure, mayIgnoreErrors: true } }) };
+    },
+  };
 }

@@ -1,14 +1,16 @@
 // Builds the test binaries of all packages with one call of the user's own `go test`. With `-exec`, Go runs a
 // script instead of each binary. The script saves the binary and its arguments. That way, Go itself interprets the
 // flags, GOFLAGS and package patterns, and none of the user's code runs.
-import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, symlinkSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { readOutput, readProjectFile } from '../files.js';
 import { TestListingError } from '../runner.js';
 import type { Invocation, RunnerContext } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
-import { callsReconcile, listPackageDirs, readOverlay, writeOverlay } from './direct-calls.js';
+import { callsReconcile, listPackageDirs, wrapDirectCalls } from './direct-calls.js';
+import { instrumentTests } from './instrument.js';
+import { readOverlay, writeOverlay } from './overlay.js';
 import { overrideOutputFlags, removeOutputFlags } from './output-flags.js';
 import { listTestFiles } from './source.js';
 
@@ -21,7 +23,12 @@ export type TestBinary = {
   readonly directory: string;
   readonly start: Omit<Invocation, 'words'>;
   readonly tests: readonly { readonly name: string; readonly file?: string | undefined }[];
+  /** Whether the binary contains plugins/go/testing.go. Undefined if Corral has not built it. */
+  readonly hasPlugin?: boolean;
 };
+
+export const withoutPluginNotice =
+  'some runs will be undecided or only to review: Corral cannot hold the Go tests or see which code sends a request';
 
 type CommandParts = Readonly<Record<'head' | 'goArgs' | 'binaryArgs', readonly string[]>>;
 
@@ -47,48 +54,73 @@ export async function buildBinaries(
 ): Promise<TestBinary[]> {
   const parts = splitCommand(command);
   if (parts === undefined) throw new TestListingError('the command is not `go test`');
-  if (context.isOperatorSuite !== true) return build(parts, context);
+  const { isOperatorSuite = false } = context;
+  const selectDirs = (dirs: readonly string[]): readonly string[] =>
+    isOperatorSuite ? dirs.filter(callsReconcile) : dirs;
+  let problem: unknown;
+  const tryOverlay = (dirs: readonly string[]): Promise<TestBinary[] | undefined> =>
+    buildWithOverlay(parts, dirs, context).catch((error: unknown) => void (problem = error));
   // Only a build tells which packages the command names. Guessing them from the directory usually saves a second one.
-  const guessedDirs = listPackageDirs(resolveGoDir(parts, context)).filter(callsReconcile);
-  const wrapped =
-    guessedDirs.length === 0
-      ? undefined
-      : await buildWithOverlay(parts, guessedDirs, context).catch(() => undefined);
-  const binaries = wrapped ?? (await build(parts, context));
-  const dirs = binaries.map(({ directory }) => directory).filter(callsReconcile);
-  if (dirs.every((dir) => wrapped !== undefined && guessedDirs.includes(dir))) return binaries;
-  return buildWithOverlay(parts, dirs, context).catch((error: unknown) => {
-    context.warn?.(
-      `direct calls of Reconcile get no faults, because the tests do not compile with Corral's wrapper around them: ${errorMessage(error)}`,
-    );
-    return binaries;
-  });
+  const guessedDirs = selectDirs(listPackageDirs(resolveGoDir(parts, context)));
+  const guessed = guessedDirs.length === 0 ? undefined : await tryOverlay(guessedDirs);
+  const binaries = guessed ?? (await build(parts, context));
+  const dirs = selectDirs(binaries.map(({ directory }) => directory));
+  if (dirs.every((dir) => guessed !== undefined && guessedDirs.includes(dir))) return binaries;
+  const rebuilt = await tryOverlay(dirs);
+  if (rebuilt !== undefined) return rebuilt;
+  const notice = isOperatorSuite
+    ? "direct calls of Reconcile get no faults, because the tests do not compile with Corral's wrapper around them"
+    : `${withoutPluginNotice}, because they do not compile with its overlay`;
+  context.warn?.(`${notice}: ${errorMessage(problem)}`);
+  return isOperatorSuite ? binaries : binaries.map((binary) => ({ ...binary, hasPlugin: false }));
 }
 
-/** Builds the tests with a wrapper around the direct calls of `Reconcile` in `directories`. */
+/** Builds an operator's tests with a wrapper around the direct calls of `Reconcile`, and other tests with the plug-in. */
 async function buildWithOverlay(
   parts: CommandParts,
   directories: readonly string[],
   baseContext: RunnerContext,
 ): Promise<TestBinary[]> {
-  const context: RunnerContext = {
-    ...baseContext,
-    compile: (invocation) => baseContext.compile(invocation, { isOptional: true }),
-  };
+  const { isOperatorSuite = false, scratch } = baseContext;
+  const compile = (invocation: Invocation) => baseContext.compile(invocation, { isOptional: true });
+  const workDir = mkdtempSync(join(scratch, 'go-'));
+  const stdoutFile = join(workDir, 'env');
+  const goDir = resolveGoDir(parts, baseContext);
+  const [go = 'go', ...headArgs] = parts.head;
+  // The module in the directory of -C may select another toolchain.
+  const chdir = takeFlag(headArgs, 'C').value === undefined ? [] : ['-C', goDir];
+  const words = [go, 'env', ...chdir, 'GOROOT', 'GOMODCACHE', 'GOFLAGS'];
+  requireSuccess('go env', await compile({ words, stdoutFile }));
+  const [installDir = '', moduleCache, goFlags = ''] = readOutput(stdoutFile).split('\n');
+  // Go accepts no overlay for files in its module cache, where downloaded toolchains are. A link has another path.
+  const needsLink =
+    !isOperatorSuite && Boolean(moduleCache) && installDir.startsWith(`${moduleCache}/`);
+  const goRoot = needsLink ? join(workDir, 'root') : installDir;
+  if (needsLink) symlinkSync(installDir, goRoot);
+
   // Go accepts only one overlay, so Corral's must include the user's. GOFLAGS may be set with `go env -w`.
-  const stdoutFile = join(mkdtempSync(join(context.scratch, 'go-')), 'flags');
-  const words = [parts.head[0] ?? 'go', 'env', 'GOFLAGS'];
-  requireSuccess('go env', await context.compile({ words, stdoutFile }));
-  const defaultFlags = [...readOutput(stdoutFile).matchAll(/"([^"]*)"|'([^']*)'|\S+/g)].map(
+  const defaultFlags = [...goFlags.matchAll(/"([^"]*)"|'([^']*)'|\S+/g)].map(
     ([word, doubleQuoted, singleQuoted]) => doubleQuoted ?? singleQuoted ?? word,
   );
   const defaultFile = takeFlag(defaultFlags, 'overlay').value;
   const { value: userFile = defaultFile, rest } = takeFlag(parts.goArgs, 'overlay');
-  const userOverlay = userFile ? readOverlay(userFile, resolveGoDir(parts, context)) : {};
-  const overlay = writeOverlay(directories, userOverlay, context.scratch);
+  const overlay = writeOverlay(
+    (read) =>
+      isOperatorSuite
+        ? wrapDirectCalls(directories, read)
+        : instrumentTests(goRoot, directories, read),
+    userFile ? readOverlay(userFile, goDir) : {},
+    scratch,
+  );
   // Some versions of vet cannot read an overlay's new files.
   const goArgs = [`-overlay=${overlay}`, '-vet=off', ...takeFlag(rest, 'vet').rest];
-  return build({ ...parts, goArgs }, context);
+  const head = needsLink ? [join(goRoot, 'bin/go'), ...headArgs] : parts.head;
+  const env = needsLink ? { GOROOT: goRoot, GOTOOLCHAIN: 'local' } : {};
+  const binaries = await build(
+    { ...parts, head, goArgs },
+    { ...baseContext, compile: (step) => compile({ ...step, env: { ...step.env, ...env } }) },
+  );
+  return binaries.map((binary) => ({ ...binary, hasPlugin: !isOperatorSuite }));
 }
 
 function resolveGoDir({ head }: CommandParts, { cwd }: RunnerContext): string {

@@ -1,14 +1,11 @@
 // Rewrites test files that call `Reconcile` directly, so that Corral can call it again after a fault, as a manager
 // would. The rewritten files go into an overlay for `go test`, and keep their line numbers.
-import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
 import { readProjectFile } from '../files.js';
 import { readPlugin } from '../plugins.js';
 import { blankCommentsAndLiterals, listTestFiles } from './source.js';
-
-/** Maps each file that Go sees to the file that has its content. An empty path hides the file. */
-export type Overlay = Readonly<Record<string, string>>;
 
 const callPattern = /\.\s*Reconcile\(/g;
 const identifierCharacter = /[\p{L}\p{N}_]/u;
@@ -32,48 +29,26 @@ export function listPackageDirs(root: string): readonly string[] {
   return [root, ...subdirs.flatMap(({ name }) => listPackageDirs(join(root, name)))];
 }
 
-/** Reads the file of an `-overlay` flag. Its paths are relative to `cwd`, the directory in which Go runs. */
-export function readOverlay(file: string, cwd: string): Overlay {
-  const text = readProjectFile(resolve(cwd, file)).toString();
-  const overlay = JSON.parse(text) as Readonly<Record<string, Overlay | undefined>>;
-  // Go ignores the case of JSON field names.
-  const [, files] = Object.entries(overlay).find(([name]) => /^replace$/i.test(name)) ?? [];
-  return Object.fromEntries(
-    Object.entries(files ?? {}).map(([from, to]) => [resolve(cwd, from), to && resolve(cwd, to)]),
-  );
-}
-
-/** Writes an overlay that extends the user's, and returns the path for the `-overlay` flag. */
-export function writeOverlay(
+/** Returns the new content of each file that changes. */
+export function wrapDirectCalls(
   directories: readonly string[],
-  userOverlay: Overlay,
-  scratch: string,
-): string {
-  const dir = mkdtempSync(join(scratch, 'overlay-'));
-  const overlay = { ...userOverlay };
-  let count = 0;
-  const replace = (path: string, source: string): void => {
-    overlay[path] = join(dir, `${count++}.go`);
-    writeFileSync(overlay[path], source);
-  };
-  for (const path of directories
-    .flatMap(listTestFiles)
-    .filter((file) => userOverlay[file] !== '')) {
-    const source = readProjectFile(userOverlay[path] ?? path).toString();
+  readSource: (path: string) => string,
+): Map<string, string> {
+  const files = new Map<string, string>();
+  for (const path of directories.flatMap(listTestFiles)) {
+    const source = readSource(path);
     const rewritten = wrapCalls(removeParallelism(source));
     if (rewritten === source) continue;
     const [clause = '', name] =
       /\bpackage\s+([^\s;]+)/.exec(blankCommentsAndLiterals(source)) ?? [];
-    replace(path, rewritten);
+    files.set(path, rewritten);
     // A directory can have two test packages, `x` and `x_test`, and each needs its own copy.
-    replace(
+    files.set(
       join(dirname(path), `corral_${name}_reconcile_test.go`),
       readPlugin('go/reconcile.go').replace(/^package corral$/m, clause),
     );
   }
-  const file = join(dir, 'overlay.json');
-  writeFileSync(file, JSON.stringify({ Replace: overlay }));
-  return file;
+  return files;
 }
 
 /** Turns each `r.Reconcile(...)` into `corralReconcile(r.Reconcile)(...)`. */

@@ -1,12 +1,18 @@
 // Finds the first failure of a Go test: a failed check, or else a panic.
 import type { TestFailure } from '../runner.js';
-import { classifyCheck, findRole, mayHideError } from './checks.js';
-import type { Role } from './checks.js';
-import { mayIgnoreErrors } from './ignored-errors.js';
-import type { LogEntry, Output } from './output.js';
-import { findReportedFrame, goroutineHeader, isInTestFile, toPanic } from '../go-panic.js';
+import {
+  findReportedFrame,
+  goroutineHeader,
+  isInTestFile,
+  isProjectFrame,
+  toPanic,
+} from '../go-panic.js';
 import type { Panic } from '../go-panic.js';
-import { resolveLocation } from './source.js';
+import { isApplicationFrame } from './callers.js';
+import { classifyCheck, mayHideError } from './checks.js';
+import type { LogEntry, Output } from './output.js';
+import type { PluginEvent } from './plugin.js';
+import { readSourceLine, resolveLocation } from './source.js';
 import type { PrintedLocation, SourceRoots } from './source.js';
 
 type Check = { readonly message: string; readonly location?: PrintedLocation | undefined };
@@ -14,73 +20,68 @@ type Check = { readonly message: string; readonly location?: PrintedLocation | u
 const printedLinesMax = 10;
 /** Matches a log line from zap, logrus, slog, klog or the standard `log` package. */
 const logLine = /"level":"|\blevel=\w|^\W*\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:|^[IWE]\d{4} \d\d:/;
+/** These frameworks run all their cases, and only then fail the Go test. */
+const suiteRunner = /check\S*\.TestingT$|\/ginkgo\S*\.RunSpecs/;
+
+/** Returns the first failure that the plug-in has reported, unless that was Go's own reaction to a panic. */
+export function findReportedFailure(
+  [first, ...later]: readonly PluginEvent[],
+  output: Output,
+  roots: SourceRoots,
+): TestFailure | undefined {
+  const frames = first?.frames.filter(({ name }) => !name.startsWith('testing.')) ?? [];
+  if (first === undefined || frames[0]?.name === 'panic') return undefined;
+  if (frames.some(({ name }) => suiteRunner.test(name))) return undefined;
+  const own = frames.filter(isProjectFrame);
+  const check = toCheck(first, output);
+  const failure = toFailure(check, roots, first.message === '' ? check.location : own[0]);
+  // The test may have checked the value that a call returned before it checked the call's error.
+  const hasLaterError = later.some((event) => {
+    const { message } = toCheck(event, output);
+    return classifyCheck(event.frames.find(isProjectFrame), message, roots).kind === 'error';
+  });
+  // If the application has called the failing code, holding the test there would block the application.
+  const callers = own.slice(Math.max(0, own.findIndex(isInTestFile)));
+  const isInCallback = callers.some((frame) => isApplicationFrame(frame, roots));
+  const isOnTestGoroutine = first.frames.some(({ name }) => name === 'testing.tRunner');
+  return {
+    ...failure,
+    ...(hasLaterError && { mayIgnoreErrors: true }),
+    ...(isOnTestGoroutine && { isHoldable: !isInCallback }),
+    at: first.at,
+    stack: own.map(({ file, line }) => `${file}:${line}`).join('\n'),
+  };
+}
 
 /**
- * Returns the first failure in the output, or undefined if there is none. `failedTest` is the test
- * that Go reported as failed, and is undefined if the process ended before Go reported one.
+ * Finds the failure in the output, for tests without the plug-in and for frameworks that report late. `failedTest` is
+ * undefined if the process ended before Go reported a failed test.
  */
-export function findFailure(
-  output: Output,
+export function findPrintedFailure(
+  { entries, printed }: Output,
   failedTest: string | undefined,
   panic: Panic | undefined,
   roots: SourceRoots,
 ): TestFailure | undefined {
-  const fromCheck = ({ message, location }: Check): TestFailure => ({
-    ...classifyCheck(location, message, roots),
-    message,
-    ...resolveLocation(location, roots),
-    mayIgnoreErrors:
-      (location !== undefined && mayHideError(location, roots)) ||
-      mayIgnoreErrors(location ? [location] : [], roots, output.topLevelTest),
+  // `t.Log` and `t.Error` look the same. Only testify's format or the source shows a failure.
+  const certain = entries.find((entry) => {
+    const { code = [], index = 0 } = readSourceLine(entry, roots) ?? {};
+    return isTestify(entry) || /\bt\.(?:Error|Fatal)f?\(/.test(code[index] ?? '');
   });
-  const fromEntry = (entry: LogEntry): TestFailure => {
-    const message = formatEntry(entry);
-    // testify's suites recover from a panic, and log it with its stack.
-    if (message.startsWith('test panicked')) {
-      return toPanicFailure(toPanic(message, entry.lines), roots, output.topLevelTest);
-    }
-    return fromCheck({ message, location: entry.file === 'testing.go' ? undefined : entry });
-  };
-
-  const passedTests = new Set(
-    output.outcomes.filter(({ verdict }) => verdict !== 'FAIL').map(({ name }) => name),
-  );
-  const findEntryRole = createRoleFinder(roots);
-  const entries = output.entries.filter(({ test }) => !passedTests.has(test));
-  // Prefer the first failed check, because later failures, panics and hangs often result from it.
-  const [first, ...later] = entries.filter((entry) => findEntryRole(entry) === 'failure');
-  if (first !== undefined) {
-    // If a later check reports an error, that error may be the real cause. The test may have checked the value that
-    // a call returned before it checked the call's error.
-    const hasLaterError = later.some(
-      (entry) => classifyCheck(entry, formatEntry(entry), roots).kind === 'error',
-    );
-    return { ...fromEntry(first), ...(hasLaterError && { mayIgnoreErrors: true }) };
-  }
-  if (panic !== undefined) return toPanicFailure(panic, roots, output.topLevelTest);
-  if (failedTest === undefined) return undefined;
-
-  const { printed } = output;
-  const check = findGinkgoCheck(printed) ?? findGocheckCheck(printed) ?? findConveyCheck(printed);
-  if (check !== undefined) return fromCheck(check);
-  const candidates = entries.filter(
-    (entry) => entry.test === failedTest && findEntryRole(entry) === 'unknown',
-  );
-  // Prefer the last message from a test file. Messages from other files usually come from loggers,
-  // which keep writing after the failure.
-  const last = candidates.findLast(isInTestFile) ?? candidates.at(-1);
-  if (last !== undefined) return fromEntry(last);
-  // Fall back to the last lines of output, where a Go `Example` prints what it got and wanted.
-  const lastLines = printed.filter((line) => !logLine.test(line)).slice(-printedLinesMax);
-  return fromCheck({ message: lastLines.join('\n') || `${failedTest} failed without a message` });
+  if (certain === undefined && panic !== undefined) return toPanicFailure(panic, roots);
+  if (certain === undefined && failedTest === undefined) return undefined;
+  const own = entries.filter(({ test }) => test === failedTest);
+  const entry = certain ?? own.findLast(isInTestFile) ?? own.at(-1);
+  const check = (certain ? undefined : findFrameworkCheck(printed)) ??
+    (entry && { message: formatEntry(entry), location: entry }) ?? { message: joinLast(printed) };
+  return toFailure(check, roots);
 }
 
-export function toPanicFailure(panic: Panic, roots: SourceRoots, testName?: string): TestFailure {
+export function toPanicFailure(panic: Panic, roots: SourceRoots): TestFailure {
   return {
     ...(panic.isTimeout ? { kind: 'timeout' } : { kind: 'crash', origin: panic.origin }),
     message: panic.message,
     ...resolveLocation(findReportedFrame(panic), roots),
-    mayIgnoreErrors: mayIgnoreErrors(panic.frames.filter(isInTestFile), roots, testName),
   };
 }
 
@@ -94,36 +95,63 @@ export function findExitReason(printed: readonly string[], linesMax: number): st
   return printed.filter((line, i) => !logLine.test(line) || mayBeFatal(line, i)).slice(-linesMax);
 }
 
-/**
- * Returns a function that decides whether an output entry is a failure or a log message. It caches
- * the answer, because a logger may write thousands of entries from the same source line.
- */
-function createRoleFinder(roots: SourceRoots): (entry: LogEntry) => Role {
-  const roles = new Map<string, Role>();
-  return (entry) => {
-    const [firstLine = ''] = entry.lines;
-    if (isTestify(entry) || /^(?:race detected|test panicked)/.test(firstLine)) return 'failure';
-    // Recognize the output of loggers such as zaptest by its format. Their source code cannot be inspected, because
-    // it is outside the tested package.
-    if (!isInTestFile(entry) && logLine.test(firstLine)) return 'log';
-    const key = `${entry.file}:${entry.line}:${firstLine.replace(/\d+/g, '')}`;
-    const role = roles.get(key) ?? findRole(entry, firstLine, roots);
-    roles.set(key, role);
-    return role;
+function toCheck({ message, location, frames }: PluginEvent, output: Output): Check {
+  if (message !== '') {
+    const lines = message.replace(/^\n|\n$/g, '').split('\n');
+    const isFromGo = location.file.endsWith('/testing/testing.go') || !frames.some(isProjectFrame);
+    return { message: formatEntry({ lines }), location: isFromGo ? undefined : location };
+  }
+  const { beforeFailure = [], printed } = output;
+  if ('lines' in beforeFailure)
+    return { message: formatEntry(beforeFailure), location: beforeFailure };
+  return (
+    findConveyCheck(printed) ?? {
+      message: joinLast(beforeFailure),
+      location: frames.find(isInTestFile),
+    }
+  );
+}
+
+/** `statement` is the location of the check itself, which may be in a helper. */
+function toFailure(
+  { message, location }: Check,
+  roots: SourceRoots,
+  statement = location,
+): TestFailure {
+  // testify's suites recover from a panic, and report it with its stack.
+  if (message.startsWith('test panicked')) {
+    const lines = message.split('\n');
+    return toPanicFailure(toPanic(takeUntil(lines, goroutineHeader).join('\n'), lines), roots);
+  }
+  return {
+    ...classifyCheck(statement, message, roots),
+    message: message || 'the test failed without a message',
+    ...resolveLocation(location, roots),
+    ...(statement && mayHideError(statement, roots) && { mayIgnoreErrors: true }),
   };
 }
 
-const isTestify = ({ lines }: LogEntry): boolean => /^\s*Error Trace:/.test(lines[0] ?? '');
+/** Returns the last lines that are neither log lines nor stack frames. A Go `Example` prints its result there. */
+function joinLast(printed: readonly string[]): string {
+  const lines = printed.filter((line) => !logLine.test(line) && !/^\s+\/\S+\.go:\d+$/.test(line));
+  return lines.slice(-printedLinesMax).join('\n');
+}
 
-function formatEntry(entry: LogEntry): string {
-  const lines = takeUntil(entry.lines, goroutineHeader);
-  if (!isTestify(entry)) return lines.join('\n');
+const isTestify = ({ lines }: Pick<LogEntry, 'lines'>): boolean =>
+  /^\s*Error Trace:/.test(lines[0] ?? '');
+
+function formatEntry({ lines }: Pick<LogEntry, 'lines'>): string {
+  if (!isTestify({ lines })) return lines.join('\n');
   return lines
     .slice(lines.findIndex((line) => /^\tError: /.test(line)))
     .filter((line) => !/^\tTest: /.test(line))
     .map((line) => line.replace(/^\t(?:\w+:)? *\t/, '').trimEnd())
     .filter((line) => line !== '')
     .join('\n');
+}
+
+function findFrameworkCheck(printed: readonly string[]): Check | undefined {
+  return findGinkgoCheck(printed) ?? findGocheckCheck(printed) ?? findConveyCheck(printed);
 }
 
 function findGinkgoCheck(printed: readonly string[]): Check | undefined {

@@ -16,14 +16,18 @@ export type LogEntry = {
 };
 
 export type Output = {
-  readonly topLevelTest: string;
   readonly started: ReadonlySet<string>;
   /** The results of the test and its subtests. A parent comes before its subtests. */
   readonly outcomes: readonly Outcome[];
   readonly entries: readonly LogEntry[];
   /** The lines that package `testing` did not write. */
   readonly printed: readonly string[];
+  /** The output right before the first failure, if that was a `t.Fail()` without a message. */
+  readonly beforeFailure?: LogEntry | readonly string[] | undefined;
 };
+
+/** The plug-in prints this line. */
+const firstFailureMark = '=== FIRST FAILURE';
 
 // These patterns allow text in front, because the test may have printed an unterminated line.
 const progressLine = /=== (RUN|CONT|NAME|PAUSE) +(\S*)$/;
@@ -41,11 +45,15 @@ export function parseOutput(lines: readonly string[], name: string): Output {
   const printed: string[] = [];
   let test = name;
   let openEntry: LogEntry | undefined;
+  let beforeFailure: Output['beforeFailure'];
+  let isAfterEntry = false;
   for (const line of lines) {
     const [, indent = '', verdict = '', endedTest = ''] = outcomeLine.exec(line) ?? [];
     const [, action, activeTest = ''] = progressLine.exec(line) ?? [];
     const [, file, lineNumber, text = ''] = entryLine.exec(line) ?? [];
-    if (isSelected(endedTest) && (openEntry === undefined || indent.length < 8)) {
+    if (line.endsWith(firstFailureMark)) {
+      beforeFailure = isAfterEntry ? entries.at(-1) : [...printed];
+    } else if (isSelected(endedTest) && (openEntry === undefined || indent.length < 8)) {
       const depth = endedTest === topLevelTest ? 0 : indent.length / 4;
       outcomes.push({ name: endedTest, verdict, depth });
       openEntry = undefined;
@@ -58,9 +66,11 @@ export function parseOutput(lines: readonly string[], name: string): Output {
     } else if (file !== undefined) {
       openEntry = { test, file, line: Number(lineNumber), lines: text === '' ? [] : [text] };
       entries.push(openEntry);
+      isAfterEntry = true;
     } else if (!summaryLine.test(line)) {
       printed.push(line);
+      isAfterEntry = false;
     }
   }
-  return { topLevelTest, started, outcomes, entries, printed };
+  return { started, outcomes, entries, printed, beforeFailure };
 }

@@ -1,8 +1,8 @@
 // Derives the result of one Go test from its output, and finds the subtests that it ran.
 import type { Exit, TestFailure, TestResult } from '../runner.js';
-import { findExitReason, findFailure } from './failure.js';
-import { mayIgnoreErrors } from './ignored-errors.js';
+import { findExitReason, findPrintedFailure, findReportedFailure } from './failure.js';
 import type { Outcome, Output } from './output.js';
+import type { PluginEvent } from './plugin.js';
 import { parsePanics } from '../go-panic.js';
 import type { SourceRoots } from './source.js';
 
@@ -17,6 +17,7 @@ export function toGoResult(
   output: Output,
   exit: Exit,
   roots: SourceRoots,
+  reportedFailures: readonly PluginEvent[] = [],
 ): TestResult {
   const outcomes = output.outcomes.filter((outcome) => outcome.name === name);
   const failedTests = findLeaves(output.outcomes.filter(({ verdict }) => verdict === 'FAIL'));
@@ -43,11 +44,16 @@ export function toGoResult(
   const failedTest =
     failedTests.find((test) => `${test}/`.startsWith(`${name}/`)) ?? failedTests[0];
   const reason = exit.code > ownExitCodeMax ? [] : findExitReason(output.printed, reasonLinesMax);
-  const failure: TestFailure = findFailure(output, failedTest, panic, roots) ?? {
-    kind: hasEnded ? 'error' : 'crash',
-    message: [...reason, `the test binary exited with ${exit.code}`].join('\n'),
-    mayIgnoreErrors: mayIgnoreErrors([], roots, output.topLevelTest),
-  };
+  const printedFailure = findPrintedFailure(output, failedTest, panic, roots);
+  const failure: TestFailure = findReportedFailure(reportedFailures, output, roots) ??
+    // The test has reported no failure when it happened, so it may have cleaned up before any hold.
+    (printedFailure && {
+      ...printedFailure,
+      ...(panic === undefined && { isHoldable: false }),
+    }) ?? {
+      kind: hasEnded ? 'error' : 'crash',
+      message: [...reason, `the test binary exited with ${exit.code}`].join('\n'),
+    };
   const isInTestMain = hasEnded && failedTest === undefined;
   const phase = hasStarted ? isInTestMain && 'clean-up' : 'set-up';
   return { status: 'failed', failure: phase ? { ...failure, phase } : failure, ...retried };

@@ -17,17 +17,17 @@ export type SourceRoots = {
 export type PrintedLocation = { readonly file: string; readonly line: number };
 
 export type SourceLine = {
-  /** All lines of the file. */
-  readonly text: readonly string[];
-  /** The lines of `text`, with comments removed and string literals emptied. */
+  /** All lines of the file, with comments removed and string literals emptied. */
   readonly code: readonly string[];
-  /** The zero-based index of this line in `text` and `code`. */
+  /** The zero-based index of this line in `code`. */
   readonly index: number;
 };
 
 const commentOrLiteral = /\/\/.*|\/\*[^]*?\*\/|`[^`]*`|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+'/g;
 /** The source files of each module, by its root directory. */
 const moduleFiles = new Map<string, readonly string[]>();
+/** The result of `readCode` for each file. A goroutine dump refers to the same files many times. */
+const codeByPath = new Map<string, readonly string[]>();
 
 export function resolveLocation(
   location: PrintedLocation | undefined,
@@ -44,22 +44,15 @@ export function readSourceLine(
   roots: SourceRoots,
 ): SourceLine | undefined {
   const path = resolveFile(file, roots);
-  const source = path === undefined ? undefined : readSource(path);
-  if (source === undefined) return undefined;
-  const sourceLine = toSourceLine(source, line - 1);
-  return line >= 1 && line <= sourceLine.text.length ? sourceLine : undefined;
+  if (path === undefined) return undefined;
+  const code = codeByPath.get(path) ?? readCode(path);
+  codeByPath.set(path, code);
+  return line >= 1 && line <= code.length ? { code, index: line - 1 } : undefined;
 }
 
-/** Returns the first line of a function or method that the package's test files declare. */
-export function findTestFunction(name: string, { directory }: SourceRoots): SourceLine | undefined {
-  if (!/^[\p{L}\p{N}_]+$/u.test(name) || !existsSync(directory)) return undefined;
-  const declaration = new RegExp(String.raw`^func (?:\([^)]*\) )?${name}[([]`, 'm');
-  for (const path of listTestFiles(directory)) {
-    const source = readSource(path) ?? '';
-    const offset = source.search(declaration);
-    if (offset !== -1) return toSourceLine(source, source.slice(0, offset).split('\n').length - 1);
-  }
-  return undefined;
+/** Whether the module has any code outside its test files. If not, the tests contain the application. */
+export function hasApplicationCode({ directory }: SourceRoots): boolean {
+  return listModuleFiles(findModuleRoot(directory) ?? directory).length > 0;
 }
 
 export function listTestFiles(directory: string): string[] {
@@ -127,14 +120,10 @@ function listImportableFiles(directory: string): readonly string[] {
 }
 
 /** Ignores an unreadable file. The source only adds detail to a result, so this must not end the search. */
-function readSource(path: string): string | undefined {
-  return tryOrUndefined(() => readProjectFile(path).toString());
-}
-
-function toSourceLine(source: string, index: number): SourceLine {
-  const code = source.replace(
+function readCode(path: string): readonly string[] {
+  const code = tryOrUndefined(() => readProjectFile(path).toString())?.replace(
     commentOrLiteral,
     (token) => (token.startsWith('/') ? '' : '""') + token.replace(/[^\n]/g, ''),
   );
-  return { text: source.split('\n'), code: code.split('\n').map((line) => line.trimEnd()), index };
+  return code?.split('\n').map((line) => line.trimEnd()) ?? [];
 }

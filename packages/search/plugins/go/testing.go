@@ -1,0 +1,143 @@
+// Corral adds this file to Go's testing package with `go test -overlay`, and inserts the calls of these functions (see
+// src/runners/go/instrument.ts). It reports a test's failures and the start of its cleanup, holds the test at both, and
+// dumps all goroutines on request. It must compile with every supported Go version.
+package testing
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+)
+
+var corral struct {
+	sync.Mutex
+	directory, testName, holdFile string
+	test                          *T
+	testFunction                  string
+	failures                      int
+	cleanup                       sync.Once
+}
+
+func init() {
+	corral.directory, corral.testName = os.Getenv("CORRAL_GO_DIRECTORY"), os.Getenv("CORRAL_GO_TEST")
+	corral.holdFile = os.Getenv("CORRAL_TRY_HOLD")
+	if corral.directory == "" {
+		return
+	}
+	// A test may start its own binary again, and that process must not respond.
+	os.Unsetenv("CORRAL_GO_DIRECTORY")
+	os.Unsetenv("CORRAL_GO_TEST")
+	if corral.testName != "" {
+		// Use one pipe, as `go test` does, so that the output before the first failure is known.
+		os.Stderr = os.Stdout
+	}
+	corralServeDumps()
+}
+
+// corralServeDumps polls with a timer, because a permanent goroutine would fail the tests that check for leaks.
+func corralServeDumps() {
+	if _, err := os.Stat(corral.directory + "/dump-request"); err == nil {
+		os.WriteFile(corral.directory+"/dump", corralStack(true), 0o600)
+		os.Remove(corral.directory + "/dump-request")
+	}
+	time.AfterFunc(2*time.Millisecond, corralServeDumps)
+}
+
+func corralStart(t *T, function func(*T)) {
+	if t.name != "" && t.name == corral.testName {
+		corral.Lock()
+		defer corral.Unlock()
+		corral.test, corral.testFunction = t, runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()
+	}
+}
+
+// corralFail is called by Error, Fatal and their variants with the message, and by Fail without one.
+func corralFail(c *common, message string) {
+	// A test of an assertion helper may fail a nameless T on purpose.
+	if corral.testName == "" || c.name == "" {
+		return
+	}
+	corral.Lock()
+	count := corral.failures
+	if count == 0 || message != "" {
+		corral.failures++
+	}
+	corral.Unlock()
+	if count > 0 && (message == "" || count > 20) {
+		return
+	}
+	c.mu.Lock()
+	frame := c.frameSkip(2)
+	c.mu.Unlock()
+	stack := string(corralStack(false))
+	corralReport("failure", frame.File, fmt.Sprint(frame.Line), message, stack)
+	if count > 0 {
+		return
+	}
+	if message == "" {
+		fmt.Println("=== FIRST FAILURE")
+	}
+	// Any other goroutine may be one that the application needs in order to recover.
+	if strings.Contains(stack, "\ntesting.tRunner(") {
+		corralHold()
+	}
+}
+
+// CorralCleanup returns a function that the caller defers. If the caller is the test, that function starts the cleanup.
+func CorralCleanup() func() {
+	var caller [1]uintptr
+	frame, _ := runtime.CallersFrames(caller[:runtime.Callers(2, caller[:])]).Next()
+	corral.Lock()
+	defer corral.Unlock()
+	t := corral.test
+	// A test of a testify suite is a method with the name of the subtest.
+	method := "." + corral.testName[strings.LastIndex(corral.testName, "/")+1:]
+	isMethod := strings.HasPrefix(method, ".Test") && strings.HasSuffix(frame.Function, method)
+	if t == nil || (frame.Function != corral.testFunction && !isMethod) {
+		return func() {}
+	}
+	return func() {
+		// Parallel subtests only run after the function of their parent has returned.
+		if len(t.sub) == 0 {
+			corralCleanup(&t.common)
+		}
+	}
+}
+
+func corralCleanup(c *common) {
+	if c.name != "" && c.name == corral.testName {
+		corral.cleanup.Do(func() {
+			corralHold()
+			corralReport("cleanup", "", "", "", "")
+		})
+	}
+}
+
+func corralHold() {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+		if _, err := os.Stat(corral.holdFile); err != nil {
+			return
+		}
+	}
+}
+
+func corralReport(event, file, line, message, stack string) {
+	events, err := os.OpenFile(corral.directory+"/events", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err == nil {
+		defer events.Close()
+		message = strings.NewReplacer("\x00", "", "\x01", "").Replace(message)
+		fmt.Fprintf(events, "%s\x00%d\x00%s\x00%s\x00%s\x00%s\x01", event, time.Now().UnixNano(), file, line, message, stack)
+	}
+}
+
+func corralStack(all bool) []byte {
+	for buffer := make([]byte, 1<<17); ; buffer = make([]byte, 4*len(buffer)) {
+		if size := runtime.Stack(buffer, all); size < len(buffer) {
+			return buffer[:size]
+		}
+	}
+}

@@ -1,0 +1,138 @@
+// Finds the code that sent a request in a dump of all goroutines, and whether the test would notice its error.
+import type { RecordedRequest, RequestCaller } from '@corral/witness';
+import { isProjectFrame, isTestFrame, parseGoroutines } from '../go-panic.js';
+import type { Frame, Goroutine } from '../go-panic.js';
+import { hasApplicationCode, readSourceLine, resolveLocation } from './source.js';
+import type { SourceRoots } from './source.js';
+
+type Call = Pick<RequestCaller, 'errorPath' | 'entry'> & {
+  readonly application: readonly Frame[];
+  /** Whether test code is closer to the etcd client than any application code. */
+  readonly isFromTest: boolean;
+};
+
+const framesMax = 3;
+const etcdClient = /(?:^|\/)(?:go\.etcd\.io|github\.com\/(?:coreos|etcd-io))\/etcd\//;
+const transport =
+  /(?:^|\/)(?:google\.golang\.org|golang\.org\/x|go\.opentelemetry\.io|github\.com\/grpc-ecosystem)\//;
+const httpCall = /^net\/http\.\(\*(?:persistConn|http2ClientConn)\)\.roundTrip$/i;
+const rpcNames: Readonly<Record<string, string>> = { Get: 'Range', Delete: 'DeleteRange' };
+const failingCall =
+  /\.(?:Error|Fatal|Fail)\w*\((?!\))|\b(?:assert|require)\.|(?:Expect|Assert|Check|NoError|panic)\w*\(/;
+
+export function identifyCaller(
+  dump: string,
+  { name, sort }: Pick<RecordedRequest, 'name' | 'sort'>,
+  roots: SourceRoots,
+): RequestCaller {
+  const goroutines = parseGoroutines(dump.split('\n'));
+  const findCalls = (pattern: RegExp): readonly Call[] =>
+    goroutines
+      .filter(({ frames }) => frames.some((frame) => pattern.test(frame.name)))
+      .flatMap((goroutine) => extendByCreators(goroutine, goroutines))
+      .map((goroutine) => describeCall(goroutine, roots));
+  const [operation = ''] = /^\w+/.exec(name) ?? [];
+  const rpc = String.raw`pb\.\(\*\w+Client\)\.${rpcNames[operation] ?? operation}$`;
+  const isStream = sort === 'event' || sort === 'renewal';
+  const rpcCalls = isStream
+    ? []
+    : findCalls(sort === 'watch' ? /v3\.\(\*watcher\)\.Watch$/ : new RegExp(rpc));
+  const isTestOnly = (call: Call): boolean => call.isFromTest && call.application.length === 0;
+  if (rpcCalls.length > 0 && rpcCalls.every(isTestOnly) && hasApplicationCode(roots))
+    return { frames: [], isTest: true };
+
+  // An HTTP request of the test is no evidence, because it may go to the application instead of etcd.
+  const calls =
+    isStream || rpcCalls.length > 0
+      ? rpcCalls
+      : findCalls(httpCall).filter((call) => !isTestOnly(call));
+  // If no call of the test has sent the request, any of its running calls may return the error.
+  const isBackground = calls.length === 0 || calls.some(({ entry }) => entry === undefined);
+  const testGoroutines = goroutines.filter(({ frames }) => frames.some(isTestFrame));
+  const mayDiscard =
+    goroutines.length === 0 ||
+    calls.some((call) => call.isFromTest) ||
+    (isBackground
+      ? [...calls, ...testGoroutines.map((goroutine) => describeCall(goroutine, roots))]
+      : calls
+    ).some(({ errorPath }) => errorPath === 'discarded');
+  const frames = calls.map(({ application }) => listShownFrames(application, roots));
+  const isOneSite = new Set(frames.map((list) => JSON.stringify(list))).size === 1;
+  return {
+    frames: isOneSite ? (frames[0] ?? []) : [],
+    entry: calls.length === 1 ? calls[0]?.entry : undefined,
+    errorPath: mayDiscard ? 'discarded' : calls[0]?.errorPath,
+  };
+}
+
+/** Returns whether a frame is the application's. The others are test code, or part of a framework or client. */
+export function isApplicationFrame(frame: Frame, roots: SourceRoots): boolean {
+  return isOwnFrame(frame) && !isTestCode(frame, roots);
+}
+
+function isOwnFrame(frame: Frame): boolean {
+  return isProjectFrame(frame) && !etcdClient.test(frame.name) && !transport.test(frame.name);
+}
+
+function isTestCode(frame: Frame, roots: SourceRoots): boolean {
+  if (!isOwnFrame(frame)) return false;
+  return isTestFrame(frame) || /\btesting\.(?:TB?|B)\b/.test(readSignature(frame, roots) ?? '');
+}
+
+/**
+ * Continues a stack with that of the goroutine that started it, if that goroutine is still in the same function. Before
+ * Go 1.21, a dump names only that function, so several goroutines may match.
+ */
+function extendByCreators(goroutine: Goroutine, all: readonly Goroutine[]): readonly Goroutine[] {
+  const { id, creatorId, frames } = goroutine;
+  const creator = frames.at(-1);
+  if (creator === undefined || frames.some(isTestFrame)) return [goroutine];
+  const extended = all.flatMap((parent) => {
+    if (creatorId === undefined ? parent.id === id : parent.id !== creatorId) return [];
+    const index = parent.frames.findIndex(({ name }) => name === creator.name);
+    if (index === -1 || index === parent.frames.length - 1) return [];
+    return { ...parent, frames: [...frames, ...parent.frames.slice(index + 1)] };
+  });
+  return extended.length > 0 ? extended : [goroutine];
+}
+
+function describeCall({ id, frames }: Goroutine, roots: SourceRoots): Call {
+  const own = frames.filter(isOwnFrame);
+  const isTest = own.map((frame) => isTestCode(frame, roots));
+  const application = own.filter((_, i) => isTest[i] !== true);
+  const call = { application, isFromTest: isTest[0] === true };
+  const boundary = isTest.findIndex((value, i) => value && isTest[i - 1] === false);
+  const [callee, caller] = [own[boundary - 1], own[boundary]];
+  if (callee === undefined || caller === undefined) return call;
+  const entry = { name: callee.name, thread: id };
+  const isForeground = frames.slice(0, -1).some(({ name }) => name === 'testing.tRunner');
+  if (!/error/i.test(readSignature(callee, roots) ?? 'error'))
+    return { ...call, entry, errorPath: isForeground ? 'none' : undefined };
+
+  const { code = [], index = 0 } = readSourceLine(caller, roots) ?? {};
+  const line = code[index] ?? '';
+  const calleeName = /\w*$/.exec(callee.name.replace('[...]', ''))?.[0];
+  const usesResult = new RegExp(
+    String.raw`(?<!\b_) :?= (?!func)|\breturn |(?:\(|, )[\w.]*\b${calleeName}\(`,
+  ).test(line);
+  // A goroutine of the test may only log the error, or send it to a channel that the test reads too late.
+  const isChecked = isForeground || failingCall.test(code.slice(index, index + 3).join('\n'));
+  return { ...call, entry, errorPath: usesResult && isChecked ? 'checked' : 'discarded' };
+}
+
+/** Returns the signature of the top-level function around a frame, or undefined without its source. */
+function readSignature(frame: Frame, roots: SourceRoots): string | undefined {
+  const { code = [], index = 0 } = readSourceLine(frame, roots) ?? {};
+  const start = code.slice(0, index + 1).findLastIndex((line) => line.startsWith('func '));
+  return start === -1 ? undefined : /^.*? \{/s.exec(code.slice(start, index + 1).join('\n'))?.[0];
+}
+
+/** Prefers the frames in the user's directory to those of its dependencies. */
+function listShownFrames(frames: readonly Frame[], roots: SourceRoots): RequestCaller['frames'] {
+  const located = frames.map((frame) => ({
+    file: resolveLocation(frame, roots).file ?? frame.file,
+    line: frame.line,
+  }));
+  const own = located.filter(({ file }) => !/^\/|(?:^|\/)vendor\/|@v\d/.test(file));
+  return (own.length > 0 ? own : located).slice(0, framesMax);
+}
