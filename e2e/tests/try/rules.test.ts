@@ -109,6 +109,15 @@ const goBugs: readonly Bug[] = [
     buggy: finding('swallowed-error'),
     fixed: failedWithoutBug,
   },
+  {
+    title: 'a watch that ends after a compaction, in a test that waits for one second',
+    suite: 'go-dead-watch',
+    test: 'example.com/notes.TestFollow',
+    command: ['go', 'test', '.'],
+    only: 'Watch note: put note#1=watch-compacted',
+    buggy: finding('dead-watch'),
+    fixed: nothingReported,
+  },
 ];
 
 describe.concurrent.each([

@@ -63,6 +63,10 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
         similar: selectSimilarFaults(requests, vocabulary).filter(isWanted),
         races: selectRaceFaults(requests, vocabulary),
         rules: etcdRules,
+        affectsAllClients: ({ kind }) =>
+          ['outage', 'lease-loss', 'interleaving'].includes(
+            faultEffects[kind as RequestFaultKind<'etcd'>],
+          ),
         tierOf: (fault, request) => (isUnderLock(fault) ? 1 : getTier(fault, request)),
         getErrorClass: (fault) =>
           isUnderLock(fault) ? 'error under a lock' : getErrorClass(fault),

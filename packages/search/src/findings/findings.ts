@@ -184,6 +184,10 @@ export function listUntriedTestFaults({
   return ofTest.slice(testRequests.length);
 }
 
+export function hasEtcdTestRequests({ testRequests = [] }: Findings): boolean {
+  return testRequests.some(({ shown }) => shown.protocol === 'etcd');
+}
+
 function groupOutcomes(
   outcomes: readonly ClassifiedOutcome[],
   accepted: ReadonlySet<string>,

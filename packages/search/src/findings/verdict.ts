@@ -1,7 +1,13 @@
 // The overall verdict of a search, which the exit code and all reports share.
 import { pluralize } from '@corral/kit';
 import { findInjectionProblem } from '../runs/test-run.js';
-import { isNew, listInconclusive, listOutcomes, listUntriedTestFaults } from './findings.js';
+import {
+  hasEtcdTestRequests,
+  isNew,
+  listInconclusive,
+  listOutcomes,
+  listUntriedTestFaults,
+} from './findings.js';
 import type { Finding, Findings } from './findings.js';
 
 /**
@@ -101,7 +107,9 @@ function describeDoubt(result: Findings): string | undefined {
   const planned = countPlanned(result);
   // An `overtaken` fault needs a competing request. If there was none, the missed fault is not a gap in coverage.
   const withoutRace = missed.filter(({ failure }) => failure.kind === 'overtaken').length;
-  const openFaults = planned - results - withoutRace;
+  // For etcd, a stack trace proves that a request comes from the test code, so its faults are no gap either.
+  const ofTest = hasEtcdTestRequests(result) ? result.ofTest.length : 0;
+  const openFaults = planned - results - withoutRace - ofTest;
   const uncheckedTests = countUncheckedTests(result);
   const coveredTests = (coverage?.faulted ?? 0) + (coverage?.redundant ?? 0);
   if (openFaults <= results && uncheckedTests <= coveredTests) return undefined;
@@ -117,7 +125,7 @@ function describeLackOfResults(result: Findings): string {
   if (listInconclusive(result).length > 0) return 'All runs with a fault were inconclusive';
   if (skipped.length > 0) return 'No result: the test skipped itself after the fault';
   if (ofTest.length + unattributed.length > 0) {
-    return 'Corral could not confirm that any fault hit a request from the operator';
+    return `Corral could not confirm that any fault hit a request from the ${hasEtcdTestRequests(result) ? 'application' : 'operator'}`;
   }
   if (missed.length === 0) {
     if (coverage === undefined || coverage.unrun.length < coverage.tests) {

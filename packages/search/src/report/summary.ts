@@ -2,6 +2,7 @@
 import { pluralize } from '@corral/kit';
 import type { Category, ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
 import {
+  hasEtcdTestRequests,
   isNew,
   listInconclusive,
   listOutcomes,
@@ -103,9 +104,11 @@ export function describeCoverage(result: Findings): readonly string[] {
  * Returns nothing if the sender of every request was clear.
  */
 export function formatSenderAdvice(
-  { toReview, unattributed, ofTest, coverage }: Findings,
+  result: Findings,
   command: readonly string[],
 ): readonly string[] {
+  const { toReview, unattributed, ofTest, coverage } = result;
+  if (hasEtcdTestRequests(result)) return [];
   const hasUnknownSender = toReview.some(({ ranking }) => ranking.evidence === 'unknown-sender');
   if (!hasUnknownSender && unattributed.length + ofTest.length === 0) return [];
   return formatUserAgentAdvice(coverage?.runner, command);

@@ -45,6 +45,8 @@ export type FaultSelection = {
   readonly said?: readonly string[];
   /** Identifies the test's own requests, which get no faults. */
   readonly spares?: TestRequestFilter;
+  /** Whether a fault is worth trying even at a request from the test code. Default: false. */
+  readonly affectsAllClients?: (fault: RequestFault) => boolean;
   /** Returns a fault's priority, from 0 (most likely to find a bug) to about 10. Default: its index in `cases`. */
   readonly tierOf?: (fault: RequestFault, request: RecordedRequest | undefined) => number;
   /** The rules, in order of precedence. A failed run that no rule explains is a finding. */

@@ -160,7 +160,8 @@ function listUntried(
     ),
   );
   const isTestFault = ({ fault }: PlannedFault): boolean =>
-    testRequestIds.has(formatRequestId(fault));
+    testRequestIds.has(formatRequestId(fault)) &&
+    plan.selection.affectsAllClients?.(fault) !== true;
   return {
     pending: untried.filter((planned) => !isTestFault(planned)),
     testFaults: untried.filter(isTestFault).map(({ fault }) => fault),

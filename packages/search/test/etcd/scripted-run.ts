@@ -18,6 +18,7 @@ import type {
   EtcdRequestRecord,
   KeyRange,
   KeyWrite,
+  RequestCaller,
   RequestFaultKind,
   RequestType,
 } from '@corral/witness';
@@ -33,6 +34,8 @@ export type RunScript = {
   readonly failure?: TestFailure | undefined;
   /** The lines that the test printed when it ended. */
   readonly output?: readonly string[];
+  /** The code that sent each request, by the request's ID, such as `Put a#1`. */
+  readonly callers?: Readonly<Record<string, Partial<RequestCaller>>>;
   readonly overrides?: Partial<TestRun>;
 };
 
@@ -59,11 +62,15 @@ const faultsThatCloseWatches = new Set<string | undefined>([
   'watch-compacted',
 ]);
 
-export function recordRun({ trace, failure, output = [], overrides }: RunScript): TestRun {
+export function recordRun({ trace, failure, output = [], callers, overrides }: RunScript): TestRun {
   const etcd = new EtcdModel();
   for (const line of trace.split('\n')) if (line.trim() !== '') etcd.play(line.trim());
   etcd.play('cancel');
   const { requests, markerTimes, now: lengthMs } = etcd;
+  for (const request of requests) {
+    const caller = callers?.[`${request.name}#${request.count}`];
+    if (caller !== undefined) request.caller = { frames: [], ...caller };
+  }
   const faulted = requests.find((request) => request.failure !== undefined);
   const cleanupAt = markerTimes.get('cleanup');
   const failedAt = markerTimes.get('fail');

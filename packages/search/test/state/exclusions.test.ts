@@ -1,7 +1,7 @@
 // Tests when Corral excludes a test from fault injection, and how it handles flaky tests.
 import { describe, expect, it } from 'vitest';
 import { getVerdict, renderFindings, withAccepted } from '../../src/index.js';
-import { renderJunit } from '../support/runs.js';
+import { parseRun, renderJunit } from '../support/runs.js';
 import {
   buggyLock,
   listExclusions,
@@ -111,4 +111,24 @@ it('stops reusing servers once two tests have failed on a reused server', async 
 
   const baselineCounts = ['a', 'b', 'c'].map((id) => runs.filter((run) => run === id).length);
   expect([baselineCounts, result.survived.length]).toEqual([[5, 5, 3], 3]);
+});
+
+it('skips the other errors of a request from the test code, but not the outages that start there', async () => {
+  const seeded: SimulatedTest = ({ fault }) => {
+    const { seen } = parseRun(`Put seed -> taken${fault ? ` !${fault.kind}` : ''}`);
+    const caller = { frames: [], isTest: true };
+    return {
+      requests: 'Put seed',
+      overrides: { seen: seen.map((request) => ({ ...request, caller })) },
+    };
+  };
+
+  const { result, faultedRuns } = await searchSuite(
+    { seeded },
+    { kinds: ['answer-lost', 'refused', 'no-leader'] },
+  );
+
+  expect(faultedRuns).toEqual(['seeded: Put seed#1=answer-lost', 'seeded: Put seed#1=no-leader']);
+  expect(getVerdict(result)).toBe('survived');
+  expect(renderFindings(result, ['go'])).not.toContain('operator');
 });

@@ -15,7 +15,7 @@ export const recoveryMs = 5_500;
  */
 const holdMs = recoveryMs + 1_000;
 /** A watch or lease that ends this close to the end of the run was still in use when the process exited. */
-const exitMs = 300;
+export const exitMs = 300;
 
 export type RecoveryCheck = {
   readonly hasRecovered: (trace: FaultTrace) => boolean;
@@ -55,14 +55,6 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
   };
   if (hasHadTime(trace, trace.testEndAt)) return { status: 'never' };
 
-  const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
-  if (heldRun !== undefined) {
-    const held = readTrace(heldRun);
-    if (hasRecovered(held)) return { status: 'late' };
-    return {
-      status: hasHadTime(held, findCleanupTime(heldRun) ?? heldRun.lengthMs) ? 'never' : 'unknown',
-    };
-  }
   // Give the application more time by delaying the test's next request. A request is assumed to come from the test
   // if the baseline run sends it too.
   const next = trace.later.find(
@@ -70,7 +62,20 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
   );
   const isUsualStep = next && findInBaseline(trace, next) && !isAfterStop(trace, next);
   const request = isUsualStep ? next : undefined;
-  if (request === undefined && !canHoldAtEnd(trace, stoppedAt)) return { status: 'unknown' };
+  const isHeldAtFailure = run.result?.failure?.isHoldable === true;
+  const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
+  if (heldRun !== undefined) {
+    const held = readTrace(heldRun);
+    if (hasRecovered(held)) return { status: 'late' };
+    const isConclusive =
+      (request !== undefined ||
+        canHoldAtEnd(trace, stoppedAt) ||
+        hasFailedBeforeStop(trace, stoppedAt)) &&
+      hasHadTime(held, findCleanupTime(heldRun) ?? heldRun.lengthMs);
+    return { status: isConclusive ? 'never' : 'unknown' };
+  }
+  if (request === undefined && !isHeldAtFailure && !canHoldAtEnd(trace, stoppedAt))
+    return { status: 'unknown' };
   const hold = {
     request: request && { name: request.name, count: request.count },
     maxMs: delayMs + holdMs,
@@ -81,12 +86,30 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
 }
 
 /**
+ * Whether the test failed before the step at which it stops the component. If so, the baseline run has a write before
+ * that stop which this run had not reached.
+ */
+function hasFailedBeforeStop(
+  { requests, baseline, testEndAt }: FaultTrace,
+  stoppedAt: number,
+): boolean {
+  const isReached = ({ name, count }: EtcdRequestRecord): boolean =>
+    requests.some((other) => other.name === name && other.count === count && other.at < testEndAt);
+  return (
+    stoppedAt === Infinity ||
+    baseline.some(
+      (request) => request.sort === 'write' && request.at <= stoppedAt && !isReached(request),
+    )
+  );
+}
+
+/**
  * Whether Corral can delay the end of the test while the application is still running. A runner plug-in can delay
  * the test's cleanup. Corral can also delay the requests that the test sends to the direct endpoint, which bypasses
  * the fault proxy.
  */
 function canHoldAtEnd({ run }: FaultTrace, stoppedAt: number): boolean {
-  if (run.baseline === undefined) return false;
+  if (run.baseline === undefined || run.result?.failure?.isHoldable === false) return false;
   const directHoldAt = run.usesDirect === true ? run.baseline.lengthMs - exitMs : undefined;
   const holdAt = findCleanupTime(run.baseline) ?? directHoldAt;
   return holdAt !== undefined && holdAt <= stoppedAt;

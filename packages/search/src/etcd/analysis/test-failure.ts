@@ -42,8 +42,6 @@ const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
  * not.
  */
 const clientLogPattern = /"logger":"etcd-client"|retry_interceptor\.go/;
-/** Matches the output of Go's `t.Log`. */
-const testLogPattern = /^\s+\S+\.go:\d+: /;
 const missingKeyPattern = /not.?found|no such|does ?n.t exist/i;
 /** Matches an assertion that shows an error's type or an error value. */
 const shownErrorPattern =
@@ -88,11 +86,9 @@ export function isReportedAsMissing(trace: FaultTrace): boolean {
 
 /** Whether the application or the test logged the fault's error, which shows that it received it. */
 export function isErrorLogged(trace: FaultTrace): boolean {
-  return findLoggedErrors(trace).length > 0;
-}
-
-export function isErrorLoggedByApplication(trace: FaultTrace): boolean {
-  return findLoggedErrors(trace).some((line) => !testLogPattern.test(line));
+  return getOutputLines(trace.run).some(
+    (line) => !clientLogPattern.test(line) && mentionsFault(trace, line),
+  );
 }
 
 /**
@@ -111,15 +107,9 @@ export function haveSameFailure(a: TestRun, b: TestRun): boolean {
     const summary = summarizeFailure(run);
     return summary.line === undefined
       ? maskIds(summary.message.join('\n'))
-      : formatLocation(summary);
+      : (run.result?.failure?.stack ?? formatLocation(summary));
   });
   return a.code !== 0 && b.code !== 0 && first === second;
-}
-
-function findLoggedErrors(trace: FaultTrace): readonly string[] {
-  return getOutputLines(trace.run).filter(
-    (line) => !clientLogPattern.test(line) && mentionsFault(trace, line),
-  );
 }
 
 function mentionsFault({ run, effect, faulted, later }: FaultTrace, line: string): boolean {

@@ -1,7 +1,7 @@
 // Analyzes a watch that a fault has closed. Finds the watch that replaced it, and the changes that it missed.
 import { singleKeyRange } from '@corral/witness';
 import type { EtcdRequestRecord, KeyRange } from '@corral/witness';
-import { coversKey, findInBaseline } from './fault-trace.js';
+import { countNamed, coversKey, findInBaseline } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';
 
 export type ClosedWatch = {
@@ -24,8 +24,11 @@ export type Change = {
   readonly request?: EtcdRequestRecord;
 };
 
-export function findClosedWatches({ requests, faultStartAt }: FaultTrace): readonly ClosedWatch[] {
-  const watches = requests.filter(({ sort }) => sort === 'watch');
+export function findClosedWatches(trace: FaultTrace): readonly ClosedWatch[] {
+  const { requests, faultStartAt } = trace;
+  const watches = requests.filter(
+    ({ sort, caller }) => sort === 'watch' && caller?.isTest !== true,
+  );
   return watches.flatMap((watch, i) => {
     const { isInterrupted, endedAt: closedAt = 0, keys: [range] = [] } = watch;
     if (isInterrupted !== true || closedAt < faultStartAt || range === undefined) return [];
@@ -33,10 +36,31 @@ export function findClosedWatches({ requests, faultStartAt }: FaultTrace): reado
       .slice(i + 1)
       .find(
         (other) =>
-          other.at >= faultStartAt && other.answer === 'watching' && coversKey(other, range),
+          other.at >= faultStartAt &&
+          other.answer === 'watching' &&
+          coversKey(other, range) &&
+          !isOfOtherClient(trace, watch, other),
       );
     return { watch, closedAt, replacement };
   });
+}
+
+/** Whether `other` belongs to another client or to the test's next case, and so does not replace `watch`. */
+function isOfOtherClient(
+  trace: FaultTrace,
+  watch: EtcdRequestRecord,
+  other: EtcdRequestRecord,
+): boolean {
+  // A client may reconnect under a new identity, so the baseline run must open several such watches too.
+  const usualCount = countNamed(trace.baseline, other);
+  const [first, second] = [watch.caller?.entry, other.caller?.entry];
+  if (first !== undefined && first.name === second?.name && first.thread !== second.thread)
+    return usualCount > Number(other.name === watch.name);
+  return (
+    other.client !== watch.client &&
+    countNamed(trace.requests, other) <= usualCount &&
+    findInBaseline(trace, other)?.client !== findInBaseline(trace, watch)?.client
+  );
 }
 
 /**

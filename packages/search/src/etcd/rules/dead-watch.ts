@@ -1,14 +1,17 @@
-// A watch was closed and never reopened, so the application missed a later change.
-import type { Rule } from '../../classifier/rule.js';
+// A watch was closed and never reopened.
+import type { EtcdRequestRecord } from '@corral/witness';
+import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
-import { findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';
+import { mayTestDiscardError } from '../analysis/callers.js';
+import { coversKey, findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
-import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
+import { checkRecovery, exitMs, slowRecovery } from '../analysis/recovery.js';
 import {
   findBaselineWatchEnd,
   findClosedWatches,
   findUndeliveredChanges,
 } from '../analysis/watches.js';
+import type { ClosedWatch } from '../analysis/watches.js';
 
 /**
  * If the baseline run closes a watch within this time after an event, the client is assumed to want only that one
@@ -16,57 +19,106 @@ import {
  */
 const oneShotMs = 500;
 
+/** Matches if the application has missed a change. */
 export const deadWatch: Rule = {
   name: 'dead-watch',
   check(evidence) {
-    const { run } = evidence;
-    const trace = readTrace(run);
+    const trace = readTrace(evidence.run);
     const dead = findClosedWatches(trace).find(
       (closed) =>
         closed.replacement === undefined && findUndeliveredChanges(trace, closed).length > 0,
     );
-    if (dead === undefined) return undefined;
-    const { watch, closedAt } = dead;
-    const stoppedInBaselineAt = findBaselineWatchEnd(trace, watch);
-    if (run.code === 0 && isClosedEarly(trace, stoppedInBaselineAt)) return undefined;
-    const recovery = checkRecovery(evidence, {
-      hasRecovered: (held) =>
-        findClosedWatches(held).some(
-          (closed) => closed.watch.name === watch.name && closed.replacement,
-        ),
-      possibleAt: Math.max(closedAt, trace.faultEndAt),
-      stoppedInBaselineAt,
-    });
-    if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
-    const missed = findUndeliveredChanges(trace, dead)[0]?.request;
-    const details = {
-      advice: 'Reopen the watch whenever it ends, from the revision after the last event.',
-      proof: [
-        { request: watch, label: 'closed, and never reopened' },
-        ...(missed === undefined ? [] : [{ request: missed, label: 'never delivered' }]),
-      ],
-      cause: `resumption of ${getOperation(watch)}`,
-    };
-    if (recovery.status === 'unknown') {
-      if (recovery.next === undefined && isOneShot(trace, stoppedInBaselineAt)) return undefined;
-      const message = 'A watch was closed, and the test ended before it was reopened.';
-      return { ...details, category: 'undecided', message, next: recovery.next };
-    }
-    const message =
-      'A watch was closed and never reopened, so the application misses all later changes.';
-    return { ...details, category: run.code === 0 ? 'to-review' : 'finding', message };
+    return dead && diagnose(evidence, dead);
   },
 };
+
+/** Matches if no change was missed yet, but the baseline run keeps the watch until the test ends. */
+export const idleDeadWatch: Rule = {
+  name: 'dead-watch',
+  check(evidence) {
+    const trace = readTrace(evidence.run);
+    const dead = findClosedWatches(trace).find(
+      ({ watch, replacement }) =>
+        replacement === undefined && findBaselineWatchEnd(trace, watch) >= findBaselineEnd(trace),
+    );
+    const diagnosis = dead && diagnose(evidence, dead);
+    if (diagnosis?.category === 'finding') return { ...diagnosis, category: 'to-review' };
+    return diagnosis?.category === 'to-review' || diagnosis?.next ? diagnosis : undefined;
+  },
+};
+
+function diagnose(evidence: Evidence, dead: ClosedWatch): Diagnosis | undefined {
+  const { run } = evidence;
+  const trace = readTrace(run);
+  const { watch, closedAt } = dead;
+  const stoppedInBaselineAt = findBaselineWatchEnd(trace, watch);
+  // Whether the application closes a watch may depend on timing, so one baseline run that does is enough.
+  const isClosedEarly = [run.baseline, ...evidence.baselines].some(
+    (baseline) =>
+      baseline?.seen.some(({ name }) => name === watch.name) &&
+      closesEarly(readTrace({ ...run, baseline }), watch),
+  );
+  // A client that waits for a single event needs no new watch if it reads the key instead.
+  const hasReadInstead =
+    isOneShot(trace, stoppedInBaselineAt) &&
+    trace.later.some(
+      (request) =>
+        request.sort === 'read' &&
+        findInBaseline(trace, request) === undefined &&
+        watch.keys?.some((range) => coversKey(request, range)),
+    );
+  if (run.code === 0 && (isClosedEarly || hasReadInstead)) return undefined;
+  const recovery = checkRecovery(evidence, {
+    hasRecovered: (held) =>
+      findClosedWatches(held).some(
+        (closed) => closed.watch.name === watch.name && closed.replacement,
+      ),
+    possibleAt: Math.max(closedAt, trace.faultEndAt),
+    stoppedInBaselineAt,
+  });
+  if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
+  const missed = findUndeliveredChanges(trace, dead)[0]?.request;
+  const details = {
+    advice: 'Reopen the watch whenever it ends, from the revision after the last event.',
+    proof: [
+      { request: watch, label: 'closed, and never reopened' },
+      ...(missed === undefined ? [] : [{ request: missed, label: 'never delivered' }]),
+    ],
+    cause: `resumption of ${getOperation(watch)}`,
+  };
+  if (recovery.status === 'unknown') {
+    const isHarmless = run.code === 0 ? isOneShot(trace, stoppedInBaselineAt) : isClosedEarly;
+    if (recovery.next === undefined && isHarmless) return undefined;
+    const message = 'A watch was closed, and the test ended before it was reopened.';
+    return { ...details, category: 'undecided', message, next: recovery.next };
+  }
+  if (mayTestDiscardError(run, watch, trace.faulted)) {
+    const message =
+      'A watch was closed and never reopened. The application may have returned an error that the test ignores.';
+    return { ...details, category: 'to-review', message };
+  }
+  const message =
+    'A watch was closed and never reopened, so the application misses all later changes.';
+  return { ...details, category: run.code === 0 ? 'to-review' : 'finding', message };
+}
 
 function isOneShot(trace: FaultTrace, stoppedInBaselineAt: number): boolean {
   const inBaseline = trace.faulted && findInBaseline(trace, trace.faulted);
   return stoppedInBaselineAt - (inBaseline?.at ?? 0) < oneShotMs;
 }
 
-/** Whether the baseline run closes the watch right after the faulted event, and long before the test ends. */
-function isClosedEarly(trace: FaultTrace, stoppedInBaselineAt: number): boolean {
-  const { baseline } = trace.run;
-  const baselineEndAt =
-    baseline === undefined ? 0 : (findCleanupTime(baseline) ?? baseline.lengthMs);
-  return isOneShot(trace, stoppedInBaselineAt) && baselineEndAt - stoppedInBaselineAt > oneShotMs;
+/** Whether the baseline run closes the watch right after the faulted event, and the test goes on without it. */
+function closesEarly(trace: FaultTrace, watch: EtcdRequestRecord): boolean {
+  const stoppedAt = findBaselineWatchEnd(trace, watch);
+  if (!isOneShot(trace, stoppedAt)) return false;
+  const endAt = findBaselineEnd(trace);
+  const rest = trace.baseline.filter(({ at }) => at > stoppedAt && at < endAt);
+  return (
+    endAt - stoppedAt > oneShotMs ||
+    (rest.length > 0 && rest.every(({ name }) => name !== watch.name))
+  );
+}
+
+function findBaselineEnd({ run: { baseline } }: FaultTrace): number {
+  return baseline === undefined ? 0 : (findCleanupTime(baseline) ?? baseline.lengthMs - exitMs);
 }

@@ -1,8 +1,9 @@
 // The rules for etcd clients. The first one that applies decides.
 import type { Rule } from '../../classifier/rule.js';
+import { findOrigin } from '../analysis/callers.js';
 import { identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { appliedTwice, repeatedWrite } from './applied-twice.js';
-import { deadWatch } from './dead-watch.js';
+import { deadWatch, idleDeadWatch } from './dead-watch.js';
 import { expiredKeys, injectedError, reportedConflict, shortWait } from './expected-failures.js';
 import { leakedLock } from './leaked-lock.js';
 import { ignoredLeaseError, writeWithoutLease } from './lost-lease.js';
@@ -13,6 +14,19 @@ import { ownWrite } from './own-write.js';
 import { crashed, hung, timedOut } from './process-failures.js';
 import { swallowedError } from './swallowed-error.js';
 import { wrongResult } from './wrong-result.js';
+
+/** Outages and expired leases also affect the application, whichever request starts them. */
+const testRequest: Rule = {
+  name: 'test-request',
+  check({ run, isSelected }) {
+    const { effect, faulted } = readTrace(run);
+    const isEvent = effect === 'closed-stream' && faulted?.sort === 'event';
+    const request = isEvent ? findOrigin(run, faulted) : effect === 'error' ? faulted : undefined;
+    if (isSelected || request?.caller?.isTest !== true) return undefined;
+    const message = 'This request comes from the test code.';
+    return { category: 'test-request', message, isSenderInDoubt: true };
+  },
+};
 
 const unexplained: Rule = {
   name: 'unexplained',
@@ -27,6 +41,7 @@ const unexplained: Rule = {
 };
 
 export const etcdRules: readonly Rule[] = [
+  testRequest,
   // These rules come before `injectedError`, because what they detect is a bug even if the test received the
   // injected error.
   ownWrite,
@@ -45,6 +60,7 @@ export const etcdRules: readonly Rule[] = [
   hung,
   repeatedWrite,
   wrongResult,
+  idleDeadWatch,
   // These rules match failed tests in which nothing proves a bug.
   reportedConflict,
   expiredKeys,

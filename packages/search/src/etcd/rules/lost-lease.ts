@@ -3,6 +3,7 @@ import type { EtcdRequestRecord } from '@corral/witness';
 import type { Category } from '../../classifier/outcome.js';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
+import { mayTestDiscardError } from '../analysis/callers.js';
 import {
   findInBaseline,
   findSuccessfulRetry,
@@ -58,7 +59,7 @@ export const ignoredLeaseError: Rule = {
     if (trace.effect !== 'lease-loss' || rejected === undefined) return undefined;
     if (!hasFailedOnResult(run)) return undefined;
     return {
-      category: run.result?.failure?.mayIgnoreErrors === true ? 'to-review' : 'finding',
+      category: mayTestDiscardError(run, rejected) ? 'to-review' : 'finding',
       message: `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${rejected.text}`,
       advice: 'Return the error, or repeat the write with a new lease.',
       proof: [{ request: rejected, label: 'rejected' }],

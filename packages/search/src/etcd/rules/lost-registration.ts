@@ -2,19 +2,26 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
+import { findOrigin, mayTestDiscardError } from '../analysis/callers.js';
 import { findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { removesKey } from '../analysis/locks.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import { isErrorPropagated } from '../analysis/test-failure.js';
 
+/** Corral does not hold a test for a renewal that is further away than this. */
+const noticeMaxMs = 15_000;
+
 export const lostRegistration: Rule = {
   name: 'lost-registration',
   check(evidence) {
-    const { run, findProbe } = evidence;
+    const { run, repetitions, findProbe } = evidence;
     const trace = readTrace(run);
     const registrations = trace.requests.filter(
-      (request) => isRegistration(trace, request) && !isReplacedBeforeFault(trace, request),
+      (request) =>
+        isRegistration(trace, request) &&
+        !isReplacedBeforeFault(trace, request) &&
+        findOrigin(run, request).caller?.isTest !== true,
     );
     const put =
       registrations.find((request) => isLost(trace, request)) ??
@@ -37,7 +44,19 @@ export const lostRegistration: Rule = {
       category: 'undecided',
       message: 'A key vanished with its lease, and the test ended before it was written again.',
     } as const;
-    if (!isLost(trace, put)) return undecided;
+    // The application only learns of an expiry at its next renewal, which is due within half of the TTL.
+    const isUnnoticed = !isLost(trace, put);
+    const grant = findOrigin(run, put);
+    const noticeMs = isUnnoticed ? (grant.ttlMs ?? Infinity) / 2 : 0;
+    if (noticeMs > noticeMaxMs) return undecided;
+    const recovery = checkRecovery(evidence, {
+      hasRecovered: (held) => isWrittenAgain(held, put),
+      possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt + noticeMs),
+      stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
+    });
+    const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
+    if (isUnnoticed && heldRun === undefined && !('next' in recovery))
+      return run.code === 0 || run.result?.failure?.isHoldable === false ? undecided : undefined;
 
     // Find out who renews the lease, by requesting a run in which a renewal fails. If that error reaches the test,
     // the test renews the lease itself. The application is then not responsible for restoring the key.
@@ -47,16 +66,15 @@ export const lostRegistration: Rule = {
       return { ...undecided, next: { purpose: 'probe', fault, isUrgent: true } };
     if (isErrorPropagated(readTrace(probe))) return undefined;
 
-    const recovery = checkRecovery(evidence, {
-      hasRecovered: (held) => isWrittenAgain(held, put),
-      possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt),
-      stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
-    });
     if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
     if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
+    // An application that has not renewed its lease during the hold may have been stopped.
+    if (isUnnoticed && heldRun?.seen.some(({ answer }) => answer === 'lease is gone') !== true)
+      return undecided;
     const message =
       'The application lost the lease that kept its key alive, and never wrote the key again.';
-    return { ...details, category: run.code === 0 ? 'to-review' : 'finding', message };
+    const isProven = run.code !== 0 && !mayTestDiscardError(run, grant);
+    return { ...details, category: isProven ? 'finding' : 'to-review', message };
   },
 };
 
@@ -107,13 +125,13 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
 }
 
 /**
- * Whether the test passed and ended before the application could notice that its lease had expired. The application
+ * Whether the test ended before the application could notice that its lease had expired. The application
  * would only have noticed at its next renewal.
  */
 function isLostUnnoticed(trace: FaultTrace, put: EtcdRequestRecord): boolean {
-  const { run, requests, effect, faultStartAt } = trace;
+  const { requests, effect, faultStartAt } = trace;
   const wasRegistered = (findRemoval(requests, put)?.at ?? Infinity) > faultStartAt;
-  return run.code === 0 && effect === 'lease-loss' && wasRegistered && !isWrittenAgain(trace, put);
+  return effect === 'lease-loss' && wasRegistered && !isWrittenAgain(trace, put);
 }
 
 function isRenewedLessOften(trace: FaultTrace, put: EtcdRequestRecord): boolean {

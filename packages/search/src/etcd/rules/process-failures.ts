@@ -6,6 +6,7 @@ import { summarizeFailure } from '../../runs/failure-summary.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
+import { mayTestDiscardError } from '../analysis/callers.js';
 import {
   coversKey,
   findAbandonedRequest,
@@ -33,7 +34,8 @@ export const crashed: Rule = {
     // The test may be to blame for a nil pointer panic. If a Go test ignores an error, it may then call a method on
     // nil, and the panic occurs in application code.
     const mayBeCausedByTest =
-      failure?.mayIgnoreErrors === true && /nil pointer/.test(failure.message);
+      mayTestDiscardError(run, readTrace(run).faulted) &&
+      /nil pointer/.test(failure?.message ?? '');
     return {
       category: mayBeCausedByTest ? 'to-review' : 'finding',
       message: 'The application crashed with an error other than the injected one.',
@@ -58,6 +60,10 @@ export const hung: Rule = {
     const abandoned = findAbandonedRequest(trace);
     if (abandoned !== undefined && isErrorLogged(trace)) {
       const message = 'The injected error was logged, and then the test hung.';
+      return { category: 'to-review', message, cause };
+    }
+    if (abandoned !== undefined && mayTestDiscardError(run, abandoned)) {
+      const message = 'The test hung, and it may have ignored the injected error.';
       return { category: 'to-review', message, cause };
     }
     if (abandoned !== undefined && isWaitingForSkippedWrite(trace, abandoned)) {

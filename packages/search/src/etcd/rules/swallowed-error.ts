@@ -1,15 +1,13 @@
 // Detects a swallowed error: a request failed and was not retried, but the application returned a wrong result
 // instead of an error.
+import type { EtcdRequestRecord } from '@corral/witness';
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
+import { mayTestDiscardError } from '../analysis/callers.js';
 import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
-import {
-  hasFailedOnResult,
-  isErrorLoggedByApplication,
-  isReportedAsMissing,
-} from '../analysis/test-failure.js';
+import { hasFailedOnResult, isErrorLogged, isReportedAsMissing } from '../analysis/test-failure.js';
 
 /**
  * If the test fails within this time after the failed request, Corral assumes that the application call has
@@ -53,15 +51,23 @@ export const swallowedError: Rule = {
         return { ...details, category: 'undecided', message, next: recovery.next };
       }
     }
-    return { ...details, ...assignBlame(trace) };
+    return { ...details, ...assignBlame(trace, request) };
   },
 };
 
-function assignBlame(trace: FaultTrace): Pick<Diagnosis, 'category' | 'message'> {
-  const failure = trace.run.result?.failure;
-  const isAssertion = /assert/i.test(summarizeFailure(trace.run).message.join('\n'));
-  const isTestCareful = failure === undefined ? isAssertion : failure.mayIgnoreErrors !== true;
-  return isTestCareful || (failure !== undefined && isErrorLoggedByApplication(trace))
+function assignBlame(
+  trace: FaultTrace,
+  request: EtcdRequestRecord,
+): Pick<Diagnosis, 'category' | 'message'> {
+  const { run } = trace;
+  if (request.caller?.errorPath === 'none' && isErrorLogged(trace)) {
+    const message =
+      'A request failed in a function that has no error result, and the error was only logged.';
+    return { category: 'to-review', message };
+  }
+  const isCheck =
+    run.result?.failure !== undefined || /assert/i.test(summarizeFailure(run).message.join('\n'));
+  return isCheck && !mayTestDiscardError(run, request)
     ? {
         category: 'finding',
         message:

@@ -69,13 +69,26 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
       expect(classifyRun(scenario).verdict).toBe('finding dead-watch');
     });
 
-    it('reports no bug when the watched keys never change', () => {
+    it.each([
+      ['to-review dead-watch', 'stays closed', ''],
+      ['survived', 'is reopened', watch],
+    ])('returns "%s" when the keys never change, and the watch %s', (verdict, _, recovery) => {
       const scenario = {
         baseline: `${watch}\nPut jobs/a`,
-        trace: `${watch}\nPut jobs/a !unavailable\n@2100 Put jobs/a\n@10000 exit`,
+        trace: `${watch}\nPut jobs/a !unavailable\n@2100 Put jobs/a\n${recovery}\n@10000 exit`,
       };
 
-      expect(classifyRun(scenario).verdict).toBe('survived');
+      expect(classifyRun(scenario).verdict).toBe(verdict);
+    });
+
+    it.each([
+      ['to-review dead-watch', { errorPath: 'discarded' }],
+      ['finding dead-watch', { errorPath: 'checked' }],
+      ['test-request', { isTest: true }],
+    ] as const)('returns "%s" when the caller of the watch is %j', (verdict, caller) => {
+      const callers = { [`${watch}#1`]: caller };
+
+      expect(classifyRun({ baseline, trace, failure: wrongValue, callers }).verdict).toBe(verdict);
     });
   });
 
@@ -177,11 +190,68 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
     expect(classifyRun(scripts).verdict).toBe('survived');
   });
 
+  it('reports no bug when the client reads the one change that it waits for, just before the cleanup', () => {
+    const scripts = {
+      baseline: `${watch}\nPut config/a\n${event}\ncleanup\ncancel`,
+      trace: `${closed}\nGet config/a\ncleanup`,
+    };
+
+    expect(classifyRun(scripts).verdict).toBe('survived');
+  });
+
   it('reports a bug when the application times out waiting for an event', () => {
     const failure = { ...injectedError, message: 'TimeoutError: no update within 10 s' };
 
     expect(classifyRun({ baseline, trace: `${closed}\n@10000 exit`, failure }).verdict).toBe(
       'finding dead-watch',
     );
+  });
+
+  describe('when a test that ends right after the event fails a second after the watch was closed', () => {
+    const failure = { ...wrongValue, isHoldable: true };
+    const delivered = `${watch}\nPut config/a\n${event}`;
+    const scenario = {
+      baseline: `${delivered}\ncleanup`,
+      trace: `${closed}\n@1000 fail\ncleanup`,
+      failure,
+    };
+    const longerRun = { trace: `${closed}\n@1000 fail\n@6600 cleanup`, failure };
+
+    it('reports a bug if the watch stays closed while the test is held', () => {
+      expect(classifyRun({ ...scenario, longerRun }).verdict).toBe('finding dead-watch');
+    });
+
+    it('reports no bug if the watch is reopened while the test is held', () => {
+      const trace = `${closed}\n@1000 fail\n@3000 ${watch} (from 2)\ncleanup`;
+
+      expect(classifyRun({ ...scenario, longerRun: { trace, failure } }).verdict).toBe(
+        'expected dead-watch',
+      );
+    });
+
+    it('asks for a review if the test may have stopped the watch before it failed', () => {
+      const baseline = `${delivered}\ncancel\ncleanup`;
+
+      expect(classifyRun({ ...scenario, baseline, longerRun }).verdict).toBe(
+        'to-review dead-watch',
+      );
+    });
+
+    it('reports no bug if the baseline run closes the watch there too, and goes on without it', () => {
+      const baseline = `${delivered}\ncancel\nGet config/a\ncleanup`;
+
+      expect(classifyRun({ ...scenario, baseline, longerRun }).verdict).toBe(
+        'expected slow-recovery',
+      );
+    });
+
+    it('asks for a review if the test cannot be held', () => {
+      expect(
+        classifyRun({ ...scenario, failure: { ...failure, isHoldable: false } }),
+      ).toMatchObject({
+        verdict: 'to-review dead-watch',
+        next: undefined,
+      });
+    });
   });
 });

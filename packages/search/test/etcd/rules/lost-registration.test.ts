@@ -123,4 +123,34 @@ describe('the lost-registration rule, which detects a service that does not regi
       next: undefined,
     });
   });
+
+  describe('when the test fails before the next lease renewal, and deregisters before its cleanup', () => {
+    const registered = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1\nGet services/a`;
+    const failure = { ...wrongValue, isHoldable: true };
+    const failed = `${registered} !lease-expired\nfail`;
+    const unnoticed = {
+      baseline: `${registered}\nDelete services/a\ncleanup`,
+      trace: `${failed}\ncleanup`,
+      failure,
+      comparisonRun,
+    };
+
+    it('requests a hold that includes the renewal', () => {
+      const { next } = classifyRun(unnoticed);
+
+      expect(next?.purpose === 'repetition' && next.hold?.maxMs).toBeGreaterThan(6_500);
+    });
+
+    it.each([
+      ['finding', 'ignores the expiry', '@1000 LeaseKeepAlive 1'],
+      ['expected', 'registers again', `@1000 LeaseKeepAlive 1\n${registerAgain}`],
+      ['to-review', 'never renews the lease', ''],
+    ])('returns "%s" when the held application %s', (category, _, reaction) => {
+      const longerRun = { trace: `${failed}\n${reaction}\n@30000 cleanup`, failure };
+
+      expect(classifyRun({ ...unnoticed, longerRun }).verdict).toBe(
+        `${category} lost-registration`,
+      );
+    });
+  });
 });

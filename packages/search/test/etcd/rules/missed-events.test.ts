@@ -122,4 +122,37 @@ describe('the missed-events rule, which detects changes that a reopened watch ha
 
     expect(classifyRun({ ...scripts, failure: wrongValue }).verdict).toBe('finding missed-events');
   });
+
+  it.each([
+    ['to-review dead-watch', 'a new call of the test', '2'],
+    ['finding missed-events', 'the same call', '1'],
+  ])('returns "%s" when the second watch comes from %s', (verdict, _, thread) => {
+    const scenario = {
+      baseline: `${baseline}\ncancel\n${baseline}\ncancel\ncleanup`,
+      trace: `${closed}\n@1000 ${baseline}\n@2000 fail\ncleanup`,
+      callers: {
+        [`${watch}#1`]: { entry: { name: 'Listen', thread: '1' } },
+        [`${watch}#2`]: { entry: { name: 'Listen', thread } },
+      },
+    };
+
+    expect(classifyRun({ ...scenario, failure: wrongValue }).verdict).toBe(verdict);
+  });
+
+  it("does not mistake another client's usual watch for the reopened one", () => {
+    const scenario = {
+      baseline: `${baseline}\nB: ${watch}`,
+      trace: `${closed}\nB: ${watch}\n@10000 exit`,
+    };
+
+    expect(classifyRun({ ...scenario, failure: wrongValue }).verdict).toBe('finding dead-watch');
+  });
+
+  it('asks for a review when the test may have discarded the error of the first watch', () => {
+    const callers = { [`${watch}#1`]: { errorPath: 'discarded' } } as const;
+
+    expect(classifyRun({ baseline, trace, failure: wrongValue, callers }).verdict).toBe(
+      'to-review missed-events',
+    );
+  });
 });

@@ -125,4 +125,15 @@ describe('the swallowed-error rule, which detects an application that hides a fa
 
     expect(classifyRun({ ...scenario, failure }).verdict).toBe('finding swallowed-error');
   });
+
+  it.each([
+    ['finding swallowed-error', { errorPath: 'checked' }],
+    ['to-review swallowed-error', { errorPath: 'discarded' }],
+    ['to-review swallowed-error', { errorPath: 'none' }],
+    ['test-request', { isTest: true }],
+  ] as const)('returns "%s" for a logged error when the caller is %j', (verdict, caller) => {
+    const details = { output: [injectedError.message], callers: { 'Get limits/a#1': caller } };
+
+    expect(classifyRun({ ...scenario, ...details }).verdict).toBe(verdict);
+  });
 });

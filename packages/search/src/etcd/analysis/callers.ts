@@ -1,0 +1,35 @@
+// Relates requests to the code that sent them, as far as the test runner has identified it.
+import type { EtcdRequestRecord, RequestCaller } from '@corral/witness';
+import type { TestRun } from '../../runs/test-run.js';
+
+/** Returns the request that created an event's watch or a request's lease, or else the request itself. */
+export function findOrigin({ seen }: TestRun, request: EtcdRequestRecord): EtcdRequestRecord {
+  const lease = request.lease ?? request.writes?.[0]?.lease;
+  const isOrigin = (other: EtcdRequestRecord): boolean =>
+    request.sort === 'event'
+      ? other.watch === request.watch
+      : lease !== undefined && other.lease === lease;
+  return seen.find(isOrigin) ?? request;
+}
+
+/** Whether the application may have returned the error of one of these requests to a test that ignored it. */
+export function mayTestDiscardError(
+  { result }: TestRun,
+  ...requests: readonly (EtcdRequestRecord | undefined)[]
+): boolean {
+  return (
+    result?.failure?.mayIgnoreErrors === true ||
+    requests.some(
+      (request) => request?.caller?.errorPath === 'discarded' || request?.caller?.isTest,
+    )
+  );
+}
+
+/** Returns the application's calls for the first of these requests for which they are known. */
+export function findCallerFrames(
+  run: TestRun,
+  requests: readonly EtcdRequestRecord[],
+): RequestCaller['frames'] {
+  const callers = requests.flatMap((request) => [request.caller, findOrigin(run, request).caller]);
+  return callers.find((caller) => caller !== undefined && caller.frames.length > 0)?.frames ?? [];
+}
