@@ -10,7 +10,7 @@ import type { TestRun } from '../runs/test-run.js';
 import { formatReproduceCommand } from './reproduce-command.js';
 import type { CommandLine } from './reproduce-command.js';
 import { listTriedRows } from './summary.js';
-import { describeMiss, findAdvice } from './wording.js';
+import { describeMiss, findAdvice, findSource } from './wording.js';
 
 /**
  * Converts the result to the object that is printed as JSON or YAML. `command`, `options` and `variables` say how
@@ -66,12 +66,14 @@ export function toReportObject(
 function serializeFinding(finding: Finding, commandLine: CommandLine): object {
   const { outcome, alike, isAccepted, ranking } = finding;
   const { shown: run, differences } = outcome;
+  const source = findSource(finding);
   return {
     ...serializeOutcome(outcome),
     isAccepted,
     evidence: ranking.evidence,
     explanation: ranking.said,
     advice: findAdvice(finding),
+    source: source.length === 0 ? undefined : source,
     // `request` is an index into `requests`.
     proof: ranking.proof?.map(({ request, label }) => ({
       request: run.seen.indexOf(request),

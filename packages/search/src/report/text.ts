@@ -21,6 +21,7 @@ import {
   describeOccurrence,
   describeRates,
   describeRule,
+  describeSource,
   explainFinding,
   formatTitle,
   getFaultWording,
@@ -119,7 +120,7 @@ function formatRunsToReview(
     const extent = alike.length === 0 ? '' : `   (one of ${describeExtent(entry)})`;
     return [
       `? ${describeRule(entry)}`,
-      ...indent([formatTitle(outcome) + extent, describeHarm(outcome)]),
+      ...indent([formatTitle(outcome) + extent, describeHarm(outcome), ...describeSource(entry)]),
       ...formatTrace(outcome.shown, ranking.proof, shortTrace),
       `  ${describeRates(outcome)}`,
       `  Reproduce:  ${formatReproduceCommand(outcome, commandLine)}`,

@@ -1,8 +1,9 @@
 // The phrases that the reports and the progress lines share.
 import { pluralize } from '@corral/kit';
-import type { ProtocolName, RecordedRequest, RequestFault } from '@corral/witness';
+import type { ProtocolName, RecordedRequest, RequestCaller, RequestFault } from '@corral/witness';
 import { isSilent } from '../classifier/outcome.js';
 import type { Category, Outcome } from '../classifier/outcome.js';
+import { findCallerFrames } from '../etcd/analysis/callers.js';
 import { etcdWording } from '../etcd/wording.js';
 import { listOutcomes } from '../findings/findings.js';
 import type { Exclusion, Finding, UntriedFault } from '../findings/findings.js';
@@ -152,6 +153,20 @@ export function describeResponse({ answer, failure }: RecordedRequest, run: Test
   return [response, fault].filter(Boolean).join(', ') || 'no response';
 }
 
+/** Returns the application's calls that sent the request which an entry is about, innermost first. */
+export function findSource({ outcome: { shown: run }, ranking }: Finding): RequestCaller['frames'] {
+  const faulted = run.seen.filter(({ failure }) => failure !== undefined).slice(0, 1);
+  const proof = ranking.proof?.map(({ request }) => request) ?? [];
+  // Any request can start an outage or an expiry, so the rule's evidence says more about those.
+  const isRequestFault = run.failure?.kind === 'refused' || run.failure?.kind === 'answer-lost';
+  return findCallerFrames(run, isRequestFault ? [...faulted, ...proof] : [...proof, ...faulted]);
+}
+
+export function describeSource(finding: Finding): readonly string[] {
+  const locations = findSource(finding).map(({ file, line }) => `${file}:${line}`);
+  return locations.length === 0 ? [] : [`In your application: ${locations.join(', called from ')}`];
+}
+
 /** Returns the sentences that follow a finding's trace: what happened, how to fix it, and how sure that is. */
 export function explainFinding(finding: Finding): readonly string[] {
   const { outcome, ranking } = finding;
@@ -160,8 +175,10 @@ export function explainFinding(finding: Finding): readonly string[] {
   const { proof = [] } = ranking;
   // The faulted request may come from the test code. Corral can only rule that out if the test sends its own
   // requests to the direct endpoint, which bypasses the fault proxy.
-  const mayBeTestRequest = run.usesDirect === false && fault.name !== '';
+  const source = describeSource(finding);
+  const mayBeTestRequest = run.usesDirect === false && fault.name !== '' && source.length === 0;
   return [
+    ...source,
     // Skip the general explanation if the rule has already labeled the relevant requests.
     ...(proof.length > 0 ? [] : wording.explainTrace(run)),
     findAdvice(finding),

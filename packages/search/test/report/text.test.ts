@@ -44,6 +44,20 @@ describe('the report of a finding', () => {
     createLeakedLockOutcome('test_b', 'Put lock -> taken\nGet owner !refused'),
   ]);
 
+  it("shows the application's line in the text, the page and the JSON", () => {
+    const outcome = createLeakedLockOutcome('test_a', 'Put lock -> taken\nPut owner !refused');
+    const source = [
+      { file: 'store.go', line: 4 },
+      { file: 'lock.go', line: 9 },
+    ];
+    Object.assign(outcome.shown.seen[1]!, { caller: { frames: source } });
+    const located = createFindings([outcome]);
+
+    for (const report of [render(located), renderPage(located)])
+      expect(report).toContain('In your application: store.go:4, called from lock.go:9');
+    expect(toReportObject(located, ['true'])).toMatchObject({ findings: [{ source }] });
+  });
+
   it('shows the rule, the relevant requests, related faults and a command to reproduce the bug', () => {
     expect(renderFindings(result, ['pytest', 'my test.py'], ['--port 4001'], ['PYTHONPATH=src']))
       .toBe(`\

@@ -17,6 +17,7 @@ import {
   describeOccurrence,
   describeRates,
   describeRule,
+  describeSource,
   explainFinding,
   formatTitle,
   getFaultWording,
@@ -61,7 +62,7 @@ export function renderRunToReview(entry: Finding, commandLine: CommandLine): str
   return [
     `<h3>${escapeHtml(describeRule(entry))}</h3>`,
     `<p><code>${escapeHtml(formatTitle(outcome))}</code></p>`,
-    renderParagraph(describeHarm(outcome)),
+    ...[describeHarm(outcome), ...describeSource(entry)].map(renderParagraph),
     renderLines(formatTrace(outcome.shown, ranking.proof)),
     renderParagraph(`${describeRates(outcome)} Reproduce:`),
     renderCode([formatReproduceCommand(outcome, commandLine)]),
