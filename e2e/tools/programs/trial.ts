@@ -12,8 +12,6 @@ const goPath = '/usr/share/gocode';
 type Language = {
   /** Matches the file name of the program's test. */
   readonly testFilePattern: RegExp;
-  /** A command that builds the test. It runs once, before `corral try` runs `command` repeatedly. */
-  readonly build?: readonly string[];
   readonly command: (testFile: string) => readonly string[];
   /** Returns the Debian packages to install, or undefined if nothing is missing. */
   readonly findMissingPackages: () => string | undefined;
@@ -33,8 +31,7 @@ const languages: readonly Language[] = [
   },
   {
     testFilePattern: /_test\.go$/,
-    build: ['go', 'test', '-c', '-o', 'program.test', '.'],
-    command: () => ['./program.test'],
+    command: () => ['go', 'test', '.'],
     findMissingPackages: () =>
       existsSync(`${goPath}/src/go.etcd.io/etcd/clientv3`)
         ? undefined
@@ -118,8 +115,6 @@ export async function tryProgram(
     GO111MODULE: 'off',
     GOPATH: goPath,
   };
-  const [buildProgram, ...buildArgs] = language.build ?? [];
-  if (buildProgram !== undefined) execFileSync(buildProgram, buildArgs, { cwd: workDir, env });
   const killFlags = killPattern === undefined ? [] : ['--kill', killPattern];
   const args = ['try', '-q', '-o', 'json', '--time', '10m', ...killFlags, ...flags];
   const startMs = systemClock.now();
