@@ -5,6 +5,7 @@ import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js'
 import type { TestRun } from '../../runs/test-run.js';
 import { findDifferences } from './differences.js';
 import type { ObjectDifference } from './differences.js';
+import { memoize } from './memoize.js';
 import {
   chooseRecoveryMs,
   createPause,
@@ -29,7 +30,7 @@ export type FailedRunAnalysis = {
   readonly differences: readonly ObjectDifference[] | undefined;
 };
 
-const analyses = new WeakMap<Evidence, FailedRunAnalysis>();
+const getAnalysis = memoize(analyze);
 
 /** Creates a rule that applies only if the first run with the fault failed. The rule reports the object differences. */
 export function createFailedRunRule(
@@ -40,8 +41,7 @@ export function createFailedRunRule(
     name,
     check(evidence) {
       if (evidence.run.code === 0) return undefined;
-      const analysis = analyses.get(evidence) ?? analyze(evidence);
-      analyses.set(evidence, analysis);
+      const analysis = getAnalysis(evidence);
       const { reportedRun, differences = [] } = analysis;
       const diagnosis = check(analysis, evidence);
       return diagnosis && { run: reportedRun, differences, ...diagnosis };

@@ -2,6 +2,7 @@
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import { generatedSuffixPattern } from '../../runs/request-shapes.js';
 import type { TestRun } from '../../runs/test-run.js';
+import { memoize } from './memoize.js';
 
 type KubernetesObject = ObjectChange['object'];
 /** Replaces the random parts of object names in a text with `*`. */
@@ -43,8 +44,6 @@ const wordPattern = /[\p{L}\p{N}]+/gu;
 const namePattern = /[\p{L}\p{N}][\p{L}\p{N}-]*/gu;
 /** The fields that can identify the entries of a list. Entries are matched by such a field instead of by position. */
 const listKeys = ['type', 'name', 'key'];
-
-const changeTimesByRun = new WeakMap<TestRun, readonly number[]>();
 
 /**
  * Returns the words that occur in the object names of every baseline run. All other words are assumed to be
@@ -88,23 +87,19 @@ export function takeSnapshot(
  * Returns the times at which any object changed, ignoring updates of timestamps only. If the run's changes were
  * not recorded, returns the times of all applied writes.
  */
-export function listChangeTimes(run: TestRun): readonly number[] {
+export const listChangeTimes = memoize((run: TestRun): readonly number[] => {
   if (run.changes === undefined) {
     return run.seen.flatMap(({ at, wrote = [] }) => (wrote.length > 0 ? at : []));
   }
-  const cached = changeTimesByRun.get(run);
-  if (cached !== undefined) return cached;
   const lastContents = new Map<string, string>();
-  const times = listChanges(run).flatMap(({ at, type, object }) => {
+  return listChanges(run).flatMap(({ at, type, object }) => {
     const id = [object.kind, object.metadata.namespace, object.metadata.name].join('/');
     const content = type === 'deleted' ? '' : JSON.stringify([...flattenFields(object, String)]);
     const isUnchanged = lastContents.get(id) === content;
     lastContents.set(id, content);
     return isUnchanged ? [] : at - run.from;
   });
-  changeTimesByRun.set(run, times);
-  return times;
-}
+});
 
 function listChanges({ changes = [] }: TestRun): readonly ObjectChange[] {
   return changes.filter(({ object }) => !ignoredKindPattern.test(object.kind));

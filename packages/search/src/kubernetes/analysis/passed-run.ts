@@ -6,6 +6,7 @@ import { findFaultedRequest } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { findDifferences, includesDifference, isDuplicate } from './differences.js';
 import type { ObjectDifference } from './differences.js';
+import { memoize } from './memoize.js';
 import {
   chooseRecoveryMs,
   createPause,
@@ -42,7 +43,7 @@ const maskingBaselinesMin = 3;
  */
 const confirmation = { occurrences: 3, missesMax: 1, baselines: 4, baselinesPerMiss: 2 };
 
-const analyses = new WeakMap<Evidence, PassedRunAnalysis | undefined>();
+const getAnalysis = memoize(analyze);
 
 /**
  * Creates a rule that applies only if the first run passed but its objects differ. The rule reports
@@ -55,8 +56,7 @@ export function createPassedRunRule(
   return {
     name,
     check(evidence) {
-      if (!analyses.has(evidence)) analyses.set(evidence, analyze(evidence));
-      const analysis = analyses.get(evidence);
+      const analysis = getAnalysis(evidence);
       const diagnosis = analysis && check(analysis);
       if (analysis === undefined || diagnosis === undefined) return undefined;
       const { longestRun, differences, occurrences } = analysis;

@@ -3,6 +3,7 @@ import { isInTestFile, listProjectFrames, toPanic } from '../../runners/go-panic
 import type { Frame } from '../../runners/go-panic.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import type { OutputLine, TestRun } from '../../runs/test-run.js';
+import { memoize } from './memoize.js';
 
 export type RecoveredPanic = {
   readonly at: number;
@@ -18,13 +19,10 @@ const marker = 'Observed a panic';
 const messagePattern =
   /\bpanic"?[:=] ?"((?:[^"\\]|\\.)*)|Observed a panic(?: in reconciler)?: (.*)/;
 const traceLinesMax = 80;
-/** Each classification looks at all baseline runs again. Copies of a run share their output. */
-const panicsByOutput = new WeakMap<readonly OutputLine[], readonly RecoveredPanic[]>();
+const getPanics = memoize(parsePanics);
 
 export function listRecoveredPanics({ output }: TestRun): readonly RecoveredPanic[] {
-  const panics = panicsByOutput.get(output) ?? parsePanics(output);
-  panicsByOutput.set(output, panics);
-  return panics;
+  return getPanics(output);
 }
 
 function parsePanics(output: readonly OutputLine[]): readonly RecoveredPanic[] {

@@ -3,6 +3,7 @@ import { isTestRequest } from '@corral/witness/kubernetes';
 import type { Roles } from '@corral/witness/kubernetes';
 import type { Evidence, Rule } from '../../classifier/rule.js';
 import type { TestRun } from '../../runs/test-run.js';
+import { memoize } from '../analysis/memoize.js';
 import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
 import { crashed, panicked } from './crashed.js';
@@ -54,9 +55,9 @@ const harmRules: readonly Rule[] = [
 
 export function createRules(roles: Roles): readonly Rule[] {
   // Mark the test's own requests in the baseline runs. The first of these runs were recorded before Corral knew
-  // which client is the test.
-  const markBaseline = memoize<TestRun>((run) => markTestRequests(run, roles));
-  const markBaselines = memoize<Evidence>((evidence) => ({
+  // which client is the test. The copies are memoized, because the analyses use them as cache keys.
+  const markBaseline = memoize((run: TestRun) => markTestRequests(run, roles));
+  const markBaselines = memoize((evidence: Evidence) => ({
     ...evidence,
     baselines: evidence.baselines.map(markBaseline),
   }));
@@ -73,17 +74,4 @@ function markTestRequests(run: TestRun, roles: Roles): TestRun {
     isTestRequest(roles, request) ? { ...request, isSpared: true } : request,
   );
   return { ...run, seen: requests };
-}
-
-/**
- * Caches the results of `copy`, so that the same input always returns the same object. This matters because the
- * analyses use that object as their cache key.
- */
-function memoize<T extends object>(copy: (input: T) => T): (input: T) => T {
-  const copies = new WeakMap<T, T>();
-  return (input) => {
-    const result = copies.get(input) ?? copy(input);
-    copies.set(input, result);
-    return result;
-  };
 }
