@@ -102,6 +102,33 @@ it.each([
   });
 });
 
+describe('a map with UIDs in its keys', () => {
+  const searchWithValues = (baseline: readonly string[], faulted: readonly string[]) =>
+    searchPassingTest((run, isFaulted) => {
+      const annotations = Object.fromEntries(
+        (isFaulted ? faulted : baseline).map((value) => [`seen-${crypto.randomUUID()}`, value]),
+      );
+      run.write('operator', 'update', 'Order tea', { metadata: { annotations } });
+    });
+
+  it.each([
+    ['its only entry', ['yes'], []],
+    ['one of two entries', ['yes', 'yes'], ['yes']],
+  ])('is a finding if it lacks %s', async (_, baseline, faulted) => {
+    const { result } = await searchWithValues(baseline, faulted);
+
+    expect(result.findings).toMatchObject([
+      { outcome: { differences: [{ what: 'metadata.annotations.seen-<uid>' }] } },
+    ]);
+  });
+
+  it('is unchanged if it has the same values in another order', async () => {
+    const { result } = await searchWithValues(['yes', 'no'], ['no', 'yes']);
+
+    expect(getVerdict(result)).toBe('survived');
+  });
+});
+
 describe('the comparison of Kubernetes objects with and without the fault', () => {
   it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void, object]>([
     [

@@ -149,18 +149,19 @@ function replayHistory(history: readonly ObjectChange[], mask: NameMask): Object
   };
 }
 
-function flattenFields(object: KubernetesObject, mask: NameMask): Fields {
-  const fields = new Map<string, string>();
+function flattenFields(object: KubernetesObject, maskNames: NameMask): Fields {
+  // A path has several values if map keys differ only in their masked parts.
+  const fields = new Map<string, readonly string[]>();
+  const record = (path: string, json: string): void =>
+    void fields.set(path, [...(fields.get(path) ?? []), json]);
+  const mask: NameMask = (text) =>
+    maskNames(text.replace(timestampPattern, '<time>').replace(uidPattern, '<uid>'));
   const serialize = (value: unknown): string =>
-    JSON.stringify(
-      typeof value === 'string'
-        ? mask(value.replace(timestampPattern, '<time>').replace(uidPattern, '<uid>'))
-        : value,
-    );
+    JSON.stringify(typeof value === 'string' ? mask(value) : value);
   const add = (path: string, value: unknown): void => {
     if (value === null || value === '' || ignoredPathPattern.test(path)) return;
     if (typeof value !== 'object') {
-      fields.set(path, serialize(value));
+      record(path, serialize(value));
     } else if (!Array.isArray(value)) {
       for (const [name, child] of Object.entries(value)) {
         add(path === '' ? name : `${path}.${mask(name)}`, child);
@@ -168,11 +169,11 @@ function flattenFields(object: KubernetesObject, mask: NameMask): Fields {
     } else if (value.some((entry) => typeof entry === 'object')) {
       for (const [name, entry] of labelEntries(value, mask)) add(`${path}[${name}]`, entry);
     } else if (value.length > 0) {
-      fields.set(path, `[${value.map(serialize).toSorted().join(', ')}]`);
+      record(path, `[${value.map(serialize).toSorted().join(', ')}]`);
     }
   };
   add('', object);
-  return fields;
+  return new Map([...fields].map(([path, values]) => [path, values.toSorted().join(' | ')]));
 }
 
 /**
