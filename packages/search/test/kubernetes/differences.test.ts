@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { toReportObject, renderFindings, getVerdict } from '../../src/index.js';
 import { renderPage } from '../support/runs.js';
+import { injectedError } from './scripted-run.js';
 import type { ScriptedRun } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
 
@@ -76,6 +77,9 @@ it.each([
     { conditions: [ready('True'), { type: 'Degraded', status: 'True' }] },
   ],
   ['a number that is too small', { pods: 2 }, {}],
+  ['the injected error in a list', {}, { failures: [{ claim: 'a', message: injectedError }] }],
+  ['the injected error in a named entry', {}, { claims: [{ name: 'a', error: injectedError }] }],
+  ['the error of a lost response', { message: 'ok' }, { message: 'socket hang up' }],
 ])('reports a bug when the final status differs in %s', async (_, baseline, faulted) => {
   expect(listRules((await searchWithStatus(baseline, faulted)).result)).toEqual({
     findings: ['changed-state'],
@@ -87,6 +91,11 @@ it.each([
   ['a counter in a string', { attempts: '1' }, { attempts: '2' }],
   ['a duration', { took: '0s' }, { took: '1.5s' }],
   ['a history', { history: [{ was: 'Ok' }] }, { history: [{ was: 'Failed' }, { was: 'Ok' }] }],
+  [
+    'a history that records the injected error and the later success',
+    { history: [{ message: 'ok' }] },
+    { history: [{ message: injectedError }, { message: 'ok' }] },
+  ],
   ['a counter', { attempts: 1 }, { attempts: 2 }],
   ['the time of the last error', {}, { failedAt: '2026-12-26T10:00:00Z' }],
   [
@@ -207,6 +216,13 @@ it.each<[string, (run: ScriptedRun, isFaulted: boolean) => void]>([
       run.write('operator', 'update', 'Order tea', {
         status: { conditions: isFaulted ? conditions.toReversed() : conditions },
       });
+    },
+  ],
+  [
+    'the injected error in a list that the operator clears again',
+    (run, isFaulted) => {
+      for (const failures of isFaulted ? [[{ message: injectedError }], []] : [[]])
+        run.write('operator', 'update', 'Order tea', { status: { failures } });
     },
   ],
   ['events', (run, isFaulted) => isFaulted && run.write('operator', 'create', 'Event failed')],

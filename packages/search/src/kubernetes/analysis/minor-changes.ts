@@ -2,13 +2,14 @@
 // or a status message.
 import { injectedMark } from '@corral/witness';
 import { unset } from './objects.js';
+import { lostResponsePattern } from './sender.js';
 
 const durationPattern = /^"([\d.]+(h|m|s|ms|µs|ns))+"$/;
 
 /** Whether a correct operator could have changed the field at `path` this way. `expected` and `actual` are JSON. */
 export function isMinorChange(path: string, expected: string, actual: string): boolean {
-  if (actual.includes(injectedMark) && !path.includes('[')) return false;
-  if (/(message|reason)$/i.test(path)) return !actual.includes(injectedMark);
+  if (actual.includes(injectedMark) || lostResponsePattern.test(actual)) return false;
+  if (/(message|reason)$/i.test(path)) return true;
   const isBookkeeping = /^(status|metadata\.annotations)\./.test(path);
   const hasGrown = parseNumber(actual) > parseNumber(expected);
   if (isBookkeeping && (hasGrown || durationPattern.test(actual))) return true;
@@ -20,7 +21,8 @@ export function isMinorChange(path: string, expected: string, actual: string): b
 
 /**
  * Returns a function that tells whether a field is inside a status list that is longer than in the baseline runs.
- * Such a list is assumed to be a history, in which one new entry can shift all the others.
+ * Such a list is assumed to be a history, in which one new entry can shift all the others. A list that is otherwise
+ * empty is not one, because it does not record success.
  */
 export function matchLongerHistories(
   actualPaths: readonly string[],
@@ -30,7 +32,8 @@ export function matchLongerHistories(
   const longerLists = new Set(
     actualPaths
       .filter((path) => !baselineEntries.has(getEntryPath(path)))
-      .flatMap((path) => getStatusListPath(path) ?? []),
+      .flatMap((path) => getStatusListPath(path) ?? [])
+      .filter((list) => baselineEntries.has(`${list}[0]`)),
   );
   return (path) => longerLists.has(getStatusListPath(path) ?? '');
 }

@@ -32,7 +32,7 @@ const logLinePattern =
 const controllerPattern = /reconcil|controller|event ?process|handler '/i;
 const testFilePattern = /\S*(_test\.go|Test\.java|Test\b)/g;
 /** Matches the errors that clients report for a lost response. They lack `injectedMark`, since no response arrived. */
-const lostResponsePattern = /INTERNAL_ERROR; received from peer|socket hang up/;
+export const lostResponsePattern = /INTERNAL_ERROR; received from peer|socket hang up/;
 
 export function identifySender(
   { run, findProbe, isSelected }: Evidence,
