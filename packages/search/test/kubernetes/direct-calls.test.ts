@@ -21,8 +21,12 @@ function callOnce(reconcile: Reconciler, check?: (run: ScriptedRun) => boolean):
     for (let attempt = 1; attempt <= 4; attempt += 1) {
       const start = run.requests.length;
       const isRequeued = reconcile(run);
-      const wasFaulted = run.requests.slice(start).some(({ failure }) => failure !== undefined);
-      if (!isRequeued || !(wasFaulted || run.options.pause?.reconcileCall === 1)) break;
+      const requests = run.requests.slice(start);
+      const faulted = requests.find(({ failure }) => failure !== undefined);
+      if (faulted && !isRequeued) Object.assign(faulted, { isErrorSwallowed: true });
+      const hasWritten = requests.some(({ wrote }) => wrote?.length);
+      const isPaused = run.options.pause?.reconcileCall === 1;
+      if (!(isPaused ? isRequeued || hasWritten : isRequeued && faulted)) break;
     }
     run.reconcileCall = undefined;
     if (check?.(run) === false) run.fail('unexpected objects');
@@ -60,6 +64,40 @@ describe('a test that calls Reconcile directly', () => {
     const { result } = await searchOperator(script);
 
     expect(listRules(result)).toEqual({ findings: ['changed-state'], toReview: [] });
+  });
+
+  describe.each([
+    ['checks the result', (run: ScriptedRun) => has(run, 'a')],
+    ['does not check the result', undefined],
+  ])('and %s', (_, check) => {
+    /** Records in the status whether the claim exists. That write makes a paused run call it again. */
+    const searchClaim = (returnsError: boolean) => {
+      const reconcile: Reconciler = (run) => {
+        if (has(run, 'a')) return false;
+        const isCreated = run.write('operator', 'create', 'Claim a');
+        const status = { phase: isCreated ? 'Running' : 'Pending' };
+        while (!run.write('operator', 'update', 'Order tea', { status }));
+        return returnsError && !isCreated;
+      };
+      return searchOperator(callOnce(reconcile, check));
+    };
+
+    it('is marked for review if only a call that Reconcile did not ask for repairs the state', async () => {
+      const { result } = await searchClaim(false);
+
+      expect(listRules(result)).toEqual({ findings: [], toReview: ['swallowed-error'] });
+      expect(result.toReview[0]?.outcome.differences).toContainEqual(
+        expect.objectContaining({ key: 'Claim missing' }),
+      );
+      expect(result.survived.map(({ failure }) => failure.name)).toEqual(['update order tea']);
+    });
+
+    it('survives if Reconcile returns the error', async () => {
+      const { result } = await searchClaim(true);
+
+      expect(result.survived.map(({ failure }) => failure.name)).toContain('create claim a');
+      expect(listRules(result)).toEqual({ findings: [], toReview: [] });
+    });
   });
 
   it('survives if the retry only takes the operator one step further', async () => {

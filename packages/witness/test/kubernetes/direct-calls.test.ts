@@ -30,6 +30,22 @@ it.each<[string, readonly Attempt[], number]>([
   expect(countAttempts(attempts)).toBe(expected);
 });
 
+it.each([
+  ['done', 'refused', true],
+  ['requeue', 'refused', undefined],
+  ['done', 'conflict', undefined],
+  ['done', undefined, undefined],
+] as const)('marks the error of %s after %s as swallowed: %s', (outcome, failure, expected) => {
+  const requests: KubernetesRequestRecord[] = [];
+  const calls = new DirectCalls({ requests, getCallToSettle: () => undefined });
+  using call = calls.start('foreground');
+  requests.push({ ...calls.attribute(update), failure } as KubernetesRequestRecord);
+
+  call.finishAttempt(outcome);
+
+  expect(requests[0]?.isErrorSwallowed).toBe(expected);
+});
+
 it('repeats the call of a paused run until it neither writes nor requeues, up to a limit', () => {
   expect(countAttempts([['done', applied], ['requeue'], ['done']], 1)).toBe(3);
   expect(countAttempts([['requeue']], 1)).toBe(8);

@@ -52,7 +52,7 @@ export function findPausedRun(
 
 export function describeNoRecovery(run: TestRun): string {
   if (hasOnlyDirectCalls(run))
-    return 'The operator did not recover when Corral called Reconcile again.';
+    return 'The operator did not recover when Corral called Reconcile as a manager would.';
   const seconds = Math.floor(measureQuietMs(run) / 1000);
   return `The operator did not recover: no object changed for ${seconds} s.`;
 }

@@ -5,7 +5,7 @@ import type { TestRun } from '../../runs/test-run.js';
 import { findDifferences, includesDifference, isDuplicate } from '../analysis/differences.js';
 import type { ObjectDifference } from '../analysis/differences.js';
 import { createPause, defaultRecoveryMs, findPausedRun } from '../analysis/pauses.js';
-import { findFaultedCall } from '../analysis/timeline.js';
+import { findFaultedCall, getRequests, hasOnlyDirectCalls } from '../analysis/timeline.js';
 
 const category = 'to-review';
 
@@ -47,6 +47,30 @@ export const unrepeatableCall: Rule = {
     const message =
       'The test depends on how often Reconcile is called: it also fails without the fault if Corral calls Reconcile again.';
     return { category, message, differences };
+  },
+};
+
+/**
+ * Matches if only a call that `Reconcile` did not ask for repairs the damage. This is not a finding, because Corral
+ * cannot see whether the controller's watches and predicates would cause that call.
+ */
+export const swallowedError: Rule = {
+  name: 'swallowed-error',
+  check({ run, repetitions, baselines }) {
+    const settled = repetitions.find(({ pause }) => pause !== undefined);
+    const isSwallowed = getRequests(run).some(({ isErrorSwallowed }) => isErrorSwallowed);
+    if (settled?.code !== 0 || !isSwallowed || !hasOnlyDirectCalls(run)) return undefined;
+    const listDamage = (faulted: TestRun): readonly ObjectDifference[] =>
+      findDifferences(faulted, baselines)?.filter(({ isMinor }) => !isMinor) ?? [];
+    const differences = listDamage(run);
+    const isDamaged = (faulted: TestRun): boolean =>
+      listDamage(faulted).some((difference) => includesDifference(differences, difference));
+    const unpaused = [run, ...repetitions].filter(({ pause }) => pause === undefined);
+    if (run.code === 0 && (isDamaged(settled) || !unpaused.every(isDamaged))) return undefined;
+    const message =
+      "Reconcile asked for no retry, and only Corral's extra call repaired the state. A manager makes that call only if an event passes the controller's predicates.";
+    const next = unpaused.length < 2 ? ({ purpose: 'repetition' } as const) : undefined;
+    return { category, message, differences, occurrences: unpaused.length, next };
   },
 };
 

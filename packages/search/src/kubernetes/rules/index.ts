@@ -7,7 +7,7 @@ import { memoize } from '../analysis/memoize.js';
 import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
 import { crashed, panicked } from './crashed.js';
-import { guardAgainstExtraCall, unrepeatableCall } from './direct-call.js';
+import { guardAgainstExtraCall, swallowedError, unrepeatableCall } from './direct-call.js';
 import { duplicateInFailedRun, duplicateInPassedRun } from './duplicate.js';
 import {
   createTestRequestRule,
@@ -37,6 +37,7 @@ const harmRules: readonly Rule[] = [
   unrepeatableCall,
   // These rules apply if the first run with the fault failed.
   guardAgainstExtraCall(duplicateInFailedRun),
+  swallowedError, // This one also applies if the run passed.
   passesWithPause,
   changedAfterFailure,
   ineffectivePause,

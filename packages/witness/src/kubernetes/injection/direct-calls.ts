@@ -87,11 +87,13 @@ export class DirectCalls {
       .slice(call.requestCount);
     call.requestCount += requests.length;
     call.attempts += 1;
-    const wasFaulted = requests.some(({ failure: fault }) => fault !== undefined);
+    const faulted = requests.find(({ failure: fault }) => fault !== undefined);
+    const wasFaulted = faulted !== undefined;
     // A conflict means that another client has changed the object, and a manager reconciles after that change.
     const isRequeued =
       outcome === 'requeue' || requests.some(({ failure: fault }) => fault === 'conflict');
-    // A manager also reconciles after the operator's own writes. Doing so in every run would break tests that check
+    if (wasFaulted && !isRequeued) Object.assign(faulted, { isErrorSwallowed: true });
+    // A manager may also reconcile after the operator's own writes. Doing so in every run would break tests that check
     // one step at a time.
     const hasWritten =
       call.mayHaveMoreRequests || requests.some(({ wrote = [] }) => wrote.length > 0);

@@ -41,6 +41,8 @@ export type KubernetesRequestRecord = RecordedRequest &
   RequestInfo & {
     /** When the response or the watch ended, in milliseconds since the start of the run. */
     readonly endedAt?: number;
+    /** Whether this request had a fault, and its direct call of `Reconcile` then asked for no retry. */
+    readonly isErrorSwallowed?: boolean;
     /** Whether this is a watch that was already open when the test started. No fault can target it. */
     readonly isCarriedOver?: boolean;
   };
