@@ -143,7 +143,7 @@ it('reports a failure for a fault selected with --only, regardless of who sent t
 
   const { result } = await searchSingleWrite((run) => run.fail(injectedError), { only });
 
-  expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['short-wait'], toReview: [] });
 });
 
 it('finds out who sent a request whose response was lost, by rejecting that request in an extra run', async () => {

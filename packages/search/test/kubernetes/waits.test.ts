@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { renderFindings, getVerdict } from '../../src/index.js';
 import type { ScriptedRun } from './scripted-run.js';
+import { stuckOperator } from './rules/evidence.js';
 import { listRules, searchOperator } from './scripted-search.js';
 
 /**
@@ -99,7 +100,17 @@ it('reports a failed test as a bug with --strict, even if more time would have h
     isStrict: true,
   });
 
-  expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
+  expect(listRules(result)).toEqual({ findings: ['short-wait'], toReview: [] });
+});
+
+it('names the same rule when --only repeats a finding', async () => {
+  const { result } = await searchOperator(stuckOperator());
+  const only = result.findings.map(({ outcome }) => outcome.failure);
+
+  const repeated = await searchOperator(stuckOperator(), { only });
+
+  expect(listRules(result)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(listRules(repeated.result)).toEqual(listRules(result));
 });
 
 it('reports a leftover object when the test deletes an Order and the operator fails to delete its Claim', async () => {

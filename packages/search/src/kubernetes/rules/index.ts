@@ -21,7 +21,6 @@ import {
   passesWithPause,
   unfinishedState,
 } from './short-wait.js';
-import { testFailed } from './test-failed.js';
 import {
   failedRepetition,
   intermittentDifference,
@@ -32,7 +31,6 @@ import { wrongResult } from './wrong-result.js';
 
 const harmRules: readonly Rule[] = [
   panicked,
-  testFailed,
   crashed,
   unrepeatableCall,
   // These rules apply if the first run with the fault failed.
@@ -66,8 +64,18 @@ export function createRules(roles: Roles): readonly Rule[] {
     createTestRequestRule(roles),
     createUnknownSenderRule(roles, harmRules),
     createUnattributedRule(roles),
-    ...harmRules,
+    ...harmRules.map(applyStrictMode),
   ].map((rule) => ({ name: rule.name, check: (evidence) => rule.check(markBaselines(evidence)) }));
+}
+
+/** In strict mode, every failed test is a finding. It keeps its rule, so that `--only` agrees with the search. */
+function applyStrictMode(rule: Rule): Rule {
+  const check: Rule['check'] = (evidence) => {
+    const diagnosis = rule.check(evidence);
+    const isFinding = evidence.isStrict && evidence.run.code !== 0;
+    return diagnosis && isFinding ? { ...diagnosis, category: 'finding' } : diagnosis;
+  };
+  return { ...rule, check };
 }
 
 function markTestRequests(run: TestRun, roles: Roles): TestRun {
