@@ -87,8 +87,8 @@ export class KubernetesFaultProxy {
   }
 
   /**
-   * Like `begin`, but for the next test of a process that is already running. Connections stay open, and the open
-   * watches are recorded again.
+   * Like `begin`, but for the next test of a process that is already running. Connections stay open, and the lists
+   * and watches of running informers are recorded again.
    */
   startTest(options: TestOptions): void {
     this.#run.startTest(options);

@@ -374,3 +374,20 @@ it('responds with 413 to a request body above 64 MiB, and does not forward it', 
   expect([response.statusCode, serverRequests]).toEqual([413, []]);
   expect(await text(response)).toContain('larger than the limit of 64 MiB');
 });
+
+it('numbers a list as in a new process, although the informer has listed before the test', async () => {
+  await proxy.begin({});
+  await text((await sendHttp1('GET', url)).body);
+  await clock.advance(1);
+  await sendHttp1('GET', `${url}?watch=1`);
+  const failure = { name: 'list pods in default', count: 2, kind: 'refused' } as const;
+  const statuses = [];
+
+  for (const options of [{ failure }, {}, { failure }]) {
+    proxy.startTest(options);
+    await clock.advance(1);
+    statuses.push((await sendHttp1('GET', url)).status);
+  }
+
+  expect(statuses).toEqual([503, 200, 503]);
+});

@@ -17,7 +17,7 @@ import {
 import type { ApiRequest } from '../requests/api-request.js';
 import { mayBeTest, unknownProgram } from '../requests/request-record.js';
 import type { Caller, RequestInfo, KubernetesRequestRecord } from '../requests/request-record.js';
-import { staleMs } from '../requests/timeline.js';
+import { isInformerRequest, staleMs } from '../requests/timeline.js';
 import { DirectCalls } from './direct-calls.js';
 import { waitUntilIdle } from './idle-operator.js';
 import { TestPauser } from './test-pauser.js';
@@ -92,13 +92,27 @@ export class KubernetesRun extends Run {
     this.#nextPortScanAt = isRecording && fault === undefined ? 0 : Infinity;
   }
 
-  /** Starts to record the next test of the same process. The operator keeps its connections and its watches. */
+  /**
+   * Starts to record the next test of the same process. The operator keeps its connections and its informers. Their
+   * lists and watches are recorded again, so that later requests get the same numbers as in a new process.
+   */
   startTest(options: TestOptions): void {
-    const openWatches = this.requests.filter(
-      (entry) => entry.sort === 'watch' && !('endedAt' in entry),
+    const { requests } = this.#view;
+    const watches = requests.filter(
+      ({ sort, endedAt }) => sort === 'watch' && endedAt === undefined,
     );
-    for (const watch of openWatches) Object.assign(watch, { isCarriedOver: true, phase: 'set-up' });
-    this.startOver(options, openWatches);
+    const lists = requests.filter(
+      (request) =>
+        request.verb === 'list' &&
+        request.failure === undefined &&
+        watches.some(({ resource }) => resource === request.resource) &&
+        isInformerRequest(request, requests),
+    );
+    for (const list of lists) Object.assign(list, { endedAt: 0 });
+    const carriedOver = [...lists, ...watches].map((request) =>
+      Object.assign(request, { isCarriedOver: true, phase: 'set-up' }),
+    );
+    this.startOver(options, carriedOver as unknown as RequestEntry[]);
     this.#spares = options.spares;
     this.#senderDetector = this.#inspectTest && new SenderDetector(this.clock, this.#inspectTest);
     this.#pauser = this.#createPauser(options);

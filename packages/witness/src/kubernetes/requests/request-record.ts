@@ -43,7 +43,7 @@ export type KubernetesRequestRecord = RecordedRequest &
     readonly endedAt?: number;
     /** Whether this request had a fault, and its direct call of `Reconcile` then asked for no retry. */
     readonly isErrorSwallowed?: boolean;
-    /** Whether this is a watch that was already open when the test started. No fault can target it. */
+    /** Whether this list or watch is from an informer that started before the test. No fault can target it. */
     readonly isCarriedOver?: boolean;
   };
 
