@@ -3,7 +3,9 @@
 // runs in the same process may be its real cause.
 import { applyVocabulary } from '@corral/witness';
 import type { RecordedRequest } from '@corral/witness';
+import { isInformerRequest } from '@corral/witness/kubernetes';
 import { isReportable } from '../classifier/classify.js';
+import { getRequests } from '../kubernetes/analysis/timeline.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { inferVocabulary } from '../runs/request-shapes.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -72,7 +74,10 @@ function markUnconfirmed(trial: Trial): Trial {
 /** Chooses between a suspect from a batch and its repetition in isolation. */
 function chooseResult(suspect: Trial, repeat: Trial): Trial {
   const { failure: fault, classification, differences = [] } = repeat.outcome;
-  if (classification.rank === 'missed') return { ...markUnconfirmed(suspect), next: undefined };
+  const hitsInformer = ({ run }: Trial): boolean =>
+    listInformerStarts(run).some(({ failure }) => failure !== undefined);
+  if (classification.rank === 'missed' || hitsInformer(repeat) !== hitsInformer(suspect))
+    return { ...markUnconfirmed(suspect), next: undefined };
   // If the batch has already confirmed a difference in the objects, it is enough to see it once in isolation.
   const isReproduced =
     suspect.outcome.verdict === 'broken' &&
@@ -133,12 +138,21 @@ function listTargets(
   keepsSharedSetup: boolean,
 ): RecordedRequest[] {
   const { seen: requests, result, from: runStartedAt, batch } = baseline;
+  const informerStarts = listInformerStarts(baseline);
   const setupMs = batch === undefined ? (result?.startedAt ?? runStartedAt) - runStartedAt : 0;
   const targets = requests.filter((request) => !request.isSpared && !isTestRequest?.(request));
   return applyVocabulary(vocabulary, targets).filter(
-    (request) =>
-      request.at > setupMs && (keepsSharedSetup || !isDuringSharedSetup(request, baseline)),
+    (request, i) =>
+      request.at > setupMs &&
+      !informerStarts.some((start) => start === targets[i]) &&
+      (keepsSharedSetup || !isDuringSharedSetup(request, baseline)),
   );
+}
+
+/** Returns the lists that fill the informers' caches. They belong to the setup, but may arrive after it has ended. */
+function listInformerStarts(run: TestRun): readonly RecordedRequest[] {
+  const requests = getRequests(run);
+  return requests.filter((list) => list.verb === 'list' && isInformerRequest(list, requests));
 }
 
 function isDuringSharedSetup({ at }: RecordedRequest, run: TestRun): boolean {

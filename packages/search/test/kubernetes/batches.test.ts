@@ -1,8 +1,8 @@
 // Tests whole searches in which the tests share a process.
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { formatFaultId } from '../../src/runs/fault-id.js';
 import { runOrderTest } from './order-test.js';
-import type { Script } from './scripted-run.js';
+import type { Script, ScriptedRun } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
 
 const options = { isBatched: true, tests: ['tea', 'coffee', 'milk'] };
@@ -136,6 +136,39 @@ it('reproduces a fault whose request has another name and count in a process of 
   expect(result.findings.map(({ outcome }) => formatFaultId(outcome.failure))).toEqual([
     'update order tea-*#2=refused',
   ]);
+});
+
+describe("an informer whose list arrives after the suite's setup in a new process", () => {
+  /** The informer retries its list. The operator lists the same kind, and gives up after an error. */
+  const search = (isInformerListCounted: (run: ScriptedRun) => boolean = () => true) =>
+    searchOperator(
+      (run) => {
+        if (run.isBatched) run.list({ at: 0, isCarriedOver: true });
+        else if (isInformerListCounted(run) && !run.list()) run.list();
+        run.watch();
+        run.write('test', 'create', 'Order tea');
+        const isListed = run.list();
+        if (isListed) while (!run.write('operator', 'update', 'Order tea', { state: 'done' }));
+        run.read();
+        if (!isListed) run.fail('not done');
+        run.cleanUp('Order tea');
+      },
+      { isBatched: true, tests: ['tea'] },
+    );
+
+  it("does not take the place of the operator's list when a fault is repeated", async () => {
+    const { result } = await search();
+
+    expect(result.findings.map(({ outcome }) => formatFaultId(outcome.failure))).toEqual([
+      'list order#2=refused',
+    ]);
+  });
+
+  it('does not clear the suspicious run if the fault hits it anyway', async () => {
+    const { result } = await search(({ options }) => options.failure !== undefined);
+
+    expect(listRules(result)).toEqual({ findings: [], toReview: ['unconfirmed'] });
+  });
 });
 
 it('learns that a name is chosen once for each process', async () => {

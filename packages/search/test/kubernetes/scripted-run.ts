@@ -70,6 +70,12 @@ export class ScriptedRun {
     });
   }
 
+  /** Records the operator's list of all orders. Returns false if the fault was injected into it. */
+  list(overrides: Partial<KubernetesRequestRecord> = {}): boolean {
+    const fields = { sort: 'read', answer: 'listed', isOfOne: false, ...overrides } as const;
+    return this.#record('operator', 'list', 'Order', '', fields).failure === undefined;
+  }
+
   /** Marks the operator's watch as closed. The watch must be the first recorded request. */
   closeWatch(endedAt = this.now): void {
     this.requests[0] = { ...this.requests[0]!, endedAt };
