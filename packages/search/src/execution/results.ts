@@ -45,6 +45,7 @@ function measureCoverage(result: PoolResult, circumstances: Circumstances): Cove
     tests: tests.length,
     faulted: tests.filter(isFaulted).length,
     idle: untouched.filter((state) => !withRedundant.has(state)).length,
+    withoutOperator: untouched.filter(({ plan }) => plan?.selection.lacksOperator).length,
     redundant: untouched.filter((state) => withRedundant.has(state)).length,
     unrun: tests
       .filter(({ needsBaseline, trials }) => needsBaseline && trials.length === 0)

@@ -53,6 +53,8 @@ export type Coverage = {
   readonly faulted: number;
   /** The number of passing tests that send no request of their own. */
   readonly idle: number;
+  /** The number of `idle` tests that sent requests, but in which no operator was detected. */
+  readonly withoutOperator?: number;
   /**
    * The number of tests that got no fault because all their faults were skipped as redundant. These tests count as
    * covered.

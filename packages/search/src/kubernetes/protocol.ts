@@ -64,6 +64,8 @@ export function kubernetesProtocol({
       const hasWork = requests.some((request) => isOperatorWork(request, roles));
       return {
         ...(hasWork ? faults : { cases: [], similar: [], races: [] }),
+        lacksOperator:
+          requests.length > 0 && requests.every((request) => isTestRequest(roles, request)),
         said: [
           ...(requests.some(isFromDirectCall) ? [directCallsNote] : []),
           ...describeRoles(roles, requests, ambiguousNames.size > 0),

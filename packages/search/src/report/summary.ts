@@ -117,10 +117,12 @@ export function formatSenderAdvice(
 function describeTests(coverage: Coverage): string | undefined {
   const { runner, tests, faulted, idle, redundant = 0, unrun, setAside: exclusions } = coverage;
   if (runner === undefined) return undefined;
+  const { withoutOperator = 0 } = coverage;
   const skipped = exclusions.filter(({ reason }) => reason === 'skipped').length;
   const others = Object.entries({
     'sent only requests whose errors other tests had propagated': redundant,
-    'sent no requests, or only shared setup and cleanup requests': idle,
+    'sent no requests, or only shared setup and cleanup requests': idle - withoutOperator,
+    'in which no operator was detected': withoutOperator,
     'skipped by the test runner': skipped,
     excluded: exclusions.length - skipped,
     [`not run (${describeEarlyEnd(coverage)})`]: unrun.length,

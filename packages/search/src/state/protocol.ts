@@ -43,6 +43,8 @@ export type FaultSelection = {
   readonly races: readonly RequestFault[];
   /** Messages to print for the user before the first fault. */
   readonly said?: readonly string[];
+  /** Whether the test sent requests, but none of them could be attributed to an operator. */
+  readonly lacksOperator?: boolean;
   /** Identifies the test's own requests, which get no faults. */
   readonly spares?: TestRequestFilter;
   /** Whether a fault is worth trying even at a request from the test code. Default: false. */

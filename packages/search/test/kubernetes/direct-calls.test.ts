@@ -1,5 +1,6 @@
 // Tests searches of suites that call `Reconcile` directly, and the advice for suites without an operator.
 import { describe, expect, it } from 'vitest';
+import { renderFindings } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
 import { record, writeInvoice } from './rules/evidence.js';
 import type { Script, ScriptedRun } from './scripted-run.js';
@@ -142,6 +143,19 @@ describe('a test that calls Reconcile directly', () => {
     const faults = [...cases, ...similar].filter(({ name }) => name === 'create claim a');
     expect(faults.map(({ kind }) => kind)).toEqual(['answer-lost', 'refused']);
   });
+});
+
+it('counts the tests without a detected operator apart from those without requests', async () => {
+  const script: Script = (run) => {
+    if (run.testId === 'called') callOnce(stepwise)(run);
+    if (run.testId === 'unwatched') run.write('operator', 'create', 'Claim a');
+  };
+
+  const { result } = await searchOperator(script, { tests: ['called', 'unwatched', 'silent'] });
+
+  expect(renderFindings(result, []).replace(/\s+/g, ' ')).toContain(
+    '1 of 3 tests; 1 sent no requests, or only shared setup and cleanup requests; 1 in which no operator was detected.',
+  );
 });
 
 describe('the error for a suite without an operator', () => {
