@@ -24,7 +24,7 @@ export type SourceFile = {
 };
 
 export const bundlerScripts = ['bundle', 'bundle-module', 'bundle-plugins', 'compile-program'].map(
-  (name) => `tools/${name}.js`,
+  (name) => `tools/build/${name}.js`,
 );
 
 /**
