@@ -65,9 +65,8 @@ export async function runDefaultCheck(
   const endpoints = members.map(({ url }) => url);
   const v2 = apis.includes('v2') ? new EtcdClient({ endpoints }) : undefined;
   let ttlViolation: string | undefined;
-  const hasViolation = (): boolean => schedule.violations.length > 0;
   const checkTtls = async (): Promise<void> => {
-    if (!hasViolation()) ttlViolation = v2 && (await checkExpiringKeys(v2, ttlDirectory));
+    ttlViolation = v2 && (await checkExpiringKeys(v2, ttlDirectory));
   };
   try {
     if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
@@ -78,7 +77,7 @@ export async function runDefaultCheck(
       // Taking a lock needs several writes within one TTL, which an overloaded machine often misses.
       startTimeoutMs: recoveryTimeoutMs,
       finish: (withinMs) => Promise.all([client.stop(withinMs), checkTtls()]),
-      hasViolation,
+      hasViolation: () => schedule.violations.length > 0,
     });
     const histories = [...client.histories].map(([api, sequenceHistory]) => {
       const others = running.flatMap((entry) => (entry.api === api ? entry.workload.history : []));

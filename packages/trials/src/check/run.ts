@@ -41,7 +41,7 @@ export type CheckClients = {
   readonly startTimeoutMs?: number;
   /** Makes the final requests of other clients, while the workloads make theirs. */
   readonly finish?: (withinMs: number) => Promise<unknown>;
-  /** Whether the verdict is already FAIL. The check then does not wait for a recovery that may never come. */
+  /** Whether the verdict is already FAIL. The check then ends without waiting for members that may have diverged. */
   readonly hasViolation?: () => boolean;
 };
 
@@ -85,18 +85,19 @@ export async function runClients(
   await nemesis.run(startedAt + options.timeMs).catch(recordFailure);
   await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
+  const summary = { faults: nemesis.counts, tookMs: healedAt - startedAt };
+  if (hasViolation?.() === true) return { ...summary, equalAfterMs: undefined, trouble: failure };
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used. Skip this after a failure, so that the failed step stays last in the progress
   // output.
-  const checksRecovery = hasViolation?.() !== true;
-  if (checksRecovery && failure === undefined) {
+  if (failure === undefined) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await forEach((workload) => workload.progress(clients, recoveryTimeoutMs)).catch(recordFailure);
   }
   await forEach((workload) => workload.halt());
   // Compare the members before the final reads, whose watchers would wait in vain for a diverged
   // member. At most one wait takes the full recovery timeout.
-  let isBroken = !checksRecovery || hasErrorCode(failure, 'E_TIMEOUT');
+  let isBroken = hasErrorCode(failure, 'E_TIMEOUT');
   if (!isBroken) {
     const converge = (api: ApiName | undefined): Promise<unknown> =>
       cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch((error: unknown) => {
@@ -112,17 +113,11 @@ export async function runClients(
     finish?.(withinMs).catch(recordFailure),
   ]);
   // On failure, leave the step unfinished, which the progress output shows as failed.
-  const hasRecovered = checksRecovery && failure === undefined;
-  if (hasRecovered) {
+  if (failure === undefined) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
-  return {
-    faults: nemesis.counts,
-    tookMs: healedAt - startedAt,
-    equalAfterMs: hasRecovered ? ms : undefined,
-    trouble: failure,
-  };
+  return { ...summary, equalAfterMs: failure === undefined ? ms : undefined, trouble: failure };
 }
 
 function asClusterError(error: unknown): ClusterError {

@@ -52,7 +52,7 @@ it.each([
   },
 );
 
-it('after a violation, only reads the keys back, and does not claim that the cluster recovered', async () => {
+it('after a violation, neither waits for the cluster nor claims that it recovered', async () => {
   const { waits, cluster } = createBrokenCluster();
   const plan = { first: [], nameOf: () => 'nemesis', strike: () => Promise.resolve('') };
   const clients = {
@@ -63,6 +63,6 @@ it('after a violation, only reads the keys back, and does not claim that the clu
 
   const run = await runClients(cluster, { clients: 1, timeMs: 0 }, plan, clients);
 
-  expect(waits).toEqual(['stop within 10000']);
+  expect(waits).toEqual([]);
   expect(run).toMatchObject({ equalAfterMs: undefined, trouble: undefined });
 });
