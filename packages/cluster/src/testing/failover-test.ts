@@ -13,6 +13,8 @@ import { ClusterPool } from './cluster-pool.js';
 import { bootTestCluster, defaultSpec } from './test-cluster.js';
 
 export function createFailoverTest(testEnvironment: Environment) {
+  // vitest sets up a file's fixtures again for each variant from `test.extend`, but the variants share clusters.
+  const pools = new WeakMap<Environment, ClusterPool>();
   return (
     base
       .extend('spec', defaultSpec)
@@ -20,7 +22,9 @@ export function createFailoverTest(testEnvironment: Environment) {
       .extend('apis', apiNames)
       .extend('environment', { scope: 'file' }, testEnvironment)
       .extend('pool', { scope: 'file' }, ({ environment }, { onCleanup }) => {
-        const pool = new ClusterPool((spec) => bootTestCluster(spec, environment));
+        const pool =
+          pools.get(environment) ?? new ClusterPool((spec) => bootTestCluster(spec, environment));
+        pools.set(environment, pool);
         onCleanup(() => pool.close());
         return pool;
       })

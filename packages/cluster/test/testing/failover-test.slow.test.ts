@@ -69,6 +69,10 @@ describe('failoverTest', () => {
     expect(paths.map((path) => existsSync(join(dir, path)))).toEqual([true, true]);
   });
 
+  it('reuses a cluster in another variant of the test function', () => {
+    expect(findResult('second variant')).toEqual({ status: 'passed', message: '' });
+  });
+
   it('stops waiting for a member that does not become ready', () => {
     expect(findResult('member without a quorum').message).toMatch(
       /cannot heal: a node did not serve clients within 0.2 s \(n1 is [^,]+, n2 is killed/,

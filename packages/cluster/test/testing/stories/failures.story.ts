@@ -41,6 +41,13 @@ test('allowed crash', async ({ cluster, monitor }) => {
   await crashAndRecover(cluster);
 });
 
+const clusterNames = new Set<string>();
+for (const variant of ['first', 'second']) {
+  test.extend('apis', ['v2'])(`${variant} variant`, ({ cluster }) => {
+    expect(clusterNames.add(cluster.name).size).toBe(1);
+  });
+}
+
 test('lost write', async ({ cluster, client }) => {
   await client.via('n1').put('color', 'red');
   const other = await cluster.client();
