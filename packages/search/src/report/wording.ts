@@ -155,6 +155,8 @@ export function describeResponse({ answer, failure }: RecordedRequest, run: Test
 
 /** Returns the application's calls that sent the request which an entry is about, innermost first. */
 export function findSource({ outcome: { shown: run }, ranking }: Finding): RequestCaller['frames'] {
+  // The `caller` of a Kubernetes request describes its client, and has no frames.
+  if (run.protocol === 'kubernetes') return [];
   const faulted = run.seen.filter(({ failure }) => failure !== undefined).slice(0, 1);
   const proof = ranking.proof?.map(({ request }) => request) ?? [];
   // Any request can start an outage or an expiry, so the rule's evidence says more about those.
