@@ -162,7 +162,10 @@ describe.concurrent('`corral try --only` on a correct application', () => {
       flags: ['--run-timeout', '5s'],
     });
 
-    expect(summarize(result)).toEqual(failedWithoutBug);
+    expect(summarize(result)).toEqual(finding('hung'));
+    expect(result.findings[0]?.explanation).toBe(
+      'The injected error was logged, and then the test hung. Only --only and --strict report this as a finding.',
+    );
   });
 });
 

@@ -30,7 +30,7 @@ export type Search = {
 };
 
 type Outcome = { readonly id: string };
-type Entry = Outcome & { readonly evidence: string };
+type Entry = Outcome & { readonly evidence: string; readonly explanation: string };
 
 /** The exit code, and the parts of the output of `corral try -o json` that the tests use. */
 export type SearchResult = {

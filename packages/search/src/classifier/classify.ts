@@ -66,17 +66,24 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
   const match = applyRules(rules, evidence);
   if (run.code === 0) return match ?? unmatched('survived');
   if (match?.category === 'finding' || match?.isSenderInDoubt === true) return match;
-  if (isStrict && match?.category === 'to-review' && match.proof?.length)
-    return { ...match, category: 'finding' };
-  if (isStrict || match === undefined) {
-    // If an undecided rule has requested an urgent run, keep that request. The run may let the rule identify the
-    // bug.
-    const next = match?.next?.isUrgent === true ? match.next : undefined;
-    const isHarmless = match?.category === 'passed-up' || match?.category === 'expected';
-    const message = isHarmless ? `${match.message} ${strictNote}` : '';
-    return { category: 'finding', rule: 'test-failed', message, next };
-  }
+  if (match === undefined) return { category: 'finding', rule: 'test-failed', message: '' };
+  if (isStrict) return promoteToFinding(match);
   return match.category === 'undecided' ? { ...match, category: 'to-review' } : match;
+}
+
+/** Makes a failed run a finding. A run to review keeps its rule, so that `--only` agrees with the search. */
+function promoteToFinding(match: RuleMatch): RuleMatch {
+  const { cause: _cause, ...withoutCause } = match;
+  const message = `${match.message} ${strictNote}`;
+  // Keep an urgent run, because it may let an undecided rule identify the bug.
+  const next = match.next?.isUrgent === true ? match.next : undefined;
+  const finding = { category: 'finding', message, next } as const;
+  if (match.category !== 'to-review' && match.category !== 'undecided')
+    return { ...finding, rule: 'test-failed' };
+  const isSpecific = match.rule !== 'unexplained' && match.refinement === undefined;
+  return isSpecific
+    ? { ...match, ...finding }
+    : { ...withoutCause, ...finding, rule: 'test-failed' };
 }
 
 function countOccurrences(
@@ -84,16 +91,18 @@ function countOccurrences(
   evidence: Evidence,
   rules: readonly Rule[],
 ): Pick<RunCounts, 'tries' | 'failed'> {
-  const { run, repetitions } = evidence;
+  const { run, repetitions, isStrict } = evidence;
   if (category === 'missed' || category === 'skipped') return { tries: 0, failed: 0 };
   if (run.code === 0) {
     const tries = 1 + repetitions.filter(({ isHeld }) => isHeld !== true).length;
     return { tries, failed: isReportable(category) ? occurrences : 0 };
   }
   // In a held run, Corral delays the end of the test. That may change the test's result, so the statistics leave
-  // held runs out.
+  // held runs out. In strict mode, the same goes for paused runs, which only serve to name the rule.
   const heldRuns = repetitions.filter(({ isHeld }) => isHeld === true);
-  const counted = repetitions.filter(({ isHeld }) => isHeld !== true);
+  const counted = repetitions.filter(
+    ({ isHeld, pause }) => isHeld !== true && !(isStrict && pause !== undefined),
+  );
   const reproduces = (repetition: TestRun): boolean =>
     repetition.code !== 0 &&
     isReportable(diagnose({ ...evidence, run: repetition, repetitions: heldRuns }, rules).category);
@@ -101,7 +110,7 @@ function countOccurrences(
 }
 
 function checkCause(
-  { category, next, isProven = false }: RuleMatch,
+  { category, next, refinement, isProven = false }: RuleMatch,
   run: TestRun,
   counts: RunCounts,
   controls: Tally,
@@ -117,6 +126,6 @@ function checkCause(
   const purpose = planConfirmation(counts, controls);
   return {
     verdict: isConfirmed(counts, controls) ? 'broken' : 'unclear',
-    next: purpose && { purpose },
+    next: purpose === undefined ? refinement : { purpose },
   };
 }

@@ -57,6 +57,8 @@ export type Diagnosis = {
   readonly isProven?: boolean;
   /** The run that the rule needs next. Until then, the diagnosis is provisional. */
   readonly next?: FollowUp | undefined;
+  /** In strict mode, a run that can only change the rule's name. It is made after the finding is confirmed. */
+  readonly refinement?: FollowUp;
 };
 
 /**

@@ -57,6 +57,8 @@ it.each<[string, TestRun, Category[], Category, string]>([
 
 it.each<[Category, Category, string]>([
   ['passed-up', 'finding', 'test-failed'],
+  ['to-review', 'finding', 'always-to-review'],
+  ['undecided', 'finding', 'always-undecided'],
   ['finding', 'finding', 'always-finding'],
 ])(
   'in strict mode, reports a run of the category %s as a %s under the rule name %s',
@@ -66,6 +68,21 @@ it.each<[Category, Category, string]>([
     expect(classification).toMatchObject({ rank: category, evidence: rule });
   },
 );
+
+it.each([
+  ['hung', 'hung'],
+  ['unexplained', 'test-failed'],
+])('in strict mode, reports a run to review of the rule %s as %s, and says why', (name, rule) => {
+  const check = () => ({ category: 'to-review', message: 'It is odd.' }) as const;
+
+  expect(
+    assess(failed, [{ name, check }], { isStrict: true }).outcome.classification,
+  ).toMatchObject({
+    rank: 'finding',
+    evidence: rule,
+    said: 'It is odd. Only --only and --strict report this as a finding.',
+  });
+});
 
 it('does not report a bug in strict mode when the faulted request may come from the test code', () => {
   const check = () => ({ category: 'to-review', message: '', isSenderInDoubt: true }) as const;

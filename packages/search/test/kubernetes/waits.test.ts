@@ -1,6 +1,6 @@
 // Tests that Corral reports a failed test as a bug only if giving the operator more time would not
 // have helped.
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { renderFindings, getVerdict } from '../../src/index.js';
 import type { ScriptedRun } from './scripted-run.js';
 import { stuckOperator } from './rules/evidence.js';
@@ -96,11 +96,35 @@ it('asks for a manual review when the test fails although all objects end up cor
 });
 
 it('reports a failed test as a bug with --strict, even if more time would have helped', async () => {
-  const { result } = await searchOperator((run) => runOrderTest(run, () => completeOrder(run)), {
-    isStrict: true,
+  const { result, runs } = await searchOperator(
+    (run) => runOrderTest(run, () => completeOrder(run)),
+    { isStrict: true },
+  );
+
+  expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
+  expect(runs.join()).not.toContain('ms');
+});
+
+describe('--only on a test that does not wait long enough', () => {
+  const script = (run: ScriptedRun): void => runOrderTest(run, () => completeOrder(run));
+  const only = [{ name: 'update order tea', count: 1, kind: 'refused' }] as const;
+
+  it('names the rule of the search, and says why it is a finding', async () => {
+    const { result } = await searchOperator(script, { only });
+
+    expect(listRules(result)).toEqual({ findings: ['short-wait'], toReview: [] });
+    expect(result.findings[0]?.ranking.said).toContain('Only --only and --strict report this');
   });
 
-  expect(listRules(result)).toEqual({ findings: ['short-wait'], toReview: [] });
+  it('has a finding even if the search ends during the paused run', async () => {
+    const controller = new AbortController();
+    const interrupted = (run: ScriptedRun): void => runOrderTest(run, () => controller.abort());
+
+    const { result } = await searchOperator(interrupted, { only, signal: controller.signal });
+
+    expect(controller.signal.aborted).toBe(true);
+    expect(listRules(result)).toEqual({ findings: ['test-failed'], toReview: [] });
+  });
 });
 
 it('names the same rule when --only repeats a finding', async () => {

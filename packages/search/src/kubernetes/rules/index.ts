@@ -68,12 +68,14 @@ export function createRules(roles: Roles): readonly Rule[] {
   ].map((rule) => ({ name: rule.name, check: (evidence) => rule.check(markBaselines(evidence)) }));
 }
 
-/** In strict mode, every failed test is a finding. It keeps its rule, so that `--only` agrees with the search. */
+/** In strict mode, every failed test is a finding, so it must not wait for the slow runs that a rule requests. */
 function applyStrictMode(rule: Rule): Rule {
   const check: Rule['check'] = (evidence) => {
     const diagnosis = rule.check(evidence);
     const isFinding = evidence.isStrict && evidence.run.code !== 0;
-    return diagnosis && isFinding ? { ...diagnosis, category: 'finding' } : diagnosis;
+    if (!isFinding || diagnosis?.next === undefined) return diagnosis;
+    const refinement = { ...diagnosis.next, isUrgent: false };
+    return { ...diagnosis, category: 'to-review', next: undefined, refinement };
   };
   return { ...rule, check };
 }
