@@ -17,6 +17,9 @@ const pollIntervalMs = 100;
 const buildOutputLinesMax = 20;
 const skipMessagesMax = 3;
 const connectErrorPattern = /conn\w* ?refused|failed to connect/i;
+/** Captures the port of an address. It requires a host or a keyword, because `store.go:120` and `12:30` are not addresses. */
+const portPattern =
+  /(?:(?:localhost|\d+(?:\.\d+){3}|::1?\]?|(?:\btcp |\bto |:\/\/)[\w.-]+):|\bport[ =])(\d{2,5})\b/gi;
 
 /**
  * Wraps the first test environment, to check that the tests connect to it. Once a request has arrived, runs are
@@ -27,6 +30,8 @@ export class ConnectionMonitor implements TestEnvironment {
   readonly #options: SearchOptions;
   /** Why tests have skipped themselves. Such a message often names the variable that they need. */
   readonly #skipMessages = new Set<string>();
+  /** The tests that were repeated with the default port, because one of their connections was refused. */
+  readonly #repeatedTests = new Set<string>();
   #isConnected = false;
   #hasRun = false;
   #silentMs = 0;
@@ -120,15 +125,22 @@ export class ConnectionMonitor implements TestEnvironment {
    */
   async handleRefusedConnection(run: TestRun): Promise<boolean> {
     const port = this.#environment.usualPort?.number;
+    const name = run.test ?? 'the command';
+    const wasRepeated = this.#repeatedTests.has(name);
+    // An open port blocks the user's own etcd, and exposes unrelated clients to the faults.
+    if (wasRepeated && this.#releaseUnusedPort()) {
+      this.#portRequest = undefined;
+      this.#options.say(`${name} did not use localhost:${port}, so that port is closed again\n`);
+    }
     if (port === undefined || hasPassed(run) || run.hasOwnServer === true) return false;
     const lines = [run.result?.failure?.message ?? '', ...getOutputLines(run)];
-    const connectErrors = lines.filter((line) => connectErrorPattern.test(line));
+    const connectErrors = lines.filter((line) => mayBeRefusalOf(port, line));
     if (connectErrors.length === 0) return false;
-    const name = run.test ?? 'the command';
-    // Many clients do not say which address has refused them, so the port is opened on any such error.
-    const mayOpen = this.#portRequest === undefined && !this.#isParallel;
-    if (mayOpen && (await this.listenOnDefaultPort(`a connection of ${name} was refused`)))
+    const mayOpen = this.#portRequest === undefined && !this.#isParallel && !wasRepeated;
+    if (mayOpen && (await this.listenOnDefaultPort(`a connection of ${name} was refused`))) {
+      this.#repeatedTests.add(name);
       return true;
+    }
     const isDefaultPort = connectErrors.some((line) => new RegExp(`:${port}\\b`).test(line));
     if (isDefaultPort && !this.#hasDefaultPort && !this.#hasPrintedPortAdvice) {
       this.#hasPrintedPortAdvice = true;
@@ -159,9 +171,7 @@ export class ConnectionMonitor implements TestEnvironment {
    * still need the port.
    */
   releaseDefaultPort(): boolean {
-    if (this.#hasDefaultPort && this.#environment.usualPort?.releaseIfUnused() === true) {
-      this.#hasDefaultPort = false;
-    }
+    this.#releaseUnusedPort();
     this.#isParallel = !this.#hasDefaultPort;
     return this.#isParallel;
   }
@@ -198,6 +208,13 @@ export class ConnectionMonitor implements TestEnvironment {
     print(`no request has reached the cluster yet. ${this.#describeSkips()}${advice}\n${lines}`);
   }
 
+  #releaseUnusedPort(): boolean {
+    if (!this.#hasDefaultPort || this.#environment.usualPort?.releaseIfUnused() !== true)
+      return false;
+    this.#hasDefaultPort = false;
+    return true;
+  }
+
   #describeSkips(): string {
     const messages = [...this.#skipMessages].slice(0, skipMessagesMax).map((text) => `"${text}"`);
     return messages.length === 0 ? '' : `Tests were skipped with ${messages.join(', ')}. `;
@@ -216,4 +233,11 @@ export class ConnectionMonitor implements TestEnvironment {
     this.#isPortInUse = (await this.#environment.usualPort?.isFree()) === false;
     return this.#isPortInUse;
   }
+}
+
+/** Many clients do not say which address has refused them, so only a line that names another port is ruled out. */
+function mayBeRefusalOf(port: number, line: string): boolean {
+  if (!connectErrorPattern.test(line)) return false;
+  const ports = [...line.matchAll(portPattern)].map(([, digits]) => Number(digits));
+  return ports.length === 0 || ports.includes(port);
 }

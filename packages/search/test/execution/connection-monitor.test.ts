@@ -148,17 +148,20 @@ it('shows why the tests have skipped themselves, at once and in the final error'
 });
 
 describe('a test that fails after its fixture has reached the cluster', () => {
-  async function search(message: string, canListen = true) {
+  async function search(message: string, { canListen = true, needsPort = true } = {}) {
     let hasPort = false;
     const environment: TestEnvironment = {
       usualPort: {
         number: 2379,
         isFree: () => Promise.resolve(true),
         take: () => Promise.resolve((hasPort = canListen)),
-        releaseIfUnused: () => false,
+        releaseIfUnused() {
+          hasPort &&= needsPort;
+          return !hasPort;
+        },
       },
       run(options) {
-        const fails = !hasPort && options.invocation?.words[0] === 'a';
+        const fails = !(hasPort && needsPort) && options.invocation?.words[0] === 'a';
         const behavior = fails ? { requests: 'Delete all', failure: { message } } : {};
         return Promise.resolve(simulateRun({ requests: 'Put a', ...behavior }, options));
       },
@@ -167,14 +170,38 @@ describe('a test that fails after its fixture has reached the cluster', () => {
     const { result, progress } = await searchSuite(tests, {
       open: () => Promise.resolve(environment),
     });
-    return { exclusions: listExclusions(result), progress };
+    return { exclusions: listExclusions(result), progress, hasPort };
   }
 
-  it('is repeated with the default port if a connection was refused', async () => {
-    const { exclusions, progress } = await search('[Errno 111] Connection refused');
+  it.each([
+    '[Errno 111] Connection refused',
+    '12:30:45 store.go:120: connection refused',
+    'dial tcp 127.0.0.1:2379: connect: connection refused',
+  ])('is repeated with the default port after "%s"', async (message) => {
+    const { exclusions, progress } = await search(message);
 
     expect(exclusions).toEqual([]);
     expect(progress).toContain('a connection of a was refused, so the cluster now also listens');
+  });
+
+  it.each([
+    'dial tcp [::1]:6379: connect: connection refused',
+    'dial tcp redis:6379: connect: connection refused',
+    'connect ECONNREFUSED 127.0.0.1:5432',
+    'Error 111 connecting to localhost:6379. Connection refused.',
+    'connection to server at "localhost" (::1), port 5432 failed: Connection refused',
+  ])('does not get the default port after "%s"', async (message) => {
+    expect((await search(message)).progress).not.toContain('also listens');
+  });
+
+  it('loses the default port again if its repetition did not use it', async () => {
+    const { exclusions, hasPort, progress } = await search('Connection refused', {
+      needsPort: false,
+    });
+
+    expect(exclusions).toEqual(['a fails-alone']);
+    expect(hasPort).toBe(false);
+    expect(progress.match(/also listens/g)).toHaveLength(1);
   });
 
   it('does not get the default port for another failure', async () => {
@@ -182,7 +209,7 @@ describe('a test that fails after its fixture has reached the cluster', () => {
   });
 
   it('gets advice once if Corral may not open the port by itself', async () => {
-    const { progress } = await search('connect ECONNREFUSED 127.0.0.1:2379', false);
+    const { progress } = await search('connect ECONNREFUSED 127.0.0.1:2379', { canListen: false });
 
     expect(progress.match(/a could not connect to port 2379.*add --port 2379/g)).toHaveLength(1);
   });
