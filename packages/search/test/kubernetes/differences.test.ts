@@ -77,7 +77,7 @@ it.each([
     { conditions: [ready('True'), { type: 'Degraded', status: 'True' }] },
   ],
   ['a number that is too small', { pods: 2 }, {}],
-  ['the injected error in a list', {}, { failures: [{ claim: 'a', message: injectedError }] }],
+  ['the injected error in a list', {}, { failedClaims: [{ claim: 'a', message: injectedError }] }],
   ['the injected error in a named entry', {}, { claims: [{ name: 'a', error: injectedError }] }],
   ['the error of a lost response', { message: 'ok' }, { message: 'socket hang up' }],
 ])('reports a bug when the final status differs in %s', async (_, baseline, faulted) => {
@@ -96,6 +96,9 @@ it.each([
     { history: [{ message: 'ok' }] },
     { history: [{ message: injectedError }, { message: 'ok' }] },
   ],
+  ['a history of failures', {}, { failures: [{ claim: 'a', message: injectedError }] }],
+  ['the last failure', {}, { lastFailure: { step: 'claim', message: injectedError } }],
+  ['a new list without the injected error', {}, { steps: [{ conditions: [ready('True')] }] }],
   ['a counter', { attempts: 1 }, { attempts: 2 }],
   ['the time of the last error', {}, { failedAt: '2026-12-26T10:00:00Z' }],
   [

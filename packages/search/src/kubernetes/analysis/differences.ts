@@ -163,7 +163,7 @@ function compareFields(
       what: path,
       expected: redact(expected, '(secret)'),
       actual: redact(actual, '(another secret)'),
-      isMinor: isInLongerHistory(path) || isMinorChange(path, expected, actual),
+      isMinor: isInLongerHistory(path, actual) || isMinorChange(path, expected, actual),
       isSurplus: false,
       isLagging: group.existing.every((fields) => {
         const value = fields.get(path);

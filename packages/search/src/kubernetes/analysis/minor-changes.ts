@@ -5,10 +5,14 @@ import { unset } from './objects.js';
 import { lostResponsePattern } from './sender.js';
 
 const durationPattern = /^"([\d.]+(h|m|s|ms|µs|ns))+"$/;
+/** Matches a status field whose name says that it records the past, such as `failures[0]` or `lastFailure`. */
+const historyPathPattern =
+  /^status\..*(history|(failures|errors|events|attempts)\[|(last|previous|recent)fail)/i;
 
 /** Whether a correct operator could have changed the field at `path` this way. `expected` and `actual` are JSON. */
 export function isMinorChange(path: string, expected: string, actual: string): boolean {
-  if (actual.includes(injectedMark) || lostResponsePattern.test(actual)) return false;
+  if (expected === unset && historyPathPattern.test(path)) return true;
+  if (hasInjectedError(actual)) return false;
   if (/(message|reason)$/i.test(path)) return true;
   const isBookkeeping = /^(status|metadata\.annotations)\./.test(path);
   const hasGrown = parseNumber(actual) > parseNumber(expected);
@@ -21,21 +25,29 @@ export function isMinorChange(path: string, expected: string, actual: string): b
 
 /**
  * Returns a function that tells whether a field is inside a status list that is longer than in the baseline runs.
- * Such a list is assumed to be a history, in which one new entry can shift all the others. A list that is otherwise
- * empty is not one, because it does not record success.
+ * Such a list is assumed to be a history, in which one new entry can shift all the others. If the list is otherwise
+ * empty, it does not record success, so it is no excuse for a field with the injected error.
  */
 export function matchLongerHistories(
   actualPaths: readonly string[],
   baselinePaths: readonly string[],
-): (path: string) => boolean {
+): (path: string, actual: string) => boolean {
   const baselineEntries = new Set(baselinePaths.map(getEntryPath));
   const longerLists = new Set(
     actualPaths
       .filter((path) => !baselineEntries.has(getEntryPath(path)))
-      .flatMap((path) => getStatusListPath(path) ?? [])
-      .filter((list) => baselineEntries.has(`${list}[0]`)),
+      .flatMap((path) => getStatusListPath(path) ?? []),
   );
-  return (path) => longerLists.has(getStatusListPath(path) ?? '');
+  return (path, actual) => {
+    const list = getStatusListPath(path) ?? '';
+    return (
+      longerLists.has(list) && (baselineEntries.has(`${list}[0]`) || !hasInjectedError(actual))
+    );
+  };
+}
+
+function hasInjectedError(json: string): boolean {
+  return json.includes(injectedMark) || lostResponsePattern.test(json);
 }
 
 function parseNumber(json: string): number {
