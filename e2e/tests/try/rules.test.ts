@@ -164,7 +164,7 @@ describe.concurrent('`corral try --only` on a correct application', () => {
 
     expect(summarize(result)).toEqual(finding('hung'));
     expect(result.findings[0]?.explanation).toBe(
-      'The injected error was logged, and then the test hung. Only --only and --strict report this as a finding.',
+      'The test hung, waiting for a write that was never made after the injected error. The writer may be test code. Only --only and --strict report this as a finding.',
     );
   });
 });
