@@ -68,6 +68,11 @@ describe('identifyCaller', () => {
       {},
     ],
     [
+      'a test that may start the application as a process',
+      [[put, ...inTest]],
+      { files: { 'app.go': application, 'main_test.go': 'import "os/exec"' } },
+    ],
+    [
       'two concurrent puts',
       [
         [put, ...inTest],

@@ -1,8 +1,10 @@
 // Finds the code that sent a request in a dump of all goroutines, and whether the test would notice its error.
+import { tryOrUndefined } from '@corral/kit';
 import type { RecordedRequest, RequestCaller } from '@corral/witness';
+import { readProjectFile } from '../files.js';
 import { isProjectFrame, isTestFrame, parseGoroutines } from '../go-panic.js';
 import type { Frame, Goroutine } from '../go-panic.js';
-import { hasApplicationCode, readSourceLine, resolveLocation } from './source.js';
+import { hasApplicationCode, listTestFiles, readSourceLine, resolveLocation } from './source.js';
 import type { SourceRoots } from './source.js';
 
 type Call = Pick<RequestCaller, 'errorPath' | 'entry'> & {
@@ -38,7 +40,12 @@ export function identifyCaller(
     ? []
     : findCalls(sort === 'watch' ? /v3\.\(\*watcher\)\.Watch$/ : new RegExp(rpc));
   const isTestOnly = (call: Call): boolean => call.isFromTest && call.application.length === 0;
-  if (rpcCalls.length > 0 && rpcCalls.every(isTestOnly) && hasApplicationCode(roots))
+  if (
+    rpcCalls.length > 0 &&
+    rpcCalls.every(isTestOnly) &&
+    hasApplicationCode(roots) &&
+    !mayHaveSubprocess(dump, roots)
+  )
     return { frames: [], isTest: true };
 
   // An HTTP request of the test is no evidence, because it may go to the application instead of etcd.
@@ -68,6 +75,15 @@ export function identifyCaller(
 /** Returns whether a frame is the application's. The others are test code, or part of a framework or client. */
 export function isApplicationFrame(frame: Frame, roots: SourceRoots): boolean {
   return isOwnFrame(frame) && !isTestCode(frame, roots);
+}
+
+/** A dump does not show the calls of another process, which may have sent the same kind of request as the test. */
+function mayHaveSubprocess(dump: string, { directory }: SourceRoots): boolean {
+  const importsExec = (path: string): boolean => readProjectFile(path).includes('"os/exec"');
+  return (
+    /^os\/exec\./m.test(dump) ||
+    tryOrUndefined(() => listTestFiles(directory).some(importsExec)) === true
+  );
 }
 
 function isOwnFrame(frame: Frame): boolean {

@@ -43,16 +43,18 @@ export function instrumentTests(
 
 /**
  * Defers the plug-in's hook after each `defer` statement, so that it runs before all of them. A test method of a suite
- * also gets the hook at its start, because the suite tears down as soon as the method returns.
+ * also gets the hook at its start, because the suite tears down as soon as the method returns. A deferred `Unlock` gets
+ * none, because the application may need that mutex during a hold.
  */
 export function deferCleanupHooks(source: string): string {
   const code = blankCommentsAndLiterals(source);
   const hook = 'defer corralTesting.CorralCleanup()()';
-  const insertions = [...code.matchAll(/\bdefer\b|^func \([^)]*\) Test\w*\(\) \{/gm)].map(
-    ({ 0: match, index }) =>
-      match === 'defer'
-        ? { offset: findStatementEnd(code, index), text: `; ${hook}` }
-        : { offset: index + match.length, text: ` ${hook};` },
+  const insertions = [
+    ...code.matchAll(/\bdefer\b(?! [\w.]+\.R?Unlock\(\))|^func \([^)]*\) Test\w*\(\) \{/gm),
+  ].map(({ 0: match, index }) =>
+    match === 'defer'
+      ? { offset: findStatementEnd(code, index), text: `; ${hook}` }
+      : { offset: index + match.length, text: ` ${hook};` },
   );
   const clause = /\bpackage\s+[^\s;]+/.exec(code);
   if (insertions.length === 0 || clause === null) return source;

@@ -1,7 +1,7 @@
 // The channel to the plug-in in a test binary (plugins/go/testing.go). It consists of files in one directory per run.
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryOrUndefined } from '@corral/kit';
+import { systemClock, tryOrUndefined } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { parseFrames } from '../go-panic.js';
 import type { Frame } from '../go-panic.js';
@@ -25,7 +25,8 @@ export type Channel = Required<Pick<PreparedRun, 'findCaller'>> & {
   events(): readonly PluginEvent[];
 };
 
-const dumpTimeoutMs = 1_000;
+/** Every proxy of this process waits for a dump, so a process that misses this limit is not asked again. */
+const dumpTimeoutMs = 500;
 
 /** Creates the channel for one run. Without a `testName`, the plug-in only dumps goroutines. */
 export function openChannel(scratch: string, roots: SourceRoots, testName = ''): Channel {
@@ -41,9 +42,10 @@ export function openChannel(scratch: string, roots: SourceRoots, testName = ''):
       writeFileSync(requestFile, '');
       // Block the event loop, so that the request stays in flight. A dump takes about 3 ms.
       const sleeper = new Int32Array(new SharedArrayBuffer(4));
-      for (let ms = 0; isResponsive && existsSync(requestFile); ms += 1) {
+      const deadline = systemClock.now() + dumpTimeoutMs;
+      while (isResponsive && existsSync(requestFile)) {
         Atomics.wait(sleeper, 0, 0, 1);
-        isResponsive = ms < dumpTimeoutMs;
+        isResponsive = systemClock.now() < deadline || !existsSync(requestFile);
       }
       return identifyCaller(isResponsive ? read('dump') : '', request, roots);
     },
