@@ -1,6 +1,6 @@
 // The interface of a rule, which classifies the runs with one fault. A rule is a pure function. If it needs
 // another run to decide, it requests that run in its result. It is called again once the run has been made.
-import type { RequestFault } from '@corral/witness';
+import type { RecordedRequest, RequestFault } from '@corral/witness';
 import type { Pause } from '@corral/witness/kubernetes';
 import type { Hold } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -21,6 +21,8 @@ export type Evidence = {
   readonly repetitions: readonly TestRun[];
   /** The test's runs without a fault. A failed run is only included if Corral paused the test in it. */
   readonly baselines: readonly TestRun[];
+  /** The run without a fault in which the test was held, if a rule has requested one. */
+  readonly heldControl?: TestRun | undefined;
   /**
    * Looks up the run in which the same test got the given fault, so that the rule can compare two faults. If there
    * is no such run yet, the rule must request one through `Diagnosis.next`.
@@ -53,6 +55,8 @@ export type Diagnosis = {
    * not turn the failed run into a finding.
    */
   readonly isSenderInDoubt?: boolean;
+  /** The requests whose callers could have received the fault's error. Default: those that the fault failed. */
+  readonly errorSources?: readonly (RecordedRequest | undefined)[];
   /** Whether one run proves the bug, so that no repetition has to confirm it. */
   readonly isProven?: boolean;
   /** The run that the rule needs next. Until then, the diagnosis is provisional. */
@@ -69,7 +73,7 @@ export type Diagnosis = {
  */
 export type FollowUp = (
   | { readonly purpose: 'repetition'; readonly pause?: Pause; readonly hold?: Hold }
-  | { readonly purpose: 'control'; readonly pause?: Pause }
+  | { readonly purpose: 'control'; readonly pause?: Pause; readonly hold?: Hold }
   | { readonly purpose: 'probe'; readonly fault: RequestFault }
 ) & {
   /** Whether to make this run before trying any new fault. Other follow-up runs wait until there is time. */

@@ -106,6 +106,8 @@ export type TestRequestFilter = (request: object) => boolean;
  * plug-ins also delay the test's cleanup (see `holdFileVariable`).
  */
 export type Hold = {
+  /** In a run without a fault, the request that starts the hold. */
+  readonly trigger?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /** The request to delay, which the test sends after the fault. It is identified by its name and occurrence. */
   readonly request?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /** The hold ends this long after the fault at the latest. */

@@ -82,8 +82,8 @@ export function createFollowUpSpec(
     isExclusive: common.isExclusive || followUp.isUrgent !== true,
   };
   if (followUp.purpose === 'probe') return { ...spec, purpose: 'probe', fault: followUp.fault };
-  const { purpose, pause } = followUp;
-  const [fault, hold] = followUp.purpose === 'repetition' ? [planned.fault, followUp.hold] : [];
+  const { purpose, pause, hold } = followUp;
+  const fault = purpose === 'repetition' ? planned.fault : undefined;
   const delayMs = (pause ? pause.quietMs + pauseOverrunMs : 0) + (hold?.maxMs ?? 0);
   return { ...spec, purpose, fault, pause, hold, timeoutMs: spec.timeoutMs + delayMs };
 }

@@ -84,7 +84,7 @@ export function hasPassed({ code, result }: TestRun): boolean {
  * cause.
  */
 export function failedWithoutFault(run: TestRun): boolean {
-  return run.code !== 0 && run.pause === undefined && isFaultFree(run);
+  return run.code !== 0 && run.pause === undefined && run.isHeld !== true && isFaultFree(run);
 }
 
 /** Whether the run could collide with a parallel run of any test. */

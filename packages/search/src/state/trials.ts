@@ -81,6 +81,7 @@ export function collectTrials(
       run,
       repetitions: selectRuns(entries, 'repetition').filter(wasFaultInjected),
       baselines: compared,
+      heldControl: entries.find(isHeldControl)?.run,
       findProbe,
       isSelected: settings.only.length > 0,
       isStrict: settings.isStrict,
@@ -124,7 +125,14 @@ export function planSecondFault({ planned, run, outcome }: Trial): readonly Plan
 }
 
 function selectRuns(entries: RunLog, purpose: LogEntry['spec']['purpose']): readonly TestRun[] {
-  return entries.flatMap(({ spec, run }) => (spec.purpose === purpose ? run : []));
+  return entries.flatMap((entry) =>
+    entry.spec.purpose === purpose && !isHeldControl(entry) ? entry.run : [],
+  );
+}
+
+/** A hold may change the test's result and its timing, so such a run is no baseline. */
+function isHeldControl({ spec }: LogEntry): boolean {
+  return spec.purpose === 'control' && spec.hold !== undefined;
 }
 
 function isWasted({ spec, run }: LogEntry): boolean {

@@ -1,6 +1,7 @@
 // Decides whether an application that has not recovered from a fault would recover if it had more time.
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Diagnosis, Evidence, FollowUp } from '../../classifier/rule.js';
+import type { TestRun } from '../../runs/test-run.js';
 import { findCleanupTime, findInBaseline, isReadOrWrite, readTrace } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';
 
@@ -26,6 +27,8 @@ export type RecoveryCheck = {
    * the component is never shut down.
    */
   readonly stoppedInBaselineAt?: number | undefined;
+  /** Whether the component is still running at the given time of a run without a fault. */
+  readonly isRunning?: (control: TestRun, at: number) => boolean;
 };
 
 export type Recovery =
@@ -41,7 +44,8 @@ export const slowRecovery: Diagnosis = {
   message: 'The application recovers, but the test does not wait long enough.',
 };
 
-export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryCheck): Recovery {
+export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recovery {
+  const { run, repetitions } = evidence;
   const { hasRecovered, possibleAt, stoppedInBaselineAt: stoppedAt = Infinity } = check;
   const trace = readTrace(run);
   const delayMs = possibleAt - trace.faultStartAt;
@@ -62,20 +66,21 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
   );
   const isUsualStep = next && findInBaseline(trace, next) && !isAfterStop(trace, next);
   const request = isUsualStep ? next : undefined;
-  const isHeldAtFailure = run.result?.failure?.isHoldable === true;
   const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
   if (heldRun !== undefined) {
     const held = readTrace(heldRun);
     if (hasRecovered(held)) return { status: 'late' };
+    // The plug-in also holds a test that fails in a callback, which blocks the application.
+    const { isHoldable, at: reportedAt } = heldRun.result?.failure ?? {};
     const isConclusive =
+      (isHoldable !== false || reportedAt === undefined) &&
       (request !== undefined ||
         canHoldAtEnd(trace, stoppedAt) ||
         hasFailedBeforeStop(trace, stoppedAt)) &&
       hasHadTime(held, findCleanupTime(heldRun) ?? heldRun.lengthMs);
-    return { status: isConclusive ? 'never' : 'unknown' };
+    return isConclusive ? checkControl(evidence, check, request) : { status: 'unknown' };
   }
-  if (request === undefined && !isHeldAtFailure && !canHoldAtEnd(trace, stoppedAt))
-    return { status: 'unknown' };
+  if (request === undefined && !canHold(trace, stoppedAt)) return { status: 'unknown' };
   const hold = {
     request: request && { name: request.name, count: request.count },
     maxMs: delayMs + holdMs,
@@ -85,21 +90,73 @@ export function checkRecovery({ run, repetitions }: Evidence, check: RecoveryChe
   return { status: 'unknown', next: { purpose: 'repetition', hold, isUrgent: true } };
 }
 
+/** Whether Corral can hold the test at its failure or at its end. */
+export function canHold(trace: FaultTrace, stoppedAt = Infinity): boolean {
+  return trace.run.result?.failure?.isHoldable === true || canHoldAtEnd(trace, stoppedAt);
+}
+
+/**
+ * A hold proves nothing if the test has stopped the application before it, or if a deadline of the test does so
+ * meanwhile. The component must therefore outlast the same hold in a run without the fault.
+ */
+function checkControl(
+  { run, heldControl }: Evidence,
+  { isRunning, possibleAt, stoppedInBaselineAt: stoppedAt = Infinity }: RecoveryCheck,
+  heldRequest: EtcdRequestRecord | undefined,
+): Recovery {
+  if (isRunning === undefined) return { status: 'never' };
+  const trace = readTrace(run);
+  const trigger = trace.faulted ?? trace.baseline[0];
+  const delayMs = possibleAt - trace.faultStartAt;
+  if (heldControl !== undefined) {
+    const start = trigger && findInBaseline({ ...trace, baseline: heldControl.seen }, trigger);
+    const endAt = (start?.at ?? Infinity) + delayMs + recoveryMs;
+    return {
+      status: endAt <= heldControl.lengthMs && isRunning(heldControl, endAt) ? 'never' : 'unknown',
+    };
+  }
+  const request = heldRequest ?? findStepAtFailure(trace, stoppedAt);
+  const hold = {
+    trigger: trigger && { name: trigger.name, count: trigger.count },
+    request: request && { name: request.name, count: request.count },
+    maxMs: delayMs + holdMs,
+    until: () => false,
+  };
+  return { status: 'unknown', next: { purpose: 'control', hold, isUrgent: true } };
+}
+
+/**
+ * Without the fault, a test that failed before it stopped the component would go on to stop it. Returns a request
+ * next to the failure, at which it can be held instead.
+ */
+function findStepAtFailure(trace: FaultTrace, stoppedAt: number): EtcdRequestRecord | undefined {
+  if (trace.run.code === 0 || stoppedAt === Infinity || !hasFailedBeforeStop(trace, stoppedAt))
+    return undefined;
+  const startAt = (trace.faulted && findInBaseline(trace, trace.faulted))?.at ?? 0;
+  const steps = trace.baseline.filter((step) => isReadOrWrite(step) && step.at >= startAt);
+  return steps.findLast((step) => isReached(trace, step)) ?? steps[0];
+}
+
 /**
  * Whether the test failed before the step at which it stops the component. If so, the baseline run has a write before
  * that stop which this run had not reached.
  */
-function hasFailedBeforeStop(
-  { requests, baseline, testEndAt }: FaultTrace,
-  stoppedAt: number,
-): boolean {
-  const isReached = ({ name, count }: EtcdRequestRecord): boolean =>
-    requests.some((other) => other.name === name && other.count === count && other.at < testEndAt);
+function hasFailedBeforeStop(trace: FaultTrace, stoppedAt: number): boolean {
   return (
     stoppedAt === Infinity ||
-    baseline.some(
-      (request) => request.sort === 'write' && request.at <= stoppedAt && !isReached(request),
+    trace.baseline.some(
+      (request) =>
+        request.sort === 'write' && request.at <= stoppedAt && !isReached(trace, request),
     )
+  );
+}
+
+function isReached(
+  { requests, testEndAt }: FaultTrace,
+  { name, count }: EtcdRequestRecord,
+): boolean {
+  return requests.some(
+    (other) => other.name === name && other.count === count && other.at < testEndAt,
   );
 }
 

@@ -2,7 +2,6 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
-import { mayTestDiscardError } from '../analysis/callers.js';
 import { coversKey, findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, exitMs, slowRecovery } from '../analysis/recovery.js';
@@ -43,7 +42,10 @@ export const idleDeadWatch: Rule = {
     );
     const diagnosis = dead && diagnose(evidence, dead);
     if (diagnosis?.category === 'finding') return { ...diagnosis, category: 'to-review' };
-    return diagnosis?.category === 'to-review' || diagnosis?.next ? diagnosis : undefined;
+    // A failed run that stays undecided would need a review, although this watch has missed nothing.
+    const isRelevant =
+      evidence.run.code === 0 || diagnosis?.category === 'to-review' || diagnosis?.next;
+    return isRelevant ? diagnosis : undefined;
   },
 };
 
@@ -75,9 +77,11 @@ function diagnose(evidence: Evidence, dead: ClosedWatch): Diagnosis | undefined 
       ),
     possibleAt: Math.max(closedAt, trace.faultEndAt),
     stoppedInBaselineAt,
+    isRunning: ({ seen }, at) => findBaselineWatchEnd({ ...trace, baseline: seen }, watch) >= at,
   });
   if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
-  const missed = findUndeliveredChanges(trace, dead)[0]?.request;
+  const [change] = findUndeliveredChanges(trace, dead);
+  const missed = change?.request;
   const details = {
     advice: 'Reopen the watch whenever it ends, from the revision after the last event.',
     proof: [
@@ -85,17 +89,16 @@ function diagnose(evidence: Evidence, dead: ClosedWatch): Diagnosis | undefined 
       ...(missed === undefined ? [] : [{ request: missed, label: 'never delivered' }]),
     ],
     cause: `resumption of ${getOperation(watch)}`,
+    errorSources: [watch, trace.faulted],
   };
   if (recovery.status === 'unknown') {
-    const isHarmless = run.code === 0 ? isOneShot(trace, stoppedInBaselineAt) : isClosedEarly;
+    const isHarmless =
+      run.code === 0
+        ? change !== undefined && isOneShot(trace, stoppedInBaselineAt)
+        : isClosedEarly;
     if (recovery.next === undefined && isHarmless) return undefined;
     const message = 'A watch was closed, and the test ended before it was reopened.';
     return { ...details, category: 'undecided', message, next: recovery.next };
-  }
-  if (mayTestDiscardError(run, watch, trace.faulted)) {
-    const message =
-      'A watch was closed and never reopened. The application may have returned an error that the test ignores.';
-    return { ...details, category: 'to-review', message };
   }
   const message =
     'A watch was closed and never reopened, so the application misses all later changes.';

@@ -1,13 +1,13 @@
 // The rules for etcd clients. The first one that applies decides.
 import type { Rule } from '../../classifier/rule.js';
-import { findOrigin } from '../analysis/callers.js';
-import { identifyHandler, readTrace } from '../analysis/fault-trace.js';
+import { findOrigin, mayTestDiscardError } from '../analysis/callers.js';
+import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import { appliedTwice, repeatedWrite } from './applied-twice.js';
 import { deadWatch, idleDeadWatch } from './dead-watch.js';
 import { expiredKeys, injectedError, reportedConflict, shortWait } from './expected-failures.js';
 import { leakedLock } from './leaked-lock.js';
 import { ignoredLeaseError, writeWithoutLease } from './lost-lease.js';
-import { lostRegistration } from './lost-registration.js';
+import { lostRegistration, unnoticedLostRegistration } from './lost-registration.js';
 import { missedEvents } from './missed-events.js';
 import { noFailover } from './no-failover.js';
 import { ownWrite } from './own-write.js';
@@ -40,6 +40,29 @@ const unexplained: Rule = {
         },
 };
 
+/**
+ * Wraps a rule that blames the application for not reporting an error. Its finding is only a run to review if the test
+ * may have ignored that error, or if test code was hit.
+ */
+function requireEvidence(rule: Rule): Rule {
+  return {
+    name: rule.name,
+    check(evidence) {
+      const diagnosis = rule.check(evidence);
+      if (diagnosis?.category !== 'finding') return diagnosis;
+      const { run } = evidence;
+      const trace = readTrace(run);
+      const { effect, faulted } = trace;
+      if (effect === 'interleaving') return diagnosis;
+      const origin = effect === 'closed-stream' && faulted ? findOrigin(run, faulted) : undefined;
+      const failed = effect === 'lease-loss' ? [] : [faulted, origin, findAbandonedRequest(trace)];
+      if (!mayTestDiscardError(run, ...(diagnosis.errorSources ?? failed))) return diagnosis;
+      const message = `${diagnosis.message} However, the test may have received an error and ignored it.`;
+      return { ...diagnosis, category: 'to-review', message };
+    },
+  };
+}
+
 export const etcdRules: readonly Rule[] = [
   testRequest,
   // These rules come before `injectedError`, because what they detect is a bug even if the test received the
@@ -51,15 +74,11 @@ export const etcdRules: readonly Rule[] = [
   crashed,
   injectedError,
   // These only apply if the injected error did not reach the test.
-  ignoredLeaseError,
-  lostRegistration,
-  deadWatch,
-  missedEvents,
+  ...[ignoredLeaseError, lostRegistration, deadWatch, missedEvents].map(requireEvidence),
   appliedTwice,
-  swallowedError,
-  hung,
+  ...[swallowedError, hung].map(requireEvidence),
   repeatedWrite,
-  wrongResult,
+  ...[wrongResult, unnoticedLostRegistration].map(requireEvidence),
   idleDeadWatch,
   // These rules match failed tests in which nothing proves a bug.
   reportedConflict,

@@ -15,6 +15,7 @@ import {
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { findRelease, getAcquiredKey, isOwnedByLease, looksLikeLock } from '../analysis/locks.js';
+import { canHold } from '../analysis/recovery.js';
 import { haveSameFailure } from '../analysis/test-failure.js';
 
 /** A renewal that arrives within this time after the error may have been sent before the application stopped. */
@@ -107,6 +108,9 @@ function requireRenewal(
   if (observe(latest) === 'renewed')
     return { ...leak, message: `${leak.message} The application still renews its lease.` };
   if (hasHadTime(latest) || (heldRun && observe(heldRun) === 'released')) return undefined;
+  // Without a hold, a leak looks like the normal way to give up this lock, which is not worth a review.
+  const isHoldable = canHold(trace);
+  if (!isHoldable && run.code !== 0) return undefined;
   const hold = {
     maxMs: waitMs + lastRenewalMs,
     until: (seen: readonly EtcdRequestRecord[]) => observe({ ...run, seen }) !== undefined,
@@ -115,7 +119,10 @@ function requireRenewal(
     ...leak,
     category: 'undecided',
     message: `${leak.message} The test ended before it was clear whether its lease is still renewed.`,
-    next: heldRun === undefined ? { purpose: 'repetition', hold, isUrgent: true } : undefined,
+    next:
+      isHoldable && heldRun === undefined
+        ? { purpose: 'repetition', hold, isUrgent: true }
+        : undefined,
   };
 }
 

@@ -3,7 +3,6 @@ import type { EtcdRequestRecord } from '@corral/witness';
 import type { Category } from '../../classifier/outcome.js';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
-import { mayTestDiscardError } from '../analysis/callers.js';
 import {
   findInBaseline,
   findSuccessfulRetry,
@@ -59,7 +58,8 @@ export const ignoredLeaseError: Rule = {
     if (trace.effect !== 'lease-loss' || rejected === undefined) return undefined;
     if (!hasFailedOnResult(run)) return undefined;
     return {
-      category: mayTestDiscardError(run, rejected) ? 'to-review' : 'finding',
+      category: 'finding',
+      errorSources: [rejected],
       message: `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${rejected.text}`,
       advice: 'Return the error, or repeat the write with a new lease.',
       proof: [{ request: rejected, label: 'rejected' }],

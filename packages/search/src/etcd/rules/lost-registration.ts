@@ -1,8 +1,8 @@
 // The application kept a key alive with a lease, lost the lease, and never wrote the key again.
 import type { EtcdRequestRecord } from '@corral/witness';
-import type { Rule } from '../../classifier/rule.js';
+import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
-import { findOrigin, mayTestDiscardError } from '../analysis/callers.js';
+import { findOrigin } from '../analysis/callers.js';
 import { findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { removesKey } from '../analysis/locks.js';
@@ -14,69 +14,90 @@ const noticeMaxMs = 15_000;
 
 export const lostRegistration: Rule = {
   name: 'lost-registration',
-  check(evidence) {
-    const { run, repetitions, findProbe } = evidence;
-    const trace = readTrace(run);
-    const registrations = trace.requests.filter(
-      (request) =>
-        isRegistration(trace, request) &&
-        !isReplacedBeforeFault(trace, request) &&
-        findOrigin(run, request).caller?.isTest !== true,
-    );
-    const put =
-      registrations.find((request) => isLost(trace, request)) ??
-      registrations.find((request) => isLostUnnoticed(trace, request));
-    const inBaseline = put && findInBaseline(trace, put);
-    const renewal = inBaseline && findRenewals(trace.baseline, inBaseline)[0];
-    if (!put || !inBaseline || !renewal) return undefined;
-    const notice = findExpiryNotice(trace, put);
-    const details = {
-      advice:
-        'When a renewal fails or the lease is gone, request a new lease and write the key again.',
-      proof: [
-        { request: put, label: 'registered' },
-        ...(notice === undefined ? [] : [{ request: notice, label: 'never registered again' }]),
-      ],
-      cause: `expiry of ${getCallSite(put, run.test)}`,
-    };
-    const undecided = {
-      ...details,
-      category: 'undecided',
-      message: 'A key vanished with its lease, and the test ended before it was written again.',
-    } as const;
-    // The application only learns of an expiry at its next renewal, which is due within half of the TTL.
-    const isUnnoticed = !isLost(trace, put);
-    const grant = findOrigin(run, put);
-    const noticeMs = isUnnoticed ? (grant.ttlMs ?? Infinity) / 2 : 0;
-    if (noticeMs > noticeMaxMs) return undecided;
-    const recovery = checkRecovery(evidence, {
-      hasRecovered: (held) => isWrittenAgain(held, put),
-      possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt + noticeMs),
-      stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
-    });
-    const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
-    if (isUnnoticed && heldRun === undefined && !('next' in recovery))
-      return run.code === 0 || run.result?.failure?.isHoldable === false ? undecided : undefined;
-
-    // Find out who renews the lease, by requesting a run in which a renewal fails. If that error reaches the test,
-    // the test renews the lease itself. The application is then not responsible for restoring the key.
-    const fault = { name: renewal.name, count: renewal.count, kind: 'renewal-lost' } as const;
-    const probe = trace.kind === 'renewal-lost' ? run : findProbe(fault);
-    if (probe === undefined)
-      return { ...undecided, next: { purpose: 'probe', fault, isUrgent: true } };
-    if (isErrorPropagated(readTrace(probe))) return undefined;
-
-    if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
-    if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
-    // An application that has not renewed its lease during the hold may have been stopped.
-    if (isUnnoticed && heldRun?.seen.some(({ answer }) => answer === 'lease is gone') !== true)
-      return undecided;
-    const message =
-      'The application lost the lease that kept its key alive, and never wrote the key again.';
-    const isProven = run.code !== 0 && !mayTestDiscardError(run, grant);
-    return { ...details, category: isProven ? 'finding' : 'to-review', message };
-  },
+  check: (evidence) => diagnose(evidence, isLost),
 };
+
+/** Often stays undecided, so it must come after the rules that can prove another bug. */
+export const unnoticedLostRegistration: Rule = {
+  name: 'lost-registration',
+  check: (evidence) =>
+    diagnose(evidence, (trace, put) => !isLost(trace, put) && isLostUnnoticed(trace, put)),
+};
+
+function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | undefined {
+  const { run, repetitions, findProbe } = evidence;
+  const trace = readTrace(run);
+  const registrations = trace.requests.filter(
+    (request) =>
+      isRegistration(trace, request) &&
+      !isReplacedBeforeFault(trace, request) &&
+      findOrigin(run, request).caller?.isTest !== true,
+  );
+  const put = registrations.find((request) => isAffected(trace, request));
+  const inBaseline = put && findInBaseline(trace, put);
+  const renewal = inBaseline && findRenewals(trace.baseline, inBaseline)[0];
+  if (!put || !inBaseline || !renewal) return undefined;
+  const notice = findExpiryNotice(trace, put);
+  const details = {
+    advice:
+      'When a renewal fails or the lease is gone, request a new lease and write the key again.',
+    proof: [
+      { request: put, label: 'registered' },
+      ...(notice === undefined ? [] : [{ request: notice, label: 'never registered again' }]),
+    ],
+    cause: `expiry of ${getCallSite(put, run.test)}`,
+  };
+  const undecided = {
+    ...details,
+    category: 'undecided',
+    message: 'A key vanished with its lease, and the test ended before it was written again.',
+  } as const;
+  // The application only learns of an expiry at its next renewal, which is due within half of the TTL.
+  const isUnnoticed = !isLost(trace, put);
+  const grant = findOrigin(run, put);
+  const noticeMs = isUnnoticed ? (grant.ttlMs ?? Infinity) / 2 : 0;
+  if (noticeMs > noticeMaxMs) return undecided;
+  const recovery = checkRecovery(evidence, {
+    hasRecovered: (held) => isWrittenAgain(held, put),
+    possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt + noticeMs),
+    stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
+    isRunning: ({ seen }, at) => isKeptAlive({ ...trace, baseline: seen }, put, at),
+  });
+  const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
+  if (isUnnoticed && heldRun === undefined && !('next' in recovery))
+    return run.code === 0 || run.result?.failure?.isHoldable === false ? undecided : undefined;
+
+  // Find out who renews the lease, by requesting a run in which a renewal fails. If that error reaches the test,
+  // the test renews the lease itself. The application is then not responsible for restoring the key.
+  const fault = { name: renewal.name, count: renewal.count, kind: 'renewal-lost' } as const;
+  const probe = trace.kind === 'renewal-lost' ? run : findProbe(fault);
+  if (probe === undefined)
+    return { ...undecided, next: { purpose: 'probe', fault, isUrgent: true } };
+  if (isErrorPropagated(readTrace(probe))) return undefined;
+
+  if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
+  if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
+  // An application that has not renewed its lease during the hold may have been stopped.
+  if (isUnnoticed && heldRun?.seen.some(({ answer }) => answer === 'lease is gone') !== true)
+    return undecided;
+  const message =
+    'The application lost the lease that kept its key alive, and never wrote the key again.';
+  return {
+    ...details,
+    category: run.code === 0 ? 'to-review' : 'finding',
+    message,
+    errorSources: [grant],
+  };
+}
+
+/** Whether the baseline run still renews the key's lease at the given time. A renewal is due within half of the TTL. */
+function isKeptAlive(trace: FaultTrace, put: EtcdRequestRecord, at: number): boolean {
+  const usual = findInBaseline(trace, put);
+  if (usual === undefined || (findRemoval(trace.baseline, usual)?.respondedAt ?? Infinity) < at)
+    return false;
+  const { ttlMs = 0 } = findOrigin(trace.run, put);
+  return findRenewals(trace.baseline, usual).some((renewal) => renewal.at >= at - ttlMs / 2);
+}
 
 /**
  * Whether the request registers a key with a lease before the fault. Only an unconditional put counts. A

@@ -3,7 +3,6 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
-import { mayTestDiscardError } from '../analysis/callers.js';
 import { coversKey, findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -49,8 +48,11 @@ export const missedEvents: Rule = {
         return { ...details, category: 'undecided', next: recovery.next };
     }
     // The test may have reopened the watch itself, after it had ignored the application's error.
-    const isProven = run.code !== 0 && !mayTestDiscardError(run, watch);
-    return { ...details, category: isProven ? 'finding' : 'to-review' };
+    return {
+      ...details,
+      category: run.code === 0 ? 'to-review' : 'finding',
+      errorSources: [watch],
+    };
   },
 };
 

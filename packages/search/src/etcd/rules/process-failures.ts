@@ -62,10 +62,6 @@ export const hung: Rule = {
       const message = 'The injected error was logged, and then the test hung.';
       return { category: 'to-review', message, cause };
     }
-    if (abandoned !== undefined && mayTestDiscardError(run, abandoned)) {
-      const message = 'The test hung, and it may have ignored the injected error.';
-      return { category: 'to-review', message, cause };
-    }
     if (abandoned !== undefined && isWaitingForSkippedWrite(trace, abandoned)) {
       const message =
         'The test hung, waiting for a write that was never made after the injected error. The writer may be test code.';

@@ -3,7 +3,6 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
-import { mayTestDiscardError } from '../analysis/callers.js';
 import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -67,7 +66,7 @@ function assignBlame(
   }
   const isCheck =
     run.result?.failure !== undefined || /assert/i.test(summarizeFailure(run).message.join('\n'));
-  return isCheck && !mayTestDiscardError(run, request)
+  return isCheck
     ? {
         category: 'finding',
         message:

@@ -1,5 +1,6 @@
 // The application recovered from the fault, and still produced a wrong result.
 import type { Rule } from '../../classifier/rule.js';
+import { sumBy } from '../../runs/collections.js';
 import {
   findAbandonedRequest,
   findSuccessfulRetry,
@@ -65,7 +66,9 @@ function hadTimeToSpare(trace: FaultTrace): boolean {
     return false;
   if (effect === 'error')
     return ((faulted && findSuccessfulRetry(trace, faulted))?.at ?? Infinity) < testEndAt;
-  const extraMs = run.lengthMs - (run.baseline?.lengthMs ?? 0) - (faultEndAt - faultStartAt);
+  const lookupMs = sumBy(trace.requests, ({ caller }) => caller?.lookupMs ?? 0);
+  const extraMs =
+    run.lengthMs - lookupMs - (run.baseline?.lengthMs ?? 0) - (faultEndAt - faultStartAt);
   // After a lost lease, require that the test waited for a recovery. A test that fails at once has only noticed
   // that the leased keys are gone.
   const isLeaseLost =

@@ -5,6 +5,7 @@ import { injectedError, classifyRun, killed, timeout, wrongValue } from './scena
 const watch = 'Watch all below config/';
 const event = `${watch}: put config/a`;
 const baseline = `${watch}\nPut config/a\n${event}\n@1000 cleanup\ncancel`;
+const heldControl = `${watch}\nPut config/a\n${event}\n@6600 cleanup`;
 const closed = `${watch}\nPut config/a\n${event} !watch-ended`;
 
 describe('the dead-watch rule, which detects a watch that is never reopened after it was closed', () => {
@@ -92,6 +93,18 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
     });
   });
 
+  it('stays undecided about an idle watch in a test that cannot be held', () => {
+    const scripts = {
+      baseline: `${watch}\nPut jobs/a`,
+      trace: `${watch}\nPut jobs/a !unavailable\n@2100 Put jobs/a`,
+    };
+
+    expect(classifyRun(scripts)).toMatchObject({
+      verdict: 'undecided dead-watch',
+      next: undefined,
+    });
+  });
+
   it('reports no bug when the client would have canceled the watch at that point anyway', () => {
     const rest = 'Put config/b\n@1000 cleanup';
     const scenario = {
@@ -160,7 +173,7 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
       (verdict, failure) => {
         const longerRun = { trace: stillClosed, failure };
 
-        expect(classifyRun({ baseline, trace, failure, longerRun })).toMatchObject({
+        expect(classifyRun({ baseline, trace, failure, longerRun, heldControl })).toMatchObject({
           verdict,
           next: undefined,
         });
@@ -214,11 +227,39 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
       baseline: `${delivered}\ncleanup`,
       trace: `${closed}\n@1000 fail\ncleanup`,
       failure,
+      heldControl,
     };
     const longerRun = { trace: `${closed}\n@1000 fail\n@6600 cleanup`, failure };
 
     it('reports a bug if the watch stays closed while the test is held', () => {
       expect(classifyRun({ ...scenario, longerRun }).verdict).toBe('finding dead-watch');
+    });
+
+    it('requests a held run without the fault before it reports a bug', () => {
+      expect(
+        classifyRun({ baseline: scenario.baseline, trace: scenario.trace, failure, longerRun }),
+      ).toMatchObject({
+        verdict: 'to-review dead-watch',
+        next: { purpose: 'control', hold: { trigger: { name: event, count: 1 } } },
+      });
+    });
+
+    it.each([
+      ['just before the hold', 500],
+      ['at a deadline during the hold', 3000],
+    ])('asks for a review if the test stops the watch %s', (_, ms) => {
+      const heldControl = `${delivered}\n@${ms} cancel\n@6600 cleanup`;
+
+      expect(classifyRun({ ...scenario, longerRun, heldControl })).toMatchObject({
+        verdict: 'to-review dead-watch',
+        next: undefined,
+      });
+    });
+
+    it('asks for a review if the hold has blocked a callback of the application', () => {
+      const blocked = { ...longerRun, failure: { ...failure, isHoldable: false } };
+
+      expect(classifyRun({ ...scenario, longerRun: blocked }).verdict).toBe('to-review dead-watch');
     });
 
     it('reports no bug if the watch is reopened while the test is held', () => {

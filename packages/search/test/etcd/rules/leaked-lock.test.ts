@@ -143,7 +143,10 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
 describe('a lock that is named after its lease, which has a TTL of 10 s', () => {
   const key = 'locks/a/{lease}';
   const acquisition = `LeaseGrant\nTxn: if ${key} does not exist: put ${key}; else get ${key} (lease 1)`;
-  const leak = createLeak(acquisition, 'Get jobs/a', `Delete ${key}`);
+  const leak = {
+    ...createLeak(acquisition, 'Get jobs/a', `Delete ${key}`),
+    failure: { ...injectedError, isHoldable: true },
+  };
   const classifyHeld = (ending: string): string => {
     const longerRun = { trace: `${leak.trace}\nfail\n${ending}`, failure: injectedError };
     return classifyRun({ ...leak, longerRun }).verdict;
@@ -176,7 +179,14 @@ describe('a lock that is named after its lease, which has a TTL of 10 s', () => 
     expect(classifyHeld(ending)).toBe('propagated injected-error');
   });
 
-  it('needs a manual review if the test cannot be held', () => {
+  it('is not reported if the runner cannot hold a test', () => {
+    expect(classifyRun({ ...leak, failure: injectedError })).toMatchObject({
+      verdict: 'propagated injected-error',
+      next: undefined,
+    });
+  });
+
+  it('needs a manual review if the hold has no effect', () => {
     expect(classifyHeld('exit')).toBe('to-review leaked-lock');
   });
 

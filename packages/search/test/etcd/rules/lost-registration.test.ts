@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, classifyRun, wrongValue } from './scenario.js';
+import { injectedError, classifyRun, killed, wrongValue } from './scenario.js';
 
 const put = 'Put services/a';
+const heldControl = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1\nGet services/a\n@3000 LeaseKeepAlive 1\n@12000 LeaseKeepAlive 1\n@14000 cleanup`;
 const registerAgain = `LeaseGrant\n${put} (lease 2)`;
 
 function createScripts(write = put) {
@@ -98,7 +99,7 @@ describe('the lost-registration rule, which detects a service that does not regi
     it('reports a bug when the key stays missing even in a longer rerun', () => {
       const longerRun = { trace: `${lost}\n@7000 cleanup`, failure: wrongValue };
 
-      expect(classifyRun({ ...shortScenario, longerRun }).verdict).toBe(
+      expect(classifyRun({ ...shortScenario, longerRun, heldControl }).verdict).toBe(
         'finding lost-registration',
       );
     });
@@ -141,6 +142,32 @@ describe('the lost-registration rule, which detects a service that does not regi
       expect(next?.purpose === 'repetition' && next.hold?.maxMs).toBeGreaterThan(6_500);
     });
 
+    const ignored = { trace: `${failed}\n@1000 LeaseKeepAlive 1\n@30000 cleanup`, failure };
+
+    it('holds the run without the fault before it deregisters', () => {
+      expect(classifyRun({ ...unnoticed, longerRun: ignored }).next).toMatchObject({
+        purpose: 'control',
+        hold: { request: { name: 'Get services/a' } },
+      });
+    });
+
+    it('asks for a review if the renewals also end during a hold without the fault', () => {
+      const heldControl = `${registered}\n@3000 LeaseKeepAlive 1\n@14000 cleanup`;
+
+      expect(classifyRun({ ...unnoticed, longerRun: ignored, heldControl }).verdict).toBe(
+        'to-review lost-registration',
+      );
+    });
+
+    it('does not hide a hang', () => {
+      const retry = 'Put jobs/a (lease 1)';
+      const trace = `${registered} !lease-expired\n${retry}\n${retry}\n@1000 exit`;
+
+      expect(
+        classifyRun({ baseline: `${registered}\ncleanup`, trace, overrides: killed }).verdict,
+      ).toBe('finding hung');
+    });
+
     it.each([
       ['finding', 'ignores the expiry', '@1000 LeaseKeepAlive 1'],
       ['expected', 'registers again', `@1000 LeaseKeepAlive 1\n${registerAgain}`],
@@ -148,7 +175,7 @@ describe('the lost-registration rule, which detects a service that does not regi
     ])('returns "%s" when the held application %s', (category, _, reaction) => {
       const longerRun = { trace: `${failed}\n${reaction}\n@30000 cleanup`, failure };
 
-      expect(classifyRun({ ...unnoticed, longerRun }).verdict).toBe(
+      expect(classifyRun({ ...unnoticed, longerRun, heldControl }).verdict).toBe(
         `${category} lost-registration`,
       );
     });

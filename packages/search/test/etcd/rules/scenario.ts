@@ -13,6 +13,8 @@ export type Scenario = RunScript & {
   readonly baseline: string | RunScript;
   /** A rerun with the same fault, in which the test was paused to give the application more time. */
   readonly longerRun?: RunScript;
+  /** The trace of a held run without a fault. */
+  readonly heldControl?: string;
   /** A run of the same test with a different fault. Some rules request one for comparison. */
   readonly comparisonRun?: RunScript;
   readonly isStrict?: boolean;
@@ -65,6 +67,8 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
     run,
     baselines: [baseline, baseline],
     repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
+    heldControl:
+      scenario.heldControl === undefined ? undefined : recordRun({ trace: scenario.heldControl }),
     findProbe: (fault) => (formatFaultId(fault) === comparisonFaultId ? comparison : undefined),
     isSelected: false,
     isStrict,

@@ -16,6 +16,37 @@ describe('the wrong-result rule, which detects a test that fails although the ap
     });
   });
 
+  it.each([
+    [
+      'the test may have ignored an error',
+      'Put a !refused\nPut a',
+      { 'Put a#1': { errorPath: 'discarded' } },
+    ],
+    [
+      'the test renews its own lease',
+      'Put a\nLeaseKeepAlive 1 !renewal-lost\nLeaseKeepAlive 1',
+      { 'LeaseGrant#1': { isTest: true } },
+    ],
+  ] as const)('asks for a review when %s', (_, steps, callers) => {
+    const scripts = {
+      baseline: 'LeaseGrant\nPut a\nLeaseKeepAlive 1',
+      trace: `LeaseGrant\n${steps}\n@3000 fail`,
+    };
+
+    expect(classifyRun({ ...scripts, callers, failure: wrongValue }).verdict).toBe(
+      'to-review wrong-result',
+    );
+  });
+
+  it("does not count the lookup of a caller as the test's own waiting", () => {
+    const scripts = { baseline: 'Put a', trace: 'Put a !unavailable\n@2100 Put a\n@3300 fail' };
+    const callers = { 'Put a#1': { lookupMs: 500 } };
+
+    expect(classifyRun({ ...scripts, callers, failure: wrongValue }).verdict).toBe(
+      'expected slow-recovery',
+    );
+  });
+
   it('reports no bug when the test fails before the application retries', () => {
     const scenario = {
       baseline: 'Put jobs/a',

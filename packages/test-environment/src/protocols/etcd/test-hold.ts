@@ -10,6 +10,7 @@ const pollIntervalMs = 50;
 
 export class TestHold implements HoldOptions {
   readonly request: Hold['request'];
+  readonly trigger: Hold['trigger'];
   /** The environment variables for the test command. */
   readonly variables: Readonly<Record<string, string>>;
   readonly #hold: Hold;
@@ -22,6 +23,7 @@ export class TestHold implements HoldOptions {
   /** `file` exists for as long as the hold lasts. */
   constructor(hold: Hold, file: string, faultProxy: FaultProxy, directProxy: PassThroughProxy) {
     this.request = hold.request;
+    this.trigger = hold.trigger;
     this.variables = { [holdFileVariable]: file };
     this.#hold = hold;
     this.#file = file;

@@ -28,7 +28,7 @@ import type { StoreAdmin } from './store-admin.js';
 
 const etcdctlPattern = /(^|\/)etcdctl(\.js)?$/;
 /** Lookups of callers block the proxy, and must not slow a test down by more than this in total. */
-const callerLookupBudgetMs = 2_000;
+const callerLookupBudgetMs = 500;
 
 type EtcdRequest = InterceptedRequest &
   Pick<EtcdRequestRecord, 'isV2'> & {
@@ -90,15 +90,16 @@ export class EtcdRun extends Run {
     const parts = mapKeys(request.label.parts, (key) => this.leases.maskLeaseIds(key));
     const connection = this.#getConnectionNumber(request.source.connection);
     const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
-    // The request that starts the hold is not delayed by it.
-    const hold = this.#hold?.isActive === true ? this.#hold : undefined;
+    // The faulted request that starts the hold is not delayed by it.
+    const wasHolding = this.#hold?.isActive === true;
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
     this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
     // After an expiry, etcd may reject any write for its lease.
     const mayFail =
       initialAction !== undefined || (this.#hasExpiredLeases && entry.sort === 'write');
     if (mayFail || entry.sort === 'watch' || entry.name === 'LeaseGrant') this.#recordCaller(entry);
-    const released = hold?.getDelay(entry);
+    const isHolding = wasHolding || this.#hold?.startAt(entry) === true;
+    const released = isHolding ? this.#hold.getDelay(entry) : undefined;
     // A held request is exempt from a leader outage, which an earlier request has started.
     if (
       released !== undefined &&
@@ -199,8 +200,9 @@ export class EtcdRun extends Run {
       isFirstFault || this.#callerLookupMs < callerLookupBudgetMs
         ? this.#findCaller(entry)
         : { frames: [], errorPath: 'discarded' };
-    this.#callerLookupMs += this.clock.now() - startedAt;
-    Object.assign(entry, { caller });
+    const lookupMs = this.clock.now() - startedAt;
+    this.#callerLookupMs += lookupMs;
+    Object.assign(entry, { caller: { ...caller, lookupMs } });
   }
 
   #getConnectionNumber(connection: Connection): number {

@@ -3,6 +3,8 @@
 import type { RequestFault, RecordedRequest } from '../../requests/types.js';
 
 export type HoldOptions = {
+  /** In a run without a fault, the request that starts the hold. It may also be the one to delay. */
+  readonly trigger?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /** The request to delay, if it arrives during the hold. It is recorded like any other request. */
   readonly request?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /**
@@ -30,6 +32,14 @@ export class RequestHold {
     if (this.#hasStarted) return;
     this.#hasStarted = true;
     this.#released = this.#options.start().then(() => (this.#released = undefined));
+  }
+
+  /** Starts the hold if this request is its trigger, and returns whether it is. */
+  startAt({ name, count }: RecordedRequest): boolean {
+    const { trigger } = this.#options;
+    const isTrigger = name === trigger?.name && count === trigger.count;
+    if (isTrigger) this.start();
+    return isTrigger;
   }
 
   /** Returns the promise that the request must wait for, if any. The relays cannot delay an event. */

@@ -59,6 +59,8 @@ export type RequestCaller = {
    * - `none`: the test waits for a function that has no error result.
    */
   readonly errorPath?: 'checked' | 'discarded' | 'none' | undefined;
+  /** How long the proxy was blocked while it looked for the caller. */
+  readonly lookupMs?: number;
 };
 
 /** A put or a delete that etcd has applied. */
