@@ -186,9 +186,6 @@ describe.concurrent('a proxy', () => {
     test.extend('apis', [api])(
       `ends the ${api} watches of a dead leader, and serves the others`,
       async ({ cluster, client, startWorkload, proxy, expect }) => {
-        const workload = await startWorkload({ through: ['w1'], watchers: 2, rate: 60 });
-        await workload.progress(20, 30_000);
-
         // The proxy rotates, so each member gets one of three watches, unless a slow one is skipped.
         await repeatSetUp("only the leader's watch to end", async (attempt) => {
           await cluster.heal();
@@ -202,6 +199,8 @@ describe.concurrent('a proxy', () => {
             [first, second, third].filter(
               (w) => (w.endReason ? 'ended' : w.values.at(-1)) === state,
             ).length;
+          const workload = await startWorkload({ through: ['w1'], watchers: 2, rate: 60 });
+          await workload.progress(20, 30_000);
 
           await cluster.kill(leader);
           await cluster.waitFor.leader({ not: leader });
@@ -210,9 +209,11 @@ describe.concurrent('a proxy', () => {
 
           const message = 'the watches that ended or delivered the write';
           await expect.poll(() => countWatches('ended') + countWatches(value), { message }).toBe(3);
+          await workload.progress(20, 30_000);
+          // Its requests would disturb the rotation in another attempt.
+          await workload.halt();
           return countWatches('ended') === 1;
         });
-        await workload.progress(20, 30_000);
       },
     );
   }
