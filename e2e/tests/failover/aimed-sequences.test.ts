@@ -7,16 +7,21 @@ import {
   readFromDeposedLeader,
   readFromLaggingFollower,
   runSequence,
+  withTimeToStepDown,
   writeToIsolatedLeader,
 } from 'corral/vitest';
 import type { Sequence } from 'corral/vitest';
 
 const test = failoverTest.extend('spec', { workers: 1 });
+const deposedLeaderTest = test.extend('spec', withTimeToStepDown({ workers: 1 }));
 const passed = { kind: 'passed' };
 
-test.concurrent('a deposed leader does not serve a stale read', async ({ cluster, client }) => {
-  expect(await runSequence(readFromDeposedLeader, cluster, client)).toEqual(passed);
-});
+deposedLeaderTest.concurrent(
+  'a deposed leader does not serve a stale read',
+  async ({ cluster, client }) => {
+    expect(await runSequence(readFromDeposedLeader, cluster, client)).toEqual(passed);
+  },
+);
 
 test.concurrent('an isolated leader acknowledges no write, steps down, and drops its uncommitted entries', async ({
   cluster,

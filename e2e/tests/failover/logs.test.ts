@@ -5,9 +5,11 @@ import {
   listByMemberId,
   restartAndWaitForLeader,
   waitForLocalValue,
+  withTimeToStepDown,
 } from 'corral/vitest';
 import type { ClusterMonitor } from 'corral/vitest';
 
+const lonelyLeaderTest = test.extend('spec', withTimeToStepDown());
 const uncommittedValue = 'uncommitted'.padEnd(1_000, '.');
 
 test.concurrent('a new leader keeps an acknowledged write that it does not know to be committed', async ({
@@ -35,54 +37,52 @@ test.concurrent('a new leader keeps an acknowledged write that it does not know 
   expect(await client.via(followers[0]).get(key)).toBe('red');
 });
 
-test.concurrent("an old leader's uncommitted writes are replaced when it returns, and stay so after a restart", async ({
-  cluster,
-  client,
-  monitor,
-}) => {
-  const { leader, followers } = await cluster.waitFor.roles();
-  const uncommittedKeys = await killWithUncommittedWrites(monitor, leader, followers);
-  await cluster.heal({ node: followers.join() });
-  await client.via(followers[0]).put('color', 'red');
-  // After another change of leader, replication starts in the middle of the conflicting entries.
-  for (const node of followers) await cluster.moveLeader(node);
-  await client.via(followers[0]).put('size', 'large');
+lonelyLeaderTest.concurrent(
+  "an old leader's uncommitted writes are replaced when it returns, and stay so after a restart",
+  async ({ cluster, client, monitor }) => {
+    const { leader, followers } = await cluster.waitFor.roles();
+    const uncommittedKeys = await killWithUncommittedWrites(monitor, leader, followers);
+    await cluster.heal({ node: followers.join() });
+    await client.via(followers[0]).put('color', 'red');
+    // After another change of leader, replication starts in the middle of the conflicting entries.
+    for (const node of followers) await cluster.moveLeader(node);
+    await client.via(followers[0]).put('size', 'large');
 
-  const expectLogOfMajority = async (): Promise<void> => {
-    const oldLeader = client.via(leader);
-    expect(await oldLeader.get('color')).toBe('red');
-    expect(await oldLeader.get('size')).toBe('large');
-    const values = await Promise.all(uncommittedKeys.map((key) => oldLeader.get(key)));
-    expect(uncommittedKeys.filter((_, i) => values[i] !== undefined)).toEqual([]);
-  };
-  await cluster.heal();
-  await expectLogOfMajority();
-  await cluster.kill(leader);
-  await cluster.heal();
-  await expectLogOfMajority();
-});
+    const expectLogOfMajority = async (): Promise<void> => {
+      const oldLeader = client.via(leader);
+      expect(await oldLeader.get('color')).toBe('red');
+      expect(await oldLeader.get('size')).toBe('large');
+      const values = await Promise.all(uncommittedKeys.map((key) => oldLeader.get(key)));
+      expect(uncommittedKeys.filter((_, i) => values[i] !== undefined)).toEqual([]);
+    };
+    await cluster.heal();
+    await expectLogOfMajority();
+    await cluster.kill(leader);
+    await cluster.heal();
+    await expectLogOfMajority();
+  },
+);
 
-test.concurrent('a member with a longer log from an older term cannot become leader', async ({
-  cluster,
-  client,
-  monitor,
-}) => {
-  // After a restart, the member with the lowest ID campaigns first.
-  const [oldLeader, ...followers] = await listByMemberId(cluster);
-  const [upToDate] = followers;
-  await killWithUncommittedWrites(monitor, oldLeader, followers);
-  await cluster.heal({ node: followers.join() });
-  await client.via(upToDate).put('color', 'red');
+lonelyLeaderTest.concurrent(
+  'a member with a longer log from an older term cannot become leader',
+  async ({ cluster, client, monitor }) => {
+    // After a restart, the member with the lowest ID campaigns first.
+    const [oldLeader, ...followers] = await listByMemberId(cluster);
+    const [upToDate] = followers;
+    await killWithUncommittedWrites(monitor, oldLeader, followers);
+    await cluster.heal({ node: followers.join() });
+    await client.via(upToDate).put('color', 'red');
 
-  await cluster.kill(followers);
-  const winner = await restartAndWaitForLeader(cluster, [oldLeader, upToDate]);
+    await cluster.kill(followers);
+    const winner = await restartAndWaitForLeader(cluster, [oldLeader, upToDate]);
 
-  expect(
-    winner,
-    `${oldLeader} missed the acknowledged write color=red, so ${upToDate} must not vote for it. The new leader`,
-  ).toBe(upToDate);
-  expect(await client.via(oldLeader).get('color')).toBe('red');
-});
+    expect(
+      winner,
+      `${oldLeader} missed the acknowledged write color=red, so ${upToDate} must not vote for it. The new leader`,
+    ).toBe(upToDate);
+    expect(await client.via(oldLeader).get('color')).toBe('red');
+  },
+);
 
 test.concurrent('followers catch up when their connections break in the middle of replication', async ({
   cluster,

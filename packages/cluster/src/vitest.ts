@@ -76,4 +76,5 @@ export type {
   RecordedProgress,
   RecordedWatchOptions,
 } from './testing/recorded-watch.js';
+export { withTimeToStepDown } from './testing/test-cluster.js';
 export { TrackedLease } from './testing/tracked-lease.js';

@@ -28,7 +28,6 @@ const printedWarnings = new Set<string>();
 
 export async function bootTestCluster(spec: TestSpec, environment: Environment): Promise<Cluster> {
   const { central, runtime } = presetLayouts[spec.preset ?? 'plain'];
-  const hostRuntime = environment['CORRAL_RUNTIME'] === 'docker' ? 'docker' : defaultRuntime();
   await removeAbandonedClusters(testHome);
   return Cluster.up({
     home: testHome,
@@ -40,7 +39,7 @@ export async function bootTestCluster(spec: TestSpec, environment: Environment):
       process.stderr.write(`corral: warning: ${progress.text}\n`);
     },
     spec: {
-      runtime: runtime ?? hostRuntime,
+      runtime: runtime ?? selectRuntime(environment),
       ...inferNodeCounts({ central, workers: 0 }, spec.cloudConfigs ?? {}),
       cloudConfigs: {},
       ignoreUnknown: false,
@@ -48,4 +47,21 @@ export async function bootTestCluster(spec: TestSpec, environment: Environment):
       name: `test-${randomBytes(4).toString('hex')}`,
     },
   });
+}
+
+/**
+ * Returns a `spec` fixture for a test that must act between a fault and the leader's step-down. A fault
+ * takes seconds to reach containers on a busy machine, so they get a longer election timeout.
+ */
+export function withTimeToStepDown(
+  spec: TestSpec = {},
+): (context: { readonly environment: Environment }) => TestSpec {
+  return ({ environment }) =>
+    (spec.runtime ?? selectRuntime(environment)) === 'docker'
+      ? { ...spec, set: { 'election-timeout': 5_000, ...spec.set } }
+      : spec;
+}
+
+function selectRuntime(environment: Environment): ReturnType<typeof defaultRuntime> {
+  return environment['CORRAL_RUNTIME'] === 'docker' ? 'docker' : defaultRuntime();
 }
