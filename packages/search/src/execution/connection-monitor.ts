@@ -134,7 +134,7 @@ export class ConnectionMonitor implements TestEnvironment {
     }
     if (port === undefined || hasPassed(run) || run.hasOwnServer === true) return false;
     const lines = [run.result?.failure?.message ?? '', ...getOutputLines(run)];
-    const connectErrors = lines.filter((line) => mayBeRefusalOf(port, line));
+    const connectErrors = lines.filter((line) => mayBeConnectionErrorOf(port, line));
     if (connectErrors.length === 0) return false;
     const mayOpen = this.#portRequest === undefined && !this.#isParallel && !wasRepeated;
     if (mayOpen && (await this.listenOnDefaultPort(`a connection of ${name} was refused`))) {
@@ -236,7 +236,7 @@ export class ConnectionMonitor implements TestEnvironment {
 }
 
 /** Many clients do not say which address has refused them, so only a line that names another port is ruled out. */
-function mayBeRefusalOf(port: number, line: string): boolean {
+function mayBeConnectionErrorOf(port: number, line: string): boolean {
   if (!connectErrorPattern.test(line)) return false;
   const ports = [...line.matchAll(portPattern)].map(([, digits]) => Number(digits));
   return ports.length === 0 || ports.includes(port);
