@@ -359,6 +359,8 @@ describe.skipIf(ginkgo === undefined)('the Ginkgo runner with a precompiled test
     expect(result.failure).toEqual({
       kind: 'error',
       origin: 'application',
+      // A precompiled binary lacks the plug-in.
+      mayIgnoreErrors: true,
       message: 'Unexpected error:\n    get: refused\noccurred',
       ...locate('"errs"'),
     });

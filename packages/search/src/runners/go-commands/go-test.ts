@@ -90,11 +90,17 @@ async function listTests(
       });
     },
   });
-  const connectSpec = (spec: Test): Test => ({
-    ...spec,
-    parent: spec.parent && connectSpec(spec.parent),
-    start: () => withChannel(connect(), spec.start()),
-  });
+  // The search recognizes the specs of one container by the identity of their parent.
+  const connectedSpecs = new Map<Test, Test>();
+  const connectSpec = (spec: Test): Test => {
+    const connected = connectedSpecs.get(spec) ?? {
+      ...spec,
+      parent: spec.parent && connectSpec(spec.parent),
+      start: () => withChannel(connect(), spec.start()),
+    };
+    connectedSpecs.set(spec, connected);
+    return connected;
+  };
 
   const selected = binary.tests.filter(({ name }) => filter.selects(name));
   const prefix = hasOtherBinaries ? `${binary.name || '.'}: ` : '';
