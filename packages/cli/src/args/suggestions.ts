@@ -82,7 +82,7 @@ async function suggestCommand(
       ? []
       : [`corral ${toCommandLine([group.name(), subcommand.name(), ...rest])}`];
   });
-  if (fullCommands.length > 0) return `Did you mean: ${fullCommands.join(', or: ')}`;
+  if (fullCommands.length > 0) return `Did you mean: ${fullCommands.sort().join(', or: ')}`;
   const names = command.commands
     .filter((subcommand) => isVisible(subcommand, command))
     .map((subcommand) => subcommand.name());

@@ -103,7 +103,10 @@ export class Etcd3Caller {
     const rpc = lookUpRpc(name);
     const body = writeJson(rpc.request, request);
     if (body.includes('\\udc') && rawBytePattern.test(body))
-      throw new TypeError('names and passwords must be valid UTF-8');
+      throw Object.assign(new TypeError('names and passwords must be valid UTF-8'), {
+        // The code marks this as bad input, which is reported without a stack.
+        code: 'EILSEQ',
+      });
     const idempotent = options.repeats ?? idempotentRpcs.has(name);
     const { signal, timeoutMs = this.#sender.timeoutMs } = options;
     const deadline = this.clock.now() + timeoutMs;
