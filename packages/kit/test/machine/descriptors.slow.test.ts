@@ -5,7 +5,9 @@ import { expect, it } from 'vitest';
 it('reports a lack of file descriptors instead of a wrong result', () => {
   const script = `
     import { openSync } from 'node:fs';
-    import * as kit from '${import.meta.dirname}/../../dist/index.js';
+    import * as exported from '${import.meta.dirname}/../../dist/index.js';
+    import * as internal from '${import.meta.dirname}/../../dist/internal.js';
+    const kit = { ...exported, ...internal };
     const { stdout } = process;
     const results = { hadFree: kit.hasFreeDescriptors(4) };
     kit.tryOrUndefined(() => { for (;;) openSync('/dev/null'); });
