@@ -13,7 +13,7 @@ import {
 import type { Sequence } from 'corral/vitest';
 
 const test = failoverTest.extend('spec', { workers: 1 });
-const deposedLeaderTest = test.extend('spec', withTimeToStepDown({ workers: 1 }));
+const deposedLeaderTest = failoverTest.extend('spec', withTimeToStepDown({ workers: 1 }));
 const passed = { kind: 'passed' };
 
 deposedLeaderTest.concurrent(
