@@ -108,8 +108,8 @@ function describeDoubt(result: Findings): string | undefined {
   // An `overtaken` fault needs a competing request. If there was none, the missed fault is not a gap in coverage.
   const withoutRace = missed.filter(({ failure }) => failure.kind === 'overtaken').length;
   // For etcd, a stack trace proves that a request comes from the test code, so its faults are no gap either.
-  const ofTest = hasEtcdTestRequests(result) ? result.ofTest.length : 0;
-  const openFaults = planned - results - withoutRace - ofTest;
+  const testRequestFaults = hasEtcdTestRequests(result) ? result.ofTest.length : 0;
+  const openFaults = planned - results - withoutRace - testRequestFaults;
   const uncheckedTests = countUncheckedTests(result);
   const coveredTests = (coverage?.faulted ?? 0) + (coverage?.redundant ?? 0);
   if (openFaults <= results && uncheckedTests <= coveredTests) return undefined;

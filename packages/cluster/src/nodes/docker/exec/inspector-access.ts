@@ -1,4 +1,4 @@
-// Connects to the inspector of a program in a container. Whoever reaches an inspector can run any
+// Connects to the inspector of a program in a container. An inspector lets its clients run any
 // code, and a published port would be open to the other containers too. The inspector therefore
 // listens on the container's loopback address, and each connection is tunneled through an exec.
 import { PassThrough } from 'node:stream';
