@@ -11,6 +11,14 @@ export type Connection = {
   readonly pid: number | undefined;
 };
 
+type TableEntry = {
+  /** The addresses of both ends. */
+  readonly key: string;
+  readonly server: ForeignServer;
+  /** The ID of the client's socket. Undefined if it is closed. */
+  readonly id: string | undefined;
+};
+
 /** A read of the table can skip an entry while others change, so one absence does not prove that it is gone. */
 const retentionMs = 5_000;
 
@@ -30,38 +38,44 @@ export class ConnectionScanner {
   scan(listHelperPids: () => readonly number[]): readonly Connection[] {
     if (this.#servers.list().length === 0) return [];
     const sockets = this.#servers.listSockets();
-    const added = this.#selectNew(sockets);
+    const added = this.#selectNew(this.#findConnections(sockets));
     this.#servers.forgetClosed(sockets);
     if (added.length === 0) return [];
+    // A read that overlaps with a connect can show only the server's end, which looks like a closed connection.
+    const reread = added.some(({ id }) => id === undefined)
+      ? this.#findConnections(this.#servers.listSockets())
+      : undefined;
     const ownSockets = mapOwnSockets(listHelperPids());
     // A socket belongs to another program only if it was open during the whole lookup.
     const openIds = new Set(this.#servers.listSockets().flatMap(({ id }) => id ?? []));
-    return added.flatMap(({ server, id }) => {
+    return added.flatMap(({ key, server, id = reread?.get(key)?.id }) => {
       const pid = ownSockets.get(id);
       return pid === undefined && openIds.has(id ?? '') ? [] : { server, pid };
     });
   }
 
-  #selectNew(
-    sockets: readonly TcpSocket[],
-  ): readonly { readonly server: ForeignServer; readonly id: string | undefined }[] {
-    const now = systemClock.now();
-    const connections = new Map<string, { server: ForeignServer; id: string | undefined }>();
+  #findConnections(sockets: readonly TcpSocket[]): ReadonlyMap<string, TableEntry> {
+    const connections = new Map<string, TableEntry>();
     const add = (client: SocketAddress, target: SocketAddress, id: string | undefined): void => {
       const server = this.#servers.find(target);
       if (server === undefined || !isLocal(client.host)) return;
       const key = `${formatAddress(client)} ${formatAddress(target)}`;
-      connections.set(key, { server, id: id ?? connections.get(key)?.id });
+      connections.set(key, { key, server, id: id ?? connections.get(key)?.id });
     };
     for (const { local, remote, id } of sockets.filter(({ isListening }) => !isListening)) {
       add(local, remote, id);
       // If a local server closes the connection first, only its end stays in the table.
       add(remote, local, undefined);
     }
-    const added = [...connections].filter(([key]) => !this.#seenAt.has(key));
+    return connections;
+  }
+
+  #selectNew(connections: ReadonlyMap<string, TableEntry>): readonly TableEntry[] {
+    const now = systemClock.now();
+    const added = [...connections.values()].filter(({ key }) => !this.#seenAt.has(key));
     for (const key of connections.keys()) this.#seenAt.set(key, now);
     for (const [key, seenAt] of this.#seenAt)
       if (now - seenAt > retentionMs) this.#seenAt.delete(key);
-    return added.map(([, connection]) => connection);
+    return added;
   }
 }
