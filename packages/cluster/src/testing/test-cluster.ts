@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { currentUserId } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
-import type { ClusterSpec } from '../model/plan/cluster-plan.js';
+import type { ClusterSpec, RuntimeKind } from '../model/plan/cluster-plan.js';
 import { inferNodeCounts } from '../model/plan/node-slots.js';
 import { presetLayouts } from '../model/plan/presets.js';
 import type { Environment } from '../model/runtime/provider.js';
@@ -27,7 +27,7 @@ export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 const printedWarnings = new Set<string>();
 
 export async function bootTestCluster(spec: TestSpec, environment: Environment): Promise<Cluster> {
-  const { central, runtime } = presetLayouts[spec.preset ?? 'plain'];
+  const { central } = presetLayouts[spec.preset ?? 'plain'];
   await removeAbandonedClusters(testHome);
   return Cluster.up({
     home: testHome,
@@ -39,7 +39,7 @@ export async function bootTestCluster(spec: TestSpec, environment: Environment):
       process.stderr.write(`corral: warning: ${progress.text}\n`);
     },
     spec: {
-      runtime: runtime ?? selectRuntime(environment),
+      runtime: selectRuntime(spec, environment),
       ...inferNodeCounts({ central, workers: 0 }, spec.cloudConfigs ?? {}),
       cloudConfigs: {},
       ignoreUnknown: false,
@@ -57,11 +57,12 @@ export function withTimeToStepDown(
   spec: TestSpec = {},
 ): (context: { readonly environment: Environment }) => TestSpec {
   return ({ environment }) =>
-    (spec.runtime ?? selectRuntime(environment)) === 'docker'
+    selectRuntime(spec, environment) === 'docker'
       ? { ...spec, set: { 'election-timeout': 5_000, ...spec.set } }
       : spec;
 }
 
-function selectRuntime(environment: Environment): ReturnType<typeof defaultRuntime> {
-  return environment['CORRAL_RUNTIME'] === 'docker' ? 'docker' : defaultRuntime();
+function selectRuntime(spec: TestSpec, environment: Environment): RuntimeKind {
+  const required = spec.runtime ?? presetLayouts[spec.preset ?? 'plain'].runtime;
+  return required ?? (environment['CORRAL_RUNTIME'] === 'docker' ? 'docker' : defaultRuntime());
 }
