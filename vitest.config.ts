@@ -69,6 +69,12 @@ const longestFiles = [
   '/packaging/npm-package.test.ts',
   '/packaging/archive.test.ts',
   '/packaging/single-container.test.ts',
+  '/newcomer/readme.test.ts',
+  '/scenarios/runbooks.test.ts',
+  '/scenarios/runtimes.test.ts',
+  '/scenarios/debugger.test.ts',
+  '/scenarios/docker-setups.test.ts',
+  '/scenarios/machine-faults.test.ts',
   '/scenarios/fleet.test.ts',
   '/scenarios/production.test.ts',
   '/etcd/conformance.test.ts',
@@ -78,6 +84,8 @@ const longestFiles = [
   '/try/languages.slow.test.ts',
   '/both-apis.slow.test.ts',
   '/images/component-images.slow.test.ts',
+  '/try/wrappers.slow.test.ts',
+  '/remedies/damaged-nodes.slow.test.ts',
   '/remedies/containers.slow.test.ts',
   '/remedies/processes.slow.test.ts',
 ];
@@ -126,17 +134,18 @@ const quickProjects = (): TestProjectInlineConfiguration[] => [
 /** The sample of the fault matrix that runs with the other end-to-end tests. */
 const sampledFaultsGlob = 'faults/{disk-errors,quorum-loss,support/measurements}.test.ts';
 
-const faultsProject = (include: string): TestProjectInlineConfiguration =>
+const faultsProject = (include: string, maxWorkers: number): TestProjectInlineConfiguration =>
   project('faults', 'e2e/tests', include, {
     testTimeout: 600_000,
-    maxWorkers: hasDocker() ? 2 : 3,
+    maxWorkers,
     sequence: { groupOrder: 1 },
   });
 
 /** The projects of `npm run matrix`. */
 function matrixProjects(): TestProjectInlineConfiguration[] {
   return [
-    faultsProject('faults/**/*.test.ts'),
+    // Container clusters are idle less often than process clusters.
+    faultsProject('faults/**/*.test.ts', hasDocker() ? 2 : 3),
     project('long', 'e2e/tests', 'long/*.test.ts', {
       // CORRAL_MINUTES sets the duration, and each wait has its own timeout.
       testTimeout: 0,
@@ -152,14 +161,18 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
   // into the next file in the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
-  // These tests assert timing, so they run only after the other parallel projects. With Docker they
-  // get fewer workers, because container clusters are idle less often than process clusters.
+  // These tests have tighter timeouts, so they run after the other parallel projects, with fewer workers.
   project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
     ...clusterTestOptions,
-    maxWorkers: hasDocker() ? 2 : 3,
+    maxWorkers: 3,
     sequence: { groupOrder: 1 },
   }),
-  faultsProject(sampledFaultsGlob),
+  faultsProject(sampledFaultsGlob, 3),
+  // The newcomer has namespaces of its own. It makes the machine busy, which the failover tests tolerate.
+  project('newcomer', 'e2e/tests', 'newcomer/*.test.ts', {
+    maxWorkers: 2,
+    sequence: { groupOrder: 3 },
+  }),
   // The failover tests mostly wait for elections and timeouts, so a few of them run side by side.
   project('failover', 'e2e/tests', 'failover/**/*.test.ts', {
     maxWorkers: 2,

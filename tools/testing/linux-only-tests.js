@@ -22,7 +22,7 @@ const linuxOnlyTests = [
     globs: [
       '{packages/!(kit),bench,tools}/**/*.slow.test.ts',
       'examples/**',
-      'e2e/tests/{kubernetes,serial}/**',
+      'e2e/tests/{kubernetes,newcomer,serial}/**',
     ],
   },
 ];

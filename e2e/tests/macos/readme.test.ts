@@ -15,7 +15,7 @@ const suffixes = {
   // The tests that depend on the operating system. The macOS workflow runs all quick tests.
   'npm test':
     ' -- smoke tools/ kv-raft/test/{disk,etcd-data,process}/' +
-    ' packages/{cli,cloudinit,cluster,etcd-client,images,kit,kubernetes,search,trials,witness}/',
+    ' packages/{cli,cloudinit,cluster,etcd-client,images,kit,kubernetes,search,test-environment,trials,witness}/',
   'npx nx e2e -- failover': '/article',
 };
 
