@@ -1,4 +1,5 @@
 // The application ignored that it had lost a lease.
+import { conditionUnmet } from '@corral/witness';
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Category } from '../../classifier/outcome.js';
 import type { Rule } from '../../classifier/rule.js';
@@ -11,7 +12,7 @@ import {
   readTrace,
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
-import { findRelease, isLeasedLock } from '../analysis/locks.js';
+import { findRelease, getAcquiredKey, isLeasedLock, isOwnedByLease } from '../analysis/locks.js';
 import { hasFailedOnResult, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** A client may need this long to stop its work, once etcd has told it that its lease is gone. */
@@ -22,7 +23,7 @@ export const writeWithoutLease: Rule = {
   name: 'lost-lease',
   check({ run }) {
     const trace = readTrace(run);
-    const write = trace.requests.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
+    const [write] = findUnguardedWrites(trace);
     // Check that the lost lease belonged to a lock. An application may keep writing after an ordinary key with a
     // TTL has expired.
     const lock = trace.requests.find(
@@ -68,6 +69,19 @@ export const ignoredLeaseError: Rule = {
   },
 };
 
+/**
+ * Go's client spreads its requests over several connections, so it may have acquired a new lock unnoticed. etcd has
+ * checked that if a write was conditional on the lock's key.
+ */
+function findUnguardedWrites({ requests }: FaultTrace): readonly EtcdRequestRecord[] {
+  const lockKeys = requests
+    .filter(isOwnedByLease)
+    .flatMap((request) => getAcquiredKey(request)?.keys.from ?? []);
+  const isGuarded = ({ text, answer }: EtcdRequestRecord): boolean =>
+    answer !== conditionUnmet && lockKeys.some((key) => text.startsWith(`Txn: if ${key} `));
+  return requests.filter((request) => request.isAfterLeaseLoss === true && !isGuarded(request));
+}
+
 function assessHarm(trace: FaultTrace): Category {
   const { run, requests } = trace;
   if (run.code !== 0) {
@@ -76,9 +90,7 @@ function assessHarm(trace: FaultTrace): Category {
   }
   // Until its next renewal, even a correct client cannot know that its lease is gone.
   const noticedAt = requests.find(({ answer }) => answer === 'lease is gone')?.at ?? Infinity;
-  const hasIgnoredNotice = requests.some(
-    ({ isAfterLeaseLoss, at }) => isAfterLeaseLoss === true && at > noticedAt + reactionMs,
-  );
+  const hasIgnoredNotice = findUnguardedWrites(trace).some(({ at }) => at > noticedAt + reactionMs);
   return hasIgnoredNotice ? 'to-review' : 'undecided';
 }
 
