@@ -148,13 +148,16 @@ function getFinalError(run: TestRun): readonly string[] {
  * test.
  */
 function hasUnhandledError(trace: FaultTrace): boolean {
-  const { effect, faulted, later } = trace;
+  const { effect, faulted, later, testEndAt } = trace;
   if (effect === 'error') return findAbandonedRequest(trace) !== undefined;
   if (effect === 'lease-loss')
     return [faulted ?? [], later].flat().some((request) => getServerError(request));
+  // A test may go on after its first failure.
   const hasResumed = later.some(
     (request) =>
-      hasSucceeded(request) && (faulted === undefined || faulted.name.startsWith(request.name)),
+      hasSucceeded(request) &&
+      (request.respondedAt ?? request.at) <= testEndAt &&
+      (faulted === undefined || faulted.name.startsWith(request.name)),
   );
   return !hasResumed || findAbandonedRequest(trace) !== undefined;
 }

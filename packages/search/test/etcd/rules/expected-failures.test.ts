@@ -22,6 +22,15 @@ describe('the injected-error rule, which recognizes an error that was simply pas
     },
   );
 
+  it('reports no bug when a request times out in an outage, and is sent again only after the test has failed', () => {
+    const trace = 'LeaseGrant !leader-killed\n@5000 fail\nLeaseGrant';
+    const failure = { ...wrongValue, message: 'grant failed: context deadline exceeded' };
+
+    expect(classifyRun({ baseline: 'LeaseGrant', trace, failure }).verdict).toBe(
+      'propagated injected-error',
+    );
+  });
+
   it('reports no bug when the application retries for a while and then returns the error', () => {
     const retries = 'Put jobs/a !unavailable\n@500 Put jobs/a !unavailable';
 
