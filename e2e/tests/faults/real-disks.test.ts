@@ -21,9 +21,9 @@ import { mountVolumes, powerCutSkipReason, volumeSkipReason } from './support/vo
 const writtenMiB = 40;
 /**
  * To catch up, a member needs about 65 MiB: the log of all that was written, its next segment and its
- * reserve. A smaller disk would stay full after the filler file is removed.
+ * reserve. A snapshot takes up to twice what was written, because an event includes the previous value.
  */
-const freeMiB = 96;
+const freeMiB = 192;
 
 corralTest.for(['leader', 'follower'])(
   "writes continue while a %s's disk is full, and it recovers once space is freed",

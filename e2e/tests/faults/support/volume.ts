@@ -69,8 +69,8 @@ class Volume {
   constructor(dir: string, type: 'tmpfs' | 'ext4', freeMiB: number) {
     this.#dir = dir;
     this.#imageFile = `${dir}.disk`;
-    // A reused cluster still has the log of earlier tests.
-    const mebibytes = Number.parseInt(run('du', '-sm', dir), 10) + freeMiB;
+    // A reused cluster still has the log of earlier tests, and may save a snapshot of the same size.
+    const mebibytes = 2 * Number.parseInt(run('du', '-sm', dir), 10) + freeMiB;
     this.#moveData(() => {
       if (type === 'tmpfs') return run('mount', '-t', type, '-o', `size=${mebibytes}m`, type, dir);
       run('truncate', '-s', `${mebibytes}M`, this.#imageFile);
