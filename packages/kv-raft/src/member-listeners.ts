@@ -44,7 +44,7 @@ export type MemberListeners = {
   /** Binds the peer addresses. Connections to them are dropped until `openToPeers` is called. */
   bindPeers(): Promise<void>;
   openToPeers(): void;
-  /** Serves metrics and health checks on their dedicated addresses. */
+  /** Serves metrics and health checks on their dedicated addresses, even before the member is ready for clients. */
   serveMetrics(lifecycle: MemberLifecycle): void;
   /** Starts serving `memberProbePath` on the client addresses, even before the member is ready for clients. */
   serveProbes(lifecycle: MemberLifecycle): void;

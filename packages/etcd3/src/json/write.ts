@@ -46,6 +46,7 @@ function formatFailure({ code, message }: Failure, { comma, quote }: JsonStyle):
   return `{"code":${code}${comma}"message":${quote(message)}}`;
 }
 
+/** By gRPC status code, as in etcd 3.6, where a failed precondition (9) is 400 and not 412. */
 const httpStatuses: Readonly<Record<number, readonly [status: number, text: string]>> = {
   0: [200, 'OK'],
   1: [408, 'Request Timeout'],

@@ -168,6 +168,7 @@ export class AuthStore {
   ): AuthError | undefined {
     if (!this.#enabled) return undefined;
     if (revision === 0) return 'emptyUserName';
+    // A JWT carries the revision of its login, so any later change to users or roles makes its client log in again.
     if (revision < this.#revision) return 'oldAuthRevision';
     const user = this.#users.get(name);
     if (user === undefined) return 'permissionDenied';

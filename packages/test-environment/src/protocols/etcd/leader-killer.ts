@@ -28,6 +28,7 @@ export class LeaderKiller {
    */
   readonly kill = async (url: string): Promise<void> => {
     const [first = url] = this.#members;
+    // The test's own requests must not fail, so they wait until there is a new leader.
     this.#directProxy.hold();
     this.#killing = killAsLeader(this.#cluster, url === this.#members.at(-1) ? first : url);
     this.#election = this.#killing
