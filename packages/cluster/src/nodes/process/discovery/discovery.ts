@@ -1,10 +1,11 @@
 // Runs a process cluster's discovery service. Also runs a proxy that lets the nodes reach it as
 // discovery.etcd.io, with a certificate from the cluster's CA.
 import { existsSync, writeFileSync } from 'node:fs';
+import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
 import * as installedService from '@corral/discovery-service';
 import type { DiscoveryServiceOptions } from '@corral/discovery-service';
-import { issueCertificates } from '@corral/kit';
+import { backoff, issueCertificates } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { codePath, loadCode } from '../../../model/installation/code-files.js';
@@ -34,6 +35,10 @@ const dataDirName = 'discovery';
 const program = 'discovery-service';
 /** The last part of the inspector's address. No node has this number. */
 const addressNumber = 250;
+const restartDelays = { firstMs: 1_000, maxMs: 10_000 };
+
+const respondDown: RequestListener = (_request, response) =>
+  void response.writeHead(502).end('the discovery service is down\n');
 
 export class ClusterDiscovery implements DiscoveryHandle {
   /**
@@ -48,6 +53,9 @@ export class ClusterDiscovery implements DiscoveryHandle {
   #publicProxy: DiscoveryProxy | undefined;
   #startCount = 0;
   #starting: Promise<void> | undefined;
+  #restarting: Promise<void> | undefined;
+  /** Aborted from the beginning of a stop until the next start. */
+  #stopController = new AbortController();
   /** The proxy keeps its port across restarts, because the nodes are already configured with it. */
   #proxyPort = 0;
 
@@ -66,7 +74,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     return join(this.#options.clusterDir, 'dev');
   }
 
-  /** Undefined while the service is stopped. */
+  /** Undefined while the service is stopped, but not while it is being restarted after a crash. */
   get url(): string | undefined {
     return this.#service?.url;
   }
@@ -76,6 +84,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   }
 
   start(): Promise<void> {
+    if (this.#stopController.signal.aborted) this.#stopController = new AbortController();
     this.#starting = this.#start();
     return this.#starting;
   }
@@ -100,20 +109,20 @@ export class ClusterDiscovery implements DiscoveryHandle {
       certificate,
       port: this.#proxyPort,
       whenReady: () => this.#starting,
-      handle: (request, response) => {
-        if (this.#service === undefined)
-          response.writeHead(502).end('the discovery service is down\n');
-        else this.#service.handle(request, response);
-      },
+      handle: (request, response) => (this.#service?.handle ?? respondDown)(request, response),
     });
     this.#proxyPort = this.#publicProxy.port;
   }
 
   async #start(): Promise<void> {
+    await this.#openProxy();
+    this.#service ??= await this.#startService();
+  }
+
+  async #startService(): Promise<DiscoveryService> {
     const { plan, clusterDir, clock, prng, logger, pid } = this.#options;
     const { discoveryPort: port, token, size, publicTokens } = plan;
-    await this.#openProxy();
-    this.#service ??= await this.#startService({
+    const options: DiscoveryServiceOptions = {
       listen: { host: '127.0.0.1', port },
       // Unlike the public host name, this address also works without the discovery proxy.
       host: `http://127.0.0.1:${port}`,
@@ -126,20 +135,46 @@ export class ClusterDiscovery implements DiscoveryHandle {
       prng: prng.fork(`discovery ${this.#startCount++}`),
       logger: logger.child({ part: 'discovery' }),
       pid,
-      onFatal: (error) => logger.error('the discovery service failed', errorFields(error)),
-    });
-  }
-
-  async #startService(options: DiscoveryServiceOptions): Promise<DiscoveryService> {
+      onFatal: (error) => {
+        this.#logFailure(error);
+        this.#restarting ??= this.#restart().finally(() => (this.#restarting = undefined));
+      },
+    };
     if (opensInspector(this.devDir, program))
       return startServiceProcess(codePath(this.devDir, program), options);
     const { startDiscoveryService } = await loadCode(this.devDir, program, installedService);
     return startDiscoveryService(options);
   }
 
+  /** Replaces a service that has crashed, as Docker does in a container cluster. Retries until `stop`. */
+  async #restart(): Promise<void> {
+    const { signal } = this.#stopController;
+    await this.#starting?.catch(() => undefined);
+    const crashed = this.#service;
+    if (crashed === undefined) return;
+    this.#service = { url: crashed.url, handle: respondDown, close: () => Promise.resolve() };
+    await crashed.close().catch((error: unknown) => this.#logFailure(error));
+    for (const delays = backoff(restartDelays); ;) {
+      try {
+        await this.#options.clock.sleep(delays.next(), { signal });
+        this.#service = await this.#startService();
+        return;
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#logFailure(error);
+      }
+    }
+  }
+
+  #logFailure(error: unknown): void {
+    this.#options.logger.error('the discovery service failed', errorFields(error));
+  }
+
   /** First waits for a start in progress, which could otherwise write to a directory that has been removed. */
   async stop(): Promise<void> {
+    this.#stopController.abort();
     await this.#starting?.catch(() => undefined);
+    await this.#restarting;
     const publicProxy = this.#publicProxy;
     const service = this.#service;
     this.#publicProxy = undefined;
