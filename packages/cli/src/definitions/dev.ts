@@ -36,8 +36,9 @@ and has caught up, and the cluster is as healthy as before. Otherwise that node
 is rolled back to its previous code.
 
 With --inspect, attach Chrome or VS Code to the printed address. A rollout waits
-while a program is paused there. The inspector stays open, also across restarts,
-until --reset, or a rollout of that component to that node without --inspect.
+while a program is paused there, whereas --reset disconnects the debugger. The
+inspector stays open, also across restarts, until --reset, or a rollout of that
+component to that node without --inspect.
 
 With --check or --watch, type errors are reported but do not stop the rollout.
 To see which code each node runs, use corral status -o wide.`,

@@ -288,7 +288,7 @@ export class Controller {
 
   /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
   reset(signal: AbortSignal, user?: string): Promise<void> {
-    return this.#serialize(() =>
+    return this.#serializeReset(() =>
       this.#watchDisks(signal, (resetSignal) =>
         resetCluster({
           ...this.#bootContext(resetSignal),
@@ -548,14 +548,15 @@ export class Controller {
       throw new ClusterError('E_CONFIG', message, { remedies });
     }
     const rolloutEnv = this.#rolloutEnvironment(context);
-    const report = await this.#serialize(() =>
+    const warn = (text: string): void => rolloutEnv.emit({ kind: 'warning', text });
+    const rollOut = (): Promise<CodeRolloutReport> =>
       request.component.renewal.by === 'cluster'
         ? rollOutDiscovery(request, runtime.discovery, rolloutEnv)
-        : rollOutCode(request, rolloutEnv),
-    );
+        : rollOutCode(request, rolloutEnv);
+    if (request.text === undefined) return this.#serializeReset(rollOut, warn);
+    const report = await this.#serialize(rollOut);
     if (request.inspect !== true) return report;
     const names = report.nodes.map(({ node }) => node);
-    const warn = (text: string): void => rolloutEnv.emit({ kind: 'warning', text });
     return { ...report, inspectors: await this.#inspectors.describeAll(names, warn) };
   }
 
@@ -731,6 +732,17 @@ export class Controller {
     });
     this.#lastChange = result.catch(() => undefined);
     return result;
+  }
+
+  /**
+   * A reset does not wait for a debugger. Paused programs are resumed before it joins the queue,
+   * because a rollout ahead of it may be waiting for them.
+   */
+  #serializeReset<T>(
+    reset: () => Promise<T>,
+    warn: Warn = (text) => this.#options.logger.warn(text),
+  ): Promise<T> {
+    return this.#inspectors.whileResumed(() => this.#serialize(reset), warn);
   }
 
   /** Offers the inspector of each program whose code opens one. A failure is only logged. */

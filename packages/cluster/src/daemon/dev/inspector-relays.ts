@@ -34,6 +34,7 @@ export class InspectorRelays implements Debuggers {
   readonly #clock: Clock;
   /** By node name. */
   readonly #relays = new Map<string, Relay>();
+  readonly #pauseListeners = new Set<() => void>();
   #isClosed = false;
 
   constructor(clock: Clock) {
@@ -49,7 +50,9 @@ export class InspectorRelays implements Debuggers {
     }
     for (const [node, access] of targets) {
       if (this.#relays.has(node)) continue;
-      const relay = new Relay(access, this.#clock);
+      const relay = new Relay(access, this.#clock, () => {
+        for (const listener of this.#pauseListeners) listener();
+      });
       await relay.listen();
       if (this.#isClosed) relay.close();
       else this.#relays.set(node, relay);
@@ -91,6 +94,21 @@ export class InspectorRelays implements Debuggers {
     return this.#relays.get(node)?.whileDetached(work) ?? work();
   }
 
+  /** Keeps all programs running until `work` ends, by disconnecting each debugger that has paused one. */
+  async whileResumed<T>(work: () => Promise<T>, warn: (text: string) => void): Promise<T> {
+    const resumeAll = (): void => {
+      for (const [node, relay] of this.#relays)
+        if (relay.resume()) warn(`${node} was paused: its debugger has been disconnected`);
+    };
+    resumeAll();
+    this.#pauseListeners.add(resumeAll);
+    try {
+      return await work();
+    } finally {
+      this.#pauseListeners.delete(resumeAll);
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const relay of this.#relays.values()) relay.close();
@@ -102,15 +120,17 @@ class Relay {
   address = '';
   readonly #access: InspectorAccess;
   readonly #clock: Clock;
+  readonly #onPause: () => void;
   readonly #server: Server = createServer({ noDelay: true }, (client) => this.#serve(client));
   readonly #clients = new Set<Socket>();
   readonly #pausedClients = new Set<Socket>();
   #resumedAt = -Infinity;
   #detachCount = 0;
 
-  constructor(access: InspectorAccess, clock: Clock) {
+  constructor(access: InspectorAccess, clock: Clock, onPause: () => void) {
     this.#access = access;
     this.#clock = clock;
+    this.#onPause = onPause;
   }
 
   get isPaused(): boolean {
@@ -139,6 +159,15 @@ class Relay {
     } finally {
       this.#detachCount -= 1;
     }
+  }
+
+  /** Disconnects the debuggers for which the program is paused. Returns whether there were any. */
+  resume(): boolean {
+    const clients = [...this.#pausedClients];
+    this.#pausedClients.clear();
+    this.#resumedAt = -Infinity;
+    for (const client of clients) client.destroy();
+    return clients.length > 0;
   }
 
   close(): void {
@@ -183,7 +212,9 @@ class Relay {
   }
 
   #setPaused(client: Socket, isPaused: boolean): void {
-    if (isPaused) this.#pausedClients.add(client);
-    else if (this.#pausedClients.delete(client)) this.#resumedAt = this.#clock.now();
+    if (isPaused) {
+      this.#pausedClients.add(client);
+      this.#onPause();
+    } else if (this.#pausedClients.delete(client)) this.#resumedAt = this.#clock.now();
   }
 }

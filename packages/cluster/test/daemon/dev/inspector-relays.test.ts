@@ -70,6 +70,28 @@ describe('InspectorRelays', () => {
     expect([atBreakpoint, whileStepping, relays.listPaused()]).toEqual([['n1'], ['n1'], []]);
   });
 
+  it('disconnects only the debuggers that pause their program before or during whileResumed', async () => {
+    const { relays, attach } = await createFixture();
+    const pauseEvent = '{"method":"Debugger.paused"}';
+    const [early, late, idle] = [attach(), attach(), attach()];
+    await echo(early, pauseEvent);
+    const warnings: string[] = [];
+
+    const paused = await relays.whileResumed(
+      async () => {
+        await once(early.resume(), 'close');
+        late.resume().write(pauseEvent);
+        await once(late, 'close');
+        return relays.listPaused();
+      },
+      (text) => warnings.push(text),
+    );
+    await echo(idle, pauseEvent);
+
+    expect([paused, relays.listPaused()]).toEqual([[], ['n1']]);
+    expect(warnings).toEqual(Array(2).fill('n1 was paused: its debugger has been disconnected'));
+  });
+
   it('disconnects and rejects debuggers only while their node is being stopped', async () => {
     const { relays, attach } = await createFixture();
     const socket = attach();
