@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import type { DevOptions } from '@corral/cluster';
+import type { Cluster, DevOptions } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import { expect } from 'vitest';
 import { Debugger } from '../../support/debugger.js';
@@ -12,6 +12,24 @@ import { TreeCopy } from '../../support/tree-copy.js';
 
 const kvCalls = 'packages/kv-raft/src/api/v3/calls/kv-calls.ts';
 const putCheck = 'throwIfRejected(checkPut(request));';
+
+/**
+ * Starts a rollout while `pausedName` is at a breakpoint, and checks that it waits: it has neither ended nor
+ * begun a step, which it would have to roll back.
+ */
+async function startWaitingRollout(cluster: Cluster, pausedName: string, options: DevOptions) {
+  const events: string[] = [];
+  const rollout = cluster
+    .dev({
+      ...options,
+      onProgress: (event) => events.push(event.kind === 'warning' ? event.text : event.kind),
+    })
+    .finally(() => events.push('end'));
+  await expect.poll(() => events, { timeout: 20_000 }).not.toEqual([]);
+  const status = await cluster.status();
+  expect(events).toEqual([expect.stringContaining(`${pausedName} is paused in a debugger`)]);
+  return { rollout, status };
+}
 
 it.for(runtimes)(
   'stops at breakpoints in the sources on %s nodes',
@@ -24,9 +42,8 @@ it.for(runtimes)(
       `if (request.key === 'bug') throw new Error('my bug');\n${putCheck}`,
     );
     const { text } = await buildComponent(findComponent('kv-raft'), tree.dir);
-    const deploy = (options: Partial<DevOptions>) =>
-      cluster.dev({ component: 'kv-raft', text, ...options });
-    const { inspectors: [leader, proxy] = [] } = await deploy({ inspect: true });
+    const store = { component: 'kv-raft', text } as const;
+    const { inspectors: [leader, proxy] = [] } = await cluster.dev({ ...store, inspect: true });
     const { nodes, discovery } = await cluster.status();
     const [leaderUrl, proxyUrl] = nodes.map(({ clientUrls }) => clientUrls[0] ?? '');
     const put = (key: string): Promise<Response> =>
@@ -68,34 +85,47 @@ it.for(runtimes)(
       () => (response = put('hello')),
       'request.key',
     );
-    const warnings: string[] = [];
-    const rollout = deploy({
+    const { rollout, status } = await startWaitingRollout(cluster, 'n1', {
+      ...store,
       nodes: ['n1'],
-      onProgress: (event) => event.kind === 'warning' && warnings.push(event.text),
     });
-    await expect.poll(() => warnings.join(), { timeout: 20_000 }).toContain('paused in a debugger');
-    expect((await cluster.resolve('n1')).pid).toBe(nodes[0]?.pid);
+    expect(status.nodes[0]?.pid).toBe(nodes[0]?.pid);
     await leaderDebugger.resume();
     expect([key, (await response)?.status]).toEqual(['hello', 200]);
     await rollout;
     await expect(fetch(`http://${leader!.address}/json/list`)).rejects.toThrow();
 
+    // The discovery service is restarted after a crash, with its inspector.
+    const built = await buildComponent(findComponent('discovery'), tree.dir);
+    const service = { component: 'discovery-service', text: built.text } as const;
+    const breakInService = (client: Debugger, expression: string): Promise<unknown> =>
+      client.breakAt(
+        join(tree.dir, 'packages/discovery-service/src/routes.ts'),
+        'await createToken(options, request)',
+        () => void fetch(`${discovery?.url}/new`).catch(() => undefined),
+        expression,
+      );
+    const findInspectorUrl = async () =>
+      (await cluster.dev({ ...service, inspect: true })).inspectors?.[0]?.url ?? '';
+    const crashedUrl = await findInspectorUrl();
+    {
+      using crashingDebugger = await Debugger.attach(crashedUrl);
+      await breakInService(crashingDebugger, 'void setImmediate(() => { throw new Error() })');
+    }
+    await expect.poll(findInspectorUrl).not.toBe(crashedUrl);
+    await expect.poll(async () => (await fetch(`${discovery?.url}/new`)).status).toBe(200);
+
     // The daemon keeps responding while the discovery service is paused.
-    const service = await buildComponent(findComponent('discovery'), tree.dir);
-    const { inspectors: [serviceInspector] = [] } = await cluster.dev({
-      component: 'discovery-service',
-      text: service.text,
-      inspect: true,
-    });
-    using serviceDebugger = await Debugger.attach(serviceInspector!.url);
-    const method = await serviceDebugger.breakAt(
-      join(tree.dir, 'packages/discovery-service/src/routes.ts'),
-      'await createToken(options, request)',
-      () => (response = fetch(`${discovery?.url}/new`)),
-      'request.method',
-    );
-    expect([method, (await cluster.status()).leader]).toEqual(['GET', 'n1']);
-    await serviceDebugger.resume();
-    expect((await response)?.status).toBe(200);
+    using serviceDebugger = await Debugger.attach(await findInspectorUrl());
+    const method = await breakInService(serviceDebugger, 'request.method');
+    const waiting = await startWaitingRollout(cluster, 'discovery', service);
+    expect([method, waiting.status.leader]).toEqual(['GET', 'n1']);
+
+    // A reset does not wait for the debugger, even if it is queued behind a rollout that does.
+    const [reset] = await Promise.all([
+      cluster.dev({ ...service, text: undefined }),
+      waiting.rollout,
+    ]);
+    expect(reset.nodes).toMatchObject([{ node: 'discovery', was: built.hash, now: null }]);
   },
 );

@@ -177,20 +177,30 @@ describe('rolling out code while a member is paused in a debugger', () => {
     });
   });
 
-  it.each([
-    ['resumed', (cluster: FakeCluster) => cluster.pausedNodes.clear()],
-    ['interrupted', (cluster: FakeCluster) => cluster.interrupt()],
-  ])(
-    'does not roll back a member that pauses during its health check, once %s',
-    async (_name, end) => {
-      const cluster = await FakeCluster.start(3, 0);
-      cluster.node('n2').onEvent = () => pause(cluster, 'n2', () => end(cluster));
+  it('is neither finished nor rolled back while a member is paused in its health check', async () => {
+    const cluster = await FakeCluster.start(3, 0);
+    const { events } = cluster;
+    cluster.node('n2').onEvent = (event) => {
+      events.push(event);
+      pause(cluster, 'n2', () => {
+        events.push('resume');
+        cluster.pausedNodes.clear();
+      });
+    };
 
-      await cluster.rollOut('good', ['n2']);
+    await cluster.rollOut('good', ['n2']).then(() => events.push('finish'));
 
-      expect(codeHashes(cluster, 'n2')).toEqual([goodCode.hash]);
-    },
-  );
+    expect(events).toEqual(['restart etcd2.service n2', 'resume', 'finish']);
+  });
+
+  it('does not roll back a member that is paused in its health check when it is interrupted', async () => {
+    const cluster = await FakeCluster.start(3, 0);
+    cluster.node('n2').onEvent = () => pause(cluster, 'n2', () => cluster.interrupt());
+
+    await cluster.rollOut('good', ['n2']);
+
+    expect(codeHashes(cluster, 'n2')).toEqual([goodCode.hash]);
+  });
 });
 
 describe('rolling out unhealthy code', () => {
