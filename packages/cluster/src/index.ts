@@ -62,7 +62,6 @@ export {
   hasConnectedLeader,
   hasQuorum,
   isSettled,
-  currentRole,
   membersOf,
   servingMembers,
   votersOf,

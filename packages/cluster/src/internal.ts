@@ -7,7 +7,7 @@ export {
 } from './client/no-proxy.js';
 export type { Environment } from './model/runtime/provider.js';
 export { findRoleCloudConfig, inferNodeCounts } from './model/plan/node-slots.js';
-export { isCentral } from './model/status/status.js';
+export { currentRole, isCentral } from './model/status/status.js';
 export { addNodesCommand } from './model/status/missing-nodes.js';
 export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
 export type { ProblemReport } from './model/status/problems.js';

@@ -1,13 +1,7 @@
 // Implements `corral node`, which lists, inspects, adds, removes, starts and stops nodes.
 import type { Hint } from '@corral/kit';
-import {
-  currentRole,
-  explainMissing,
-  nameFlag,
-  reportDisks,
-  urlsForClients,
-} from '@corral/cluster';
-import { isCentral, reportProblems } from '@corral/cluster/internal';
+import { explainMissing, nameFlag, reportDisks, urlsForClients } from '@corral/cluster';
+import { currentRole, isCentral, reportProblems } from '@corral/cluster/internal';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
