@@ -1,7 +1,7 @@
-// Finds breaking changes: anything in a release's recorded contract that the current build lacks.
-// Additions are allowed.
+// Compares the current build with the recorded contracts of the releases.
 import type { Contract } from './contract.js';
 
+/** Returns everything in a release's contract that the current build lacks. */
 export function findBreakingChanges(released: Contract, current: Contract): readonly string[] {
   const exportProblems = Object.entries(released.exports).flatMap(([entry, names]) =>
     Object.entries(names).flatMap(([name, kind]) => {
@@ -27,6 +27,35 @@ export function findBreakingChanges(released: Contract, current: Contract): read
       .map((field) => `${request}: "${field}" is missing from the JSON output`);
   });
   return [...exportProblems, ...flagProblems, ...responseProblems];
+}
+
+/** Returns the differences between the exports that no release has and the `intended` ones, by entry point. */
+export function compareNewExports(
+  releases: readonly Contract[],
+  current: Contract,
+  intended: Readonly<Record<string, readonly string[]>>,
+): readonly string[] {
+  const flatten = ({ exports }: Contract): readonly string[] =>
+    Object.entries(exports).flatMap(([entry, kinds]) =>
+      Object.keys(kinds).map((name) => `${entry}: ${name}`),
+    );
+  const released = new Set(releases.flatMap(flatten));
+  const added = flatten(current).filter((id) => !released.has(id));
+  const listed = Object.entries(intended).flatMap(([entry, names]) =>
+    names.map((name) => `${entry}: ${name}`),
+  );
+  const listFile = 'tools/released/new-exports.ts';
+  return [
+    ...added
+      .filter((id) => !listed.includes(id))
+      .map(
+        (id) =>
+          `${id} is new. Move it to an internal entry point, or list it in ${listFile} if users need it`,
+      ),
+    ...listed
+      .filter((id) => !added.includes(id))
+      .map((id) => `${id} is released or no longer exported. Remove it from ${listFile}`),
+  ];
 }
 
 /** A field has the form "PATH TYPE". If its value was null, it has no type and matches every type. */

@@ -3,10 +3,11 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { listResponseShapes } from './responses.js';
-import { findBreakingChanges } from './compare.js';
+import { compareNewExports, findBreakingChanges } from './compare.js';
 import { readContracts } from './contract.js';
 import type { Contract } from './contract.js';
 import { listExports } from './exports.js';
+import { intendedNewExports } from './new-exports.js';
 import { listCommandFlags } from './programs.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -46,6 +47,29 @@ describe('findBreakingChanges', () => {
   });
 });
 
+describe('compareNewExports', () => {
+  const withExports = (exports: Contract['exports']): Contract => ({
+    exports,
+    programs: {},
+    answers: {},
+  });
+
+  it('reports new exports that are not listed, and listed ones that are not new', () => {
+    const released = withExports({ kit: { old: 'value' } });
+    const current = withExports({
+      kit: { old: 'value', listed: 'value', Unlisted: 'type' },
+      'kit/new': { old: 'value' },
+    });
+
+    expect(compareNewExports([released], current, { kit: ['old', 'listed', 'gone'] })).toEqual([
+      expect.stringMatching(/^kit: Unlisted is new/),
+      expect.stringMatching(/^kit\/new: old is new/),
+      expect.stringMatching(/^kit: old is released/),
+      expect.stringMatching(/^kit: gone is released or no longer exported/),
+    ]);
+  });
+});
+
 describe('the current build', () => {
   const empty: Contract = { exports: {}, programs: {}, answers: {} };
   let current = empty;
@@ -65,5 +89,11 @@ describe('the current build', () => {
 
   it.each(readContracts())('is backward compatible with release %s', (_name, released) => {
     expect(findBreakingChanges(released, current)).toEqual([]);
+  });
+
+  it('adds only the intended exports to the public entry points', () => {
+    const releases = readContracts().map(([, contract]) => contract);
+
+    expect(compareNewExports(releases, current, intendedNewExports)).toEqual([]);
   });
 });
