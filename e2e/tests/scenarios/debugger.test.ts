@@ -33,6 +33,7 @@ async function startWaitingRollout(cluster: Cluster, pausedName: string, options
 
 it.for(runtimes)(
   'stops at breakpoints in the sources on %s nodes',
+  { timeout: 400_000 },
   async (runtime, { bootCluster }) => {
     const cluster = await bootCluster({ runtime, central: 1, workers: 1 });
     using tree = new TreeCopy();
