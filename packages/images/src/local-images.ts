@@ -84,6 +84,8 @@ export async function removeIfUntagged(engine: Engine, id: string): Promise<void
 
 export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
   const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
+  // Computing a hash reads all of the target's code, and a target may have dozens of images.
+  const currentHashes = new Map<string, string | undefined>();
   const images = summaries.flatMap((image): StoredImage[] => {
     const labels = image.Labels as Readonly<Record<string, string>>;
     const name = labels[imageLabel] ?? '';
@@ -92,6 +94,7 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
     const references = localTags.filter((tag) => tag.startsWith('corral/')).sort();
     if (references.length === 0) return [];
     const content = labels[contentLabel];
+    if (!currentHashes.has(name)) currentHashes.set(name, currentContentHash(name));
     return [
       {
         name,
@@ -100,7 +103,7 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
         content,
         bytes: image.Size,
         createdAt: new Date(image.Created * 1000).toISOString(),
-        current: content !== undefined && content === currentContentHash(name),
+        current: content !== undefined && content === currentHashes.get(name),
       },
     ];
   });
