@@ -3,32 +3,49 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 const PATH = `${join(import.meta.dirname, '../../bin')}:${process.env['PATH'] ?? ''}`;
-const oneFault = ['--test', 'a.test.mjs > a', '--only', 'PUT /v2/keys/a#1=refused'];
+const selectFault = (kind: string) => [
+  '--test',
+  'a.test.mjs > a',
+  '--only',
+  `PUT /v2/keys/a#1=${kind}`,
+];
+/** The tests survive this fault, which saves the runs that confirm a finding. */
+const oneFault = selectFault('no-leader');
+const writeReport = '--test-reporter tap --test-reporter-destination';
+const completeSearch = ['--jobs', '1', '-o', 'json'];
+const listRunsWithoutFaults = (stderr: string): readonly string[] =>
+  stderr.match(/(?<=once without faults.*: ).*/g) ?? [];
 const put = (key: string): string => `curl -sSf -XPUT "$CORRAL_URL/v2/keys/${key}" -dvalue=1`;
 
-type Report = {
-  readonly findings: readonly { readonly test: string; readonly again: string }[];
-  readonly coverage: object;
-};
+type Report = { readonly coverage: object };
 
-/** Creates a project with this `test.sh`. Each test logs its name to `log`, and writes the key of that name. */
-function createProject(script: string, testPrelude = '') {
+/**
+ * Creates a project with this `test.sh`. Each test logs its name to `log`, and writes the key of that name.
+ * It avoids `fetch`, which would double the CPU time of a run.
+ */
+function createProject(script: string, testPrelude = '', testEpilogue = '') {
   const cwd = mkdtempSync(join(home, "it's a project-"));
   const log = join(cwd, 'log');
   const createTest = (name: string): string => `
     import assert from 'node:assert';
+    import { once } from 'node:events';
     import { appendFileSync, writeFileSync } from 'node:fs';
+    import { request } from 'node:http';
     import { test } from 'node:test';
     test('${name}', async () => {
       ${testPrelude}
       appendFileSync(${JSON.stringify(log)}, '${name}\\n');
       const url = process.env.SHOP_URL ?? process.env.CORRAL_URL;
-      assert.ok((await fetch(url + '/v2/keys/${name}?value=1', { method: 'PUT' })).ok);
+      const put = request(url + '/v2/keys/${name}?value=1', { method: 'PUT', agent: false });
+      const [response] = await once(put.end(), 'response');
+      assert.ok(response.resume().statusCode < 300);
+      ${testEpilogue}
     });`;
   const files = {
     'test.sh': script,
@@ -66,27 +83,43 @@ function interruptAt(pattern: RegExp) {
   return { signal: interruption.signal, onStderr };
 }
 
-it('searches each test command between the setup and the teardown, with its directory and variables', async () => {
-  const { search, readLog } = createProject(
+describe('a wrapper with a setup, two test commands and a teardown', () => {
+  const { cwd, search, readLog } = createProject(
     `set -e
     node -e 'console.log("setup")' >>log
     unset REMOVED
     export COLOR='dark red' SHOP_URL=$CORRAL_URL NODE_OPTIONS=--expose-gc
-    node --test a.test.mjs
+    export ETCDCTL_API=2 ETCD_ENDPOINTS=unused
+    node --test ${writeReport} report.tap a.test.mjs
     echo between >>log
-    (cd sub && node --test b.test.mjs)
+    (cd sub && node --test --test-reporter tap b.test.mjs) | grep '^ok' >>log
     echo teardown >>log`,
-    `assert.deepEqual([process.env.COLOR, process.env.REMOVED], ['dark red', undefined]);
+    `const { env } = process;
+    assert.deepEqual([env.COLOR, env.REMOVED, env.ETCDCTL_API], ['dark red', undefined, '2']);
+    assert.notEqual(env.ETCD_ENDPOINTS, 'unused');
     assert.ok(globalThis.gc);`,
   );
+  let result: RunResult;
+  beforeAll(async () => {
+    writeFileSync(join(cwd, 'report.tap'), 'old');
+    result = await search(['--jobs', '2', '-o', 'json']);
+  }, 300_000);
 
-  const { code, stdout, stderr } = await search(['--jobs', '2', '-o', 'json']);
+  it("has each command searched in its directory and with its variables, except for etcd's address", () => {
+    expect(result.code, result.stderr).toBe(0);
+    expect((JSON.parse(result.stdout) as Report).coverage).toMatchObject({ tests: 2, faulted: 2 });
+    expect(result.stderr).toContain('running 2 jobs in parallel');
+  });
 
-  expect(code, stderr).toBe(0);
-  expect(readLog()).toEqual(['setup', 'a', 'between', 'b', 'teardown']);
-  expect((JSON.parse(stdout) as Report).coverage).toMatchObject({ tests: 2, faulted: 2 });
-  expect(stderr).toContain('running 2 jobs in parallel');
-}, 300_000);
+  it('runs its steps once and in order, and its pipe gets the output of a run without faults', () => {
+    expect(readLog()).toEqual(['setup', 'a', 'between', 'b', 'ok 1 - b', 'teardown']);
+  });
+
+  it('does not run its tests again for a report that no step reads', () => {
+    expect(listRunsWithoutFaults(result.stderr)).toEqual([expect.stringContaining('b.test.mjs')]);
+    expect(readFileSync(join(cwd, 'report.tap'), 'utf8')).toBe('old');
+  });
+});
 
 const hasMake = spawnSync('make', ['--version']).status === 0;
 if (!hasMake) reportNotTested('corral try with make is not tested here: apt-get install make');
@@ -101,7 +134,7 @@ it.runIf(hasMake)(
       'node --test a.test.mjs',
     ];
     writeFileSync(join(cwd, 'Makefile'), `test:\n\t${recipes.join('\n\t').replace('$', '$$$$')}\n`);
-    const args = ['try', '--central', '1', ...oneFault, '--', 'make', 'test'];
+    const args = ['try', '--central', '1', ...selectFault('refused'), '--', 'make', 'test'];
 
     const { code, stdout, stderr } = await runInProcess(args, { home, cwd, environment: { PATH } });
 
@@ -126,37 +159,16 @@ it('shows the output of a wrapper that fails before its runner', async () => {
   expect(stderr).toMatch(/sh exited with 3 before it started a supported .*\n +no compiler/);
 });
 
-const completeSearch = ['--jobs', '1', '-o', 'json'];
-const writeReport = '--test-reporter tap --test-reporter-destination';
-const countRuns = (stderr: string): number => stderr.split('once without faults').length - 1;
+it('provides the report for a step whose failure a teardown hides, and searches the next command', async () => {
+  const { cwd, search } = createProject(
+    `report=report.$$; node --test ${writeReport} $report a.test.mjs && grep '^ok 1 - a' $report && node --test sub/b.test.mjs; echo teardown`,
+  );
 
-it.each([
-  ['stops the wrapper', ''],
-  ['is hidden by a teardown', '; echo teardown'],
-])(
-  'provides the report for a step whose failure %s, and searches the next command',
-  async (_, end) => {
-    const { cwd, search } = createProject(
-      `report=report.$$; node --test ${writeReport} $report a.test.mjs && grep '^ok 1 - a' $report && node --test sub/b.test.mjs${end}`,
-    );
+  const { code, stdout, stderr } = await search(completeSearch);
 
-    const { code, stdout, stderr } = await search(completeSearch);
-
-    expect(code, stderr).toBe(0);
-    expect((JSON.parse(stdout) as Report).coverage).toMatchObject({ tests: 2, faulted: 2 });
-    expect(readdirSync(cwd).filter((name) => name.startsWith('report.'))).toHaveLength(1);
-  },
-  300_000,
-);
-
-it('does not run the tests again for a report that no step reads', async () => {
-  const { cwd, search } = createProject(`node --test ${writeReport} report.tap a.test.mjs`);
-  writeFileSync(join(cwd, 'report.tap'), 'old');
-
-  const { code, stderr } = await search(completeSearch);
-
-  expect([code, countRuns(stderr)], stderr).toEqual([0, 0]);
-  expect(readFileSync(join(cwd, 'report.tap'), 'utf8')).toBe('old');
+  expect(code, stderr).toBe(0);
+  expect((JSON.parse(stdout) as Report).coverage).toMatchObject({ tests: 2, faulted: 2 });
+  expect(readdirSync(cwd).filter((name) => name.startsWith('report.'))).toHaveLength(1);
 }, 300_000);
 
 it('exits with 6 if a step fails even with the output of the tests', async () => {
@@ -182,34 +194,29 @@ it('exits with 6 if a command without a passing test makes the wrapper skip anot
   expect(stderr).toContain('no test of "node --test sub/b.test.mjs" passed without a fault');
 }, 300_000);
 
-it('exits with 6 if the wrapper has to run as a whole after a search, and fails', async () => {
+it('also runs the whole command if a later step uses the store, and exits with 6 if that fails', async () => {
   const { search } = createProject(`node --test a.test.mjs; ${put('late')}; false && node --test`);
 
   const { code, stderr } = await search(['--jobs', '1']);
 
+  expect(stderr).toContain('sh also uses the store after its last supported test runner');
   expect([code, stderr]).toEqual([6, expect.stringContaining('sh fails as a whole')]);
 }, 300_000);
 
-it('finds the --test behind a step that reads coverage data', async () => {
+it('finds the --test behind steps that stop the wrapper without coverage data and a report', async () => {
   const { search } = createProject(
-    '(cd sub && node --test) && test -s "$COVERAGE_FILE" && node --test a.test.mjs',
+    `set -e
+    (cd sub && node --test ${writeReport} ../report.$$)
+    test -s "$COVERAGE_FILE"
+    grep '^ok 1 - b' report.$$
+    node --test a.test.mjs`,
     `appendFileSync(process.env.COVERAGE_FILE, 'data');`,
   );
 
   const { code, stderr } = await search(oneFault);
 
-  expect([code, countRuns(stderr)], stderr).toEqual([9, 1]);
+  expect([code, listRunsWithoutFaults(stderr).length], stderr).toEqual([0, 1]);
 });
-
-it('gives a pipe the output of a run without faults, without restarting the wrapper', async () => {
-  const { search, readLog } = createProject(
-    `echo setup >>log; node --test --test-reporter tap a.test.mjs | grep '^ok' >>log; true`,
-  );
-
-  const { code, stderr } = await search(completeSearch);
-
-  expect([code, readLog()], stderr).toEqual([0, ['setup', 'a', 'ok 1 - a']]);
-}, 300_000);
 
 it('restores the file of a redirection, and names one that it cannot restore', async () => {
   const { cwd, search } = createProject('node --test a.test.mjs >known 2>"$(echo computed)"');
@@ -250,19 +257,8 @@ it("prefers --env to the wrapper's variables", async () => {
 
   const { code, stderr } = await search([...oneFault, ...variables]);
 
-  expect(code, stderr).toBe(9);
+  expect(code, stderr).toBe(0);
   expect(readLog()).toEqual(['a']);
-});
-
-it("keeps the wrapper's ETCDCTL_API, but not its address of etcd", async () => {
-  const { search, readLog } = createProject(
-    'ETCDCTL_API=2 ETCD_ENDPOINTS=unused node --test a.test.mjs',
-    `assert.deepEqual([process.env.ETCDCTL_API, process.env.ETCD_ENDPOINTS === 'unused'], ['2', false]);`,
-  );
-
-  const { code, stderr } = await search(oneFault);
-
-  expect([code, readLog()], stderr).toEqual([9, ['a']]);
 });
 
 it('searches the test commands of parallel jobs one after another', async () => {
@@ -296,24 +292,17 @@ it.each([
   expect(stderr).toMatch(new RegExp(`each run executes the whole command.*${reason}[^]*#1=`));
 });
 
-it('also searches the whole command if a later step uses the store', async () => {
-  const { search } = createProject(`node --test a.test.mjs; ${put('late')}`);
-
-  const { stderr } = await search(['--jobs', '1'], interruptAt(/whole command/));
-
-  expect(stderr).toContain('sh also uses the store after its last supported test runner');
-}, 300_000);
-
-it('fails if the time runs out before a later test command', async () => {
-  const { search } = createProject(
-    'node --test a.test.mjs; node --test sub/b.test.mjs',
+it('fails if the time runs out before a later test command, and ends a loop that repeats it', async () => {
+  const { search, readLog } = createProject(
+    'node --test a.test.mjs; while node --test sub/b.test.mjs; do :; done; echo ended >>log',
+    '',
     'await new Promise(() => setInterval(() => {}, 1000));',
   );
 
   const { code, stderr } = await search(['--time', '15s']);
 
   expect(stderr).toContain('--time ran out before "node --test sub/b.test.mjs" was searched');
-  expect(code).toBe(6);
+  expect([code, readLog().at(-1)]).toEqual([6, 'ended']);
 });
 
 it('lets the wrapper run its teardown after Ctrl-C', async () => {
@@ -345,14 +334,4 @@ it('does not tell a wrapper that its tests have passed if they fail without a fa
 
   expect(code, stderr).toBe(1);
   expect(readLog()).toEqual(['teardown']);
-}, 300_000);
-
-it('ends a wrapper that repeats its tests until they fail, once the time is up', async () => {
-  const { search, readLog } = createProject(
-    'while node --test a.test.mjs; do :; done; echo ended >>log',
-  );
-
-  const { stderr } = await search(['--time', '20s']);
-
-  expect(readLog().at(-1), stderr).toBe('ended');
 }, 300_000);
