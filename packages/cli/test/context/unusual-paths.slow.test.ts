@@ -1,41 +1,50 @@
 // Runs the built package with list separators in the paths of its directories. A command either
 // works or is refused, and never runs another program than the intended one.
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { createTempHome, runAsSubprocess } from '../run-cli.js';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createTempHome, runAsSubprocess, runInProcess } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
 const root = join(import.meta.dirname, '../../../..');
+const installationsDir = createTempHome(afterAll);
 const locations = ['home', 'temp', 'project', 'installation'] as const;
 type Location = (typeof locations)[number];
 
 const clusterArgs = ['--preset', 'dev', '-q'];
-const tryArgs = ['try', '--central', '1', '--', 'npm', 'test'];
-const testFile = `import { test } from 'node:test';
-test('writes', () => {
-  const options = { method: 'PUT', signal: AbortSignal.timeout(2000) };
-  return fetch(process.env.CORRAL_URL + '/v2/keys/a', options).catch(() => undefined);
-});
+const oneFault = ['--test', 'a.test.mjs > writes', '--only', 'PUT /v2/keys/a#1=refused'];
+const tryArgs = ['try', '--central', '1', ...oneFault, '--', 'npm', 'test'];
+const testFile = `import { execSync } from 'node:child_process';
+import { test } from 'node:test';
+test('writes', () => void execSync('curl -s -XPUT "$CORRAL_URL/v2/keys/a" || true'));
 `;
 
 /** Appends `suffix` to the directory name of each of `unusualLocations`. */
 function createFixture(suffix: string, unusualLocations: readonly Location[]) {
   let stopClusters = (): Promise<unknown> => Promise.resolve();
   const base = createTempHome((remove) => onTestFinished(() => stopClusters().then(remove)));
-  const [home = '', temp = '', project = '', installation = ''] = locations.map((location) =>
+  const [home = '', temp = '', project = ''] = locations.map((location) =>
     join(base, unusualLocations.includes(location) ? `${location}${suffix}` : location),
   );
-  for (const name of ['dist', 'package.json'])
-    cpSync(join(root, name), join(installation, name), { recursive: true });
+  const installation = install(unusualLocations.includes('installation') ? suffix : undefined);
   mkdirSync(temp);
   writeFile(join(project, 'package.json'), '{ "scripts": { "test": "node --test a.test.mjs" } }');
   writeFile(join(project, 'a.test.mjs'), testFile);
   const command = ['sh', '-c', 'cd "$0" && exec "$@"', project, `${installation}/dist/bin/corral`];
   const corral = (...args: readonly string[]): Promise<RunResult> =>
     runAsSubprocess(args, { home, command, environment: { TMPDIR: temp } });
-  stopClusters = () => corral('down', '--all');
+  stopClusters = () => runInProcess(['down', '--all'], { home });
   return { home, project, installation, corral };
+}
+
+/** Returns the directory of the built package, or of a copy whose name ends with `suffix`. */
+function install(suffix: string | undefined): string {
+  if (suffix === undefined) return root;
+  const dir = join(installationsDir, `installation${suffix}`);
+  if (existsSync(dir)) return dir;
+  for (const name of ['dist', 'package.json'])
+    cpSync(join(root, name), join(dir, name), { recursive: true });
+  return dir;
 }
 
 function writeFile(path: string, text: string): void {
@@ -48,8 +57,8 @@ function expectRejection({ code, stderr }: RunResult, dir: string): void {
   expect(code).toBe(5);
 }
 
-function expectTestToBeListed({ stderr }: RunResult): void {
-  expect(stderr).toContain('1 test found, running one at a time');
+function expectFaultToBeTried({ code, stdout, stderr }: RunResult): void {
+  expect([code, stdout], stderr).toEqual([0, expect.stringContaining('survived the fault')]);
 }
 
 describe('a space and a comma in all directories', () => {
@@ -74,7 +83,7 @@ describe('a space and a comma in all directories', () => {
   });
 
   it('runs an npm script in corral try', async () => {
-    expectTestToBeListed(await createFixture(' a,b', locations).corral(...tryArgs));
+    expectFaultToBeTried(await createFixture(' a,b', locations).corral(...tryArgs));
   });
 });
 
@@ -100,7 +109,7 @@ describe('a colon', () => {
   });
 
   it('in TMPDIR and in a project without programs of its own works', async () => {
-    expectTestToBeListed(await createFixture(':a', ['temp', 'project']).corral(...tryArgs));
+    expectFaultToBeTried(await createFixture(':a', ['temp', 'project']).corral(...tryArgs));
   });
 
   it('in a project with node_modules/.bin refuses its npm script', async () => {
