@@ -64,8 +64,9 @@ async function runTry(
   if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: dir });
   prepare?.(dir);
   const env = { PATH: process.env['PATH'] ?? '', ...environment };
+  const faultId = isFixed ? fixedFaultId : buggyFaultId;
   const result = await runInProcess(
-    ['try', '-o', 'json', '--only', isFixed ? fixedFaultId : buggyFaultId, '--', ...command],
+    ['try', '--central', '1', '-o', 'json', '--only', faultId, '--', ...command],
     {
       home,
       cwd: dir,

@@ -29,9 +29,9 @@ if (!hasEtcd)
   reportNotTested('corral try --store etcd is not tested here: apt-get install etcd-server');
 
 it.each([
-  [1, 'findings', 'corral'],
+  // A finding takes three kills, so this case also shows that a real etcd is restored between runs.
+  [1, 'findings', hasEtcd ? 'etcd' : 'corral'],
   [3, 'survived', 'corral'],
-  ...(hasEtcd ? [[1, 'findings', 'etcd'] as const] : []),
 ] as const)(
   'reports a client that knows %i of 3 members under `%s` (store: %s)',
   async (count, section, store) => {

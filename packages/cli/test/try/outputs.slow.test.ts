@@ -57,7 +57,7 @@ it.each([
     const files = {
       'test.sh': 'REPORT=junit.xml\nsh runner --junitxml $REPORT',
       runner:
-        'date +%N | tee "$2" >configured.xml; curl -sSf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1',
+        'date +%N | tee "$2" >configured.xml; curl -s -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1 || true',
       'junit.xml': 'old',
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
@@ -79,7 +79,7 @@ it.each(['>test.log 2>&1', '2>&1 | cat | tee test.log'])(
     const script = [
       'if false; then go test | tee test.log; fi',
       'echo during the search >>test.log',
-      'curl -sSf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1',
+      'curl -s -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1 || true',
     ];
     writeFileSync(join(cwd, 'test.sh'), script.join('\n'));
     const line = `"$0" try --central 1 --only 'PUT /v2/keys/a#1=refused' -- sh test.sh ${redirection}`;

@@ -31,7 +31,7 @@ function copyShopProject(): string {
 it('reports a bug in the library under test, but not errors that it only propagates to the tests', async () => {
   const [projectDir, port] = [copyShopProject(), String(await findFreePort())];
   const environment = { PATH, SHOP_PORT: port };
-  const args = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
+  const args = ['try', '--central', '1', '--port', port, '-o', 'json', '--', 'npm', 'test'];
 
   const { code, stdout, stderr } = await runInProcess(args, { home, cwd: projectDir, environment });
 
@@ -139,7 +139,7 @@ it.runIf(hasTooz)(
       ...filters,
       'tooz.tests.test_coordination',
     ];
-    const args = ['try', ...addressArgs, '-o', 'json', '--', ...command];
+    const args = ['try', '--central', '1', ...addressArgs, '-o', 'json', '--', ...command];
 
     const { stdout, stderr } = await runInProcess(args, { home, environment: { PATH } });
 
