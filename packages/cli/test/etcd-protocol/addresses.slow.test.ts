@@ -12,7 +12,8 @@ import { occupyPort, writeSuite } from './support.js';
 import type { TryReport } from './support.js';
 
 const home = createTempHome(afterAll);
-const corral = (...args: readonly string[]): Promise<RunResult> => runAsSubprocess(args, { home });
+const corral = (...args: readonly string[]): Promise<RunResult> =>
+  runInProcess(args, { home, environment: { CORRAL_HOME: home } });
 const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
   addresses?.some(({ address }) => address === '::1'),
 );
@@ -43,12 +44,8 @@ describe('validation of --port and --env', () => {
     async (subcommand, host) => {
       const listener = await occupyPort(host);
       const command = subcommand === 'up' ? [] : ['--', 'echo', 'ran'];
-      const { code, stdout, stderr } = await corral(
-        subcommand,
-        '--port',
-        String(listener.port),
-        ...command,
-      );
+      const args = [subcommand, '--port', String(listener.port), ...command];
+      const { code, stdout, stderr } = await runAsSubprocess(args, { home });
 
       expect(stderr.replace(/\s+/g, ' ')).toMatch(
         /is in use by .* your own etcd, and test suites delete keys/,
@@ -102,7 +99,7 @@ it('serves TLS on --port with `corral run --tls`, and keeps the GOFLAGS from the
   const script = `curl -sf --cacert "$ETCD_CACERT" https://localhost:${port}/version; echo " $APP_ETCD $GOFLAGS"`;
   const options = ['--central', '1', '--tls', '--port', String(port), '--env', 'APP_ETCD={url}'];
   const environment = { GOENV: join(home, 'go', 'env'), GOFLAGS: '' };
-  const { stdout } = await runAsSubprocess(['run', ...options, '--', 'sh', '-c', script], {
+  const { stdout } = await runInProcess(['run', ...options, '--', 'sh', '-c', script], {
     home,
     environment,
   });

@@ -5,7 +5,7 @@ import { isAlive } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { findFreePort } from '@corral/witness';
 import { afterAll, expect, it } from 'vitest';
-import { runAsSubprocess, createTempHome } from '../run-cli.js';
+import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import { writeSuite } from './support.js';
 import type { TryReport } from './support.js';
 
@@ -92,7 +92,7 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
     );
     const only = ['--only', 'Put a#1=lease-expired', '--only', 'Put a#1=leader-killed'];
     const options = ['-o', 'json', '--jobs', '1', '--store', store, ...only];
-    const { stdout, stderr } = await runAsSubprocess(['try', ...options, '--', ...command], {
+    const { stdout, stderr } = await runInProcess(['try', ...options, '--', ...command], {
       home,
     });
 
@@ -113,7 +113,7 @@ it('warns that `corral run --fault` does not affect an etcd that the suite start
     process.exit(3);`,
   );
   const options = ['--central', '1', '--fault', 'pause n1 @0s'];
-  const { code, stderr } = await runAsSubprocess(['run', ...options, '--', ...command], { home });
+  const { code, stderr } = await runInProcess(['run', ...options, '--', ...command], { home });
 
   expect([code, stderr]).toEqual([3, expect.stringContaining('started their own etcd')]);
   expect(survivingPids()).toEqual([]);
