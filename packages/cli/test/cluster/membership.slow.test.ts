@@ -42,7 +42,7 @@ async function boot(store: string) {
 }
 
 describe.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])('with --store %s', (store) => {
-  it('stops counting a removed member, also after a restart', async () => {
+  it('stops counting a removed member, also after a restart with or without a saved member list', async () => {
     const { corral, cluster, status, removeMember } = await boot(store);
 
     const removed = await removeMember('follower');
@@ -74,6 +74,15 @@ describe.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])('with --store %s', (sto
       expect(stderr).toContain(`corral start ${cluster.name}`);
     }
     expect(await corral('start')).toMatchObject({ code: 0 });
+
+    await corral('stop');
+    // Earlier versions did not save the list.
+    rmSync(`${cluster.folder}/members.json`);
+    const started = await corral('start');
+    expect(started.code, started.stderr).toBe(0);
+    expect(await cluster.resolve(removed)).toMatchObject({ removed: true });
+    await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 0 });
+
     expect(await corral('reset')).toMatchObject({ code: 0 });
     expect((await corral(`node start ${removed}`)).stderr).toContain(
       `${removed} was removed from the member list`,
@@ -82,21 +91,6 @@ describe.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])('with --store %s', (sto
     expect(await corral(`node rm ${removed}`)).toMatchObject({ code: 0 });
     expect(await corral('node add --role central')).toMatchObject({ code: 0 });
     await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 1 });
-  });
-
-  it('starts without a removed member if no member list was saved', async () => {
-    const { corral, cluster, status, removeMember } = await boot(store);
-    const removed = await removeMember('follower');
-    await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 0 });
-    await corral('stop');
-    // Earlier versions did not save the list.
-    rmSync(`${cluster.folder}/members.json`);
-
-    const { code, stderr } = await corral('start');
-
-    expect(code, stderr).toBe(0);
-    expect(await cluster.resolve(removed)).toMatchObject({ removed: true });
-    await expect.poll(status).toMatchObject({ state: 'healthy', tolerates: 0 });
   });
 
   it('heals the fault of a node that was removed while it was down', async () => {

@@ -99,17 +99,11 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it.each([
-    ['kill n9', 3],
-    ['partition n1 / n9', 3],
-    ['slow client:n1', 2],
-    ['pause n1 --for soon', 2],
-    ['drop client:n1', 5],
-  ])('does not run the command if the fault "%s" is invalid', async (fault, code) => {
-    const result = await corral(...runSmall, '--fault', `${fault} @1s`, '--', 'echo', 'ran');
+  it('does not run the command if a fault is invalid', async () => {
+    const result = await corral(...runSmall, '--fault', 'drop client:n1 @1s', '--', 'echo', 'ran');
 
-    expect(result.stderr).toContain(`corral: cannot inject the fault "${fault}"`);
-    expect([result.code, result.stdout]).toEqual([code, '']);
+    expect(result.stderr).toContain('corral: cannot inject the fault "drop client:n1"');
+    expect([result.code, result.stdout]).toEqual([5, '']);
   });
 
   it('does not mistake a fault that the command injects for the planned one', async () => {
@@ -185,6 +179,25 @@ describe('corral run', () => {
 
     expect(result.stderr).toContain(message);
     expect(result.code).toBe(code);
+  });
+});
+
+describe('`corral fault --check`, with which corral run validates its faults,', () => {
+  const checkHome = createTempHome(afterAll);
+  const corralHere = (line: string) => runInProcess(line.split(' '), { home: checkHome });
+  beforeAll(async () => {
+    const { code, stderr } = await corralHere('up --central 1 --workers 0');
+    expect(code, stderr).toBe(0);
+  });
+  afterAll(() => corralHere('down --if-exists'));
+
+  it.each([
+    ['kill n9', 3],
+    ['partition n1 / n9', 3],
+    ['slow client:n1', 2],
+    ['pause n1 --for soon', 2],
+  ])('rejects "%s"', async (fault, code) => {
+    expect(await corralHere(`fault ${fault} --check`)).toMatchObject({ code });
   });
 });
 
