@@ -34,13 +34,15 @@ export function containerCases() {
   const removeContainer = (node: string): string => `docker rm -fv $(${containerIdCommand(node)})`;
   return defineCases([
     { remedy: 'corral logs *', trigger: 'corral node inspect n1 -n box', expectedOutput: /./ },
-    { remedy: 'corral image ls', trigger: 'corral image rm none', expectedOutput: /^node /m },
     {
       remedy: 'corral image ls',
-      trigger: 'corral upgrade --to none -n box',
+      trigger: 'corral image rm none',
+      otherTriggers: [
+        { trigger: 'corral upgrade --to none -n box' },
+        { trigger: 'corral image rm' },
+      ],
       expectedOutput: /^node /m,
     },
-    { remedy: 'corral image ls', trigger: 'corral image rm', expectedOutput: /^node /m },
     ...(['unset DOCKER_HOST', 'export DOCKER_HOST=unix:///var/run/docker.sock'] as const).map(
       (remedy) => ({
         remedy,
@@ -118,22 +120,19 @@ export function containerCases() {
       cleanup: ['corral down off'],
     },
     {
-      remedy: 'corral up *',
-      printedAs: 'corral up * --recreate',
-      setup: [writeWorkerConfig(workerConfig.replace('2379', '4001'))],
-      trigger: 'corral up box --runtime docker',
-      verify: 'corral exec w1 -n box -- curl -s localhost:4001/version',
-      cleanup: [
-        writeWorkerConfig(workerConfig),
-        'corral up box --recreate --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml',
-      ],
-    },
-    {
       remedy: 'corral shell *',
       setup: [writeWorkerConfig(workerConfig + movedSshUnit), 'corral node restart w1 -n box'],
       trigger: 'corral ssh w1 -n box true',
       expectedOutput: /^$/,
       cleanup: [writeWorkerConfig(workerConfig), 'corral node restart w1 -n box'],
+    },
+    // This case needs no cleanup, because the next one replaces the cluster and its cloud-config.
+    {
+      remedy: 'corral up *',
+      printedAs: 'corral up * --recreate',
+      setup: [writeWorkerConfig(workerConfig.replace('2379', '4001'))],
+      trigger: 'corral up box --runtime docker',
+      verify: 'corral exec w1 -n box -- curl -s localhost:4001/version',
     },
     {
       remedy: 'corral gc',
