@@ -50,6 +50,7 @@ export const ignoredLeaseError: Rule = {
     const rejected = trace.requests.find(
       (request) =>
         request.sort === 'write' &&
+        request.at <= trace.testEndAt &&
         !request.name.startsWith('Lease') &&
         /lease not found/.test(getServerError(request) ?? '') &&
         // Ignore an error that the baseline run gets too, because some tests provoke it on purpose.

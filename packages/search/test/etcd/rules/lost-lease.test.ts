@@ -100,6 +100,15 @@ describe('the lost-lease rule, which detects an application that ignores the exp
       expect(classifyRun({ baseline, trace, failure }).verdict).toBe('propagated injected-error');
     });
 
+    it('does not blame the application for a write after the test has failed', () => {
+      const late = 'LeaseGrant\nGet sessions/a !lease-expired\nfail\nPut sessions/a (lease 1)';
+      const scripts = { baseline: `${baseline}\nGet sessions/a`, trace: late };
+
+      expect(classifyRun({ ...scripts, failure: wrongValue }).verdict).toBe(
+        'expected fault-effect',
+      );
+    });
+
     it('reports no bug when the application retries with a new lease', () => {
       const retried = `${trace}\nLeaseGrant\nPut sessions/a (lease 2)`;
 
