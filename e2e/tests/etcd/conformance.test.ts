@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { findProblems, isComparable, compareResponses } from '../../tools/conformance/compare.js';
-import { corralServers, realEtcd } from '../../tools/conformance/servers.js';
+import { corralCluster, corralServers, realEtcd } from '../../tools/conformance/servers.js';
 
 /**
  * The etcd version that the responses were recorded from. To record them again, download it with
@@ -34,12 +34,15 @@ it(`a single member responds like etcd ${referenceEtcd?.version ?? recordedVersi
   expect(findProblems(exchanges)).toEqual([]);
 });
 
+/** All requests go to the leader, so other nodes matter only to the requests about membership. */
+const singleNode = corralCluster('--central=1', '--workers=0', '--set=bcrypt-cost=4');
+
 // Boot a new cluster for each request file, because the expected responses contain revision numbers.
 it.for(readdirSync(join(toolDir, 'requests')))(
-  `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
+  `a cluster of \`corral up\` responds to %s like etcd ${recordedVersion}, except for known differences`,
   async (requestFile) => {
     const options = {
-      corral: corralServers.cluster,
+      corral: requestFile === 'members.txt' ? corralServers.cluster : singleNode,
       referenceVersion: recordedVersion,
       requestFile,
     };

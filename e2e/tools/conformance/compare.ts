@@ -10,7 +10,6 @@ import { errorMessage } from '@corral/kit';
 import { ScriptClient, noResponse } from './script-client.js';
 import { readScript } from './script.js';
 import type { ScriptLine } from './script.js';
-import { corralServers } from './servers.js';
 import type { Server } from './servers.js';
 
 export type Comparison = ScriptLine & {
@@ -74,10 +73,10 @@ export async function compareResponses(
     lines.forEach((line, index) => {
       const responses = { reference: reference[index] ?? '', corral: corral[index] ?? '' };
       const knownDifference = knownDifferences.find(({ pattern }) => matchesPattern(line, pattern));
-      const isCluster = options.corral === corralServers.cluster;
-      const expected = isCluster
-        ? responses.reference.replace(corsHeader, '')
-        : responses.reference;
+      const expected =
+        options.corral.isCluster === true
+          ? responses.reference.replace(corsHeader, '')
+          : responses.reference;
       comparisons.push({ ...line, ...responses, expected, knownDifference });
     });
   }
@@ -167,7 +166,7 @@ async function collectResponses(
 
 function readKnownDifferences(
   toolDir: string,
-  { referenceVersion, corral }: CompareOptions,
+  { referenceVersion, corral: { isCluster = false } }: CompareOptions,
 ): readonly KnownDifference[] {
   const text = readFileSync(join(toolDir, 'known.txt'), 'utf8').replace(/^#.*\n/gm, '');
   const entries = [...text.matchAll(/((?:^\S.*\n)+)((?:^ .*\n?)+)/gm)];
@@ -176,8 +175,8 @@ function readKnownDifferences(
     const version = /^etcd ([\d.]+):/.exec(reason)?.[1];
     if (version !== undefined && !referenceVersion.startsWith(`${version}.`)) return [];
     const isClusterOnly = reason.startsWith('default cluster:');
-    if (isClusterOnly && corral !== corralServers.cluster) return [];
-    const isOptional = !isClusterOnly && corral === corralServers.cluster;
+    if (isClusterOnly && !isCluster) return [];
+    const isOptional = !isClusterOnly && isCluster;
     return patterns
       .trimEnd()
       .split('\n')

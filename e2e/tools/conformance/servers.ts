@@ -17,6 +17,8 @@ type RunningServer = AsyncDisposable & { readonly url: string };
 
 export type Server = {
   readonly name: string;
+  /** Whether `corral up` boots it. */
+  readonly isCluster?: boolean;
   /** Starts an empty server that is ready to handle the given script. */
   readonly start: (lines: readonly ScriptLine[]) => Promise<RunningServer>;
 };
@@ -26,14 +28,24 @@ export const realEtcd = (binary: string): Server => ({
   start: () => startMember(binary),
 });
 
+/** `flags` are those of `corral up`. */
+export const corralCluster = (...flags: readonly string[]): Server => ({
+  name: 'default cluster',
+  isCluster: true,
+  start: (lines) => startCluster(lines, flags),
+});
+
 export const corralServers = {
   etcd: { name: "Corral's etcd", start: () => startMember(join(binDir, 'etcd')) },
-  cluster: { name: 'default cluster', start: startCluster },
+  cluster: corralCluster(),
 } as const satisfies Readonly<Record<string, Server>>;
 
 /** Returns the leader's URL, because the single-member reference etcd is also a leader. */
-async function startCluster(lines: readonly ScriptLine[]): Promise<RunningServer> {
-  const cluster = await DefaultCluster.up();
+async function startCluster(
+  lines: readonly ScriptLine[],
+  flags: readonly string[],
+): Promise<RunningServer> {
+  const cluster = await DefaultCluster.up('process', ...flags);
   try {
     const { nodes, leader } = await cluster.status();
     const node = nodes.find(({ name }) => name === leader);
