@@ -1,4 +1,4 @@
-// Tests authentication on the default cluster, through `corral etcdctl` and through the addresses
+// Tests authentication on a cluster of `corral up`, through `corral etcdctl` and through the addresses
 // that `corral up` prints. The tests share one cluster and depend on running in order.
 import { selectApi } from '@corral/etcd-client/which-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -6,8 +6,12 @@ import { DefaultCluster } from '../../support/default-cluster.js';
 import type { RunResult, RunOptions } from '../../support/default-cluster.js';
 
 let cluster: DefaultCluster;
+/** The client URLs of the members and of the worker's proxy. */
+let urls: readonly string[];
 beforeAll(async () => {
-  cluster = await DefaultCluster.up();
+  cluster = await DefaultCluster.up('process', '--workers=1', '--set=bcrypt-cost=4');
+  const workers = (await cluster.status()).nodes.filter(({ role }) => role === 'worker');
+  urls = [...cluster.urls, ...workers.flatMap(({ clientUrls }) => clientUrls)];
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
@@ -34,8 +38,6 @@ async function fetchAnonymousStatuses(
   path: string,
   request: RequestInit = {},
 ): Promise<readonly number[]> {
-  const workers = (await cluster.status()).nodes.filter(({ role }) => role === 'worker');
-  const urls = [...cluster.urls, ...workers.flatMap(({ clientUrls }) => clientUrls)];
   const responses = await Promise.all(urls.map((url) => fetch(url + path, request)));
   return [...new Set(responses.map(({ status }) => status))];
 }
@@ -46,12 +48,12 @@ const readV3Anonymously = (): Promise<readonly number[]> =>
   });
 
 /** The added member is never started. Also checks that removing it requires credentials. */
-async function addAndRemoveMember(credentials: string, urls: string): Promise<void> {
+async function addAndRemoveMember(credentials: string, peerUrls: string): Promise<void> {
   let addOutput = '';
   // The cluster rejects a new member until all existing members have been connected for a few seconds.
   await expect
     .poll(async () => {
-      const { stdout, stderr } = await etcdctl(`${credentials} member add n4 ${urls}`);
+      const { stdout, stderr } = await etcdctl(`${credentials} member add n4 ${peerUrls}`);
       addOutput = stdout;
       return stderr;
     })
@@ -160,9 +162,12 @@ describe('authentication enabled for v3 only', () => {
 
   it.each(['--peer-urls=http://127.0.0.1:1', 'http://127.0.0.1:1'])(
     'lets only root add and remove a member whose peer URL is given as `%s`',
-    async (urls) => {
-      await expectRejected(`member add n4 ${urls}`, /Insufficient credentials|user name is empty/);
-      await addAndRemoveMember('--user root:pw', urls);
+    async (peerUrls) => {
+      await expectRejected(
+        `member add n4 ${peerUrls}`,
+        /Insufficient credentials|user name is empty/,
+      );
+      await addAndRemoveMember('--user root:pw', peerUrls);
     },
   );
 });
