@@ -105,11 +105,4 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
       "this run sent no requests to Corral's API server, although earlier runs did",
     );
   });
-
-  it('allows tests that never contact the API server if --fault is not set', async () => {
-    const { code, stderr } = await runCorral(createTempDir(), [...runArgs, '--', 'true']);
-
-    expect(code, stderr).toBe(0);
-    expect(stderr).not.toContain('no request reached');
-  });
 });

@@ -1,5 +1,5 @@
-// Slow tests against a real Kubernetes API server. They cover `--controllers`, cleanup after a run,
-// and a complete `corral try` search.
+// Slow tests against a real Kubernetes API server. They cover `--controllers`, the reset between
+// runs, and a complete `corral try` search.
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -52,26 +52,6 @@ it.runIf(hasKubernetes)(
     const { code, stdout, stderr } = await runCorral(dir, [...args, '--', 'node', 'test.mjs']);
 
     expect(stdout, stderr).toBe('0 pods before, 2 now\n'.repeat(2));
-    expect(code).toBe(0);
-    await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
-  },
-);
-
-it.runIf(hasKubernetes)(
-  '`corral run` kills the processes that envtest leaves running',
-  async () => {
-    const dir = createTempDir();
-    const envtest = ['node', join(repoRoot, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
-
-    const { code } = await runCorral(dir, [
-      'run',
-      '--kubernetes',
-      '--central',
-      '1',
-      '--',
-      ...envtest,
-    ]);
-
     expect(code).toBe(0);
     await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
   },

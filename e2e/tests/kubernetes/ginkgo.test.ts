@@ -28,7 +28,7 @@ it.runIf(ginkgo !== undefined)(
       'try',
       '--kubernetes',
       '--jobs',
-      '4',
+      '2',
       '-o',
       'json',
       '--',

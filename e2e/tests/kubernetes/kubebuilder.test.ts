@@ -1,22 +1,22 @@
 // Tests projects as kubebuilder generates them: the tests call `Reconcile` directly, and `make test` downloads the
 // Kubernetes binaries into bin/k8s.
-import { spawnSync } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
-import { findNewerGo, reportNotTested } from '@corral/kit/testing';
+import { findNewerGo } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
-import { createTempDir, repoRoot, runCorral } from '../../support/kubernetes/run-corral.js';
+import {
+  createTempDir,
+  listProcessesInDir,
+  repoRoot,
+  runCorral,
+} from '../../support/kubernetes/run-corral.js';
 
 const corpus = join(repoRoot, 'e2e/corpus/kubernetes');
 const binaries = findKubernetesOrReport({ hasControllers: false });
 const goEnv = binaries && findNewerGo('A direct call of Reconcile');
 const timeout = 330_000;
-
-const isolate = ['unshare', '-n', 'sh', '-c', 'ip link set lo up && exec "$@"', '-'];
-const canIsolate = spawnSync('unshare', [...isolate.slice(1), 'true']).status === 0;
-if (!canIsolate) reportNotTested('envtest without a default route: it needs a network namespace');
 
 type Report = Record<'findings' | 'toReview' | 'survived', readonly { readonly id: string }[]>;
 
@@ -53,7 +53,8 @@ describe.runIf(goEnv !== undefined)('a test that calls Reconcile directly', { ti
 });
 
 describe.runIf(binaries !== undefined)('envtest', { timeout }, () => {
-  const envtest = [process.execPath, join(corpus, 'envtest.js')];
+  /** Leaves its servers running, as after a panic. */
+  const envtest = [process.execPath, join(corpus, 'envtest.js'), 'leave'];
 
   /** Creates a project in which `sh test.sh` does what the Makefile would. */
   function createFreshClone(): string {
@@ -69,12 +70,15 @@ describe.runIf(binaries !== undefined)('envtest', { timeout }, () => {
     return dir;
   }
 
-  it('runs behind the proxy with binaries that the command downloads', async () => {
+  it('runs behind the proxy with binaries that the command downloads, and leaves no process behind', async () => {
+    const dir = createFreshClone();
     const args = ['run', '--kubernetes', '--central', '1', '--', 'sh', 'test.sh'];
 
-    const { stdout, stderr } = await runCorral(createFreshClone(), args);
+    const { code, stdout, stderr } = await runCorral(dir, args);
 
     expect(stdout, stderr).toContain('"created":[503,201,');
+    expect(code, stderr).toBe(0);
+    await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
   });
 
   it('stops the search with a remedy if the command does not download them', async () => {
@@ -86,11 +90,12 @@ describe.runIf(binaries !== undefined)('envtest', { timeout }, () => {
     expect(code).toBe(127);
   });
 
-  it.runIf(canIsolate)('starts on a host without a default route', async () => {
-    const args = ['run', '--kubernetes', '--central', '1', '--', ...envtest];
+  it('allows a run that contacts no API server if --fault is not set', async () => {
+    const args = ['run', '--kubernetes', '--central', '1', '--', 'true'];
 
-    const { code, stderr } = await runCorral(createTempDir(), args, isolate);
+    const { code, stderr } = await runCorral(createFreshClone(), args);
 
     expect(code, stderr).toBe(0);
+    expect(stderr).not.toContain('no request reached');
   });
 });

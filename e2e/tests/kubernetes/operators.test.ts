@@ -1,7 +1,9 @@
 // Tests `corral run` and `corral try` with real API servers: one that envtest starts, and one that
 // stays up across runs.
+import { spawnSync } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import {
   runCorral,
@@ -14,12 +16,17 @@ import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.j
 const hasKubernetes = findKubernetesOrReport({ hasControllers: false }) !== undefined;
 const runArgs = ['run', '--kubernetes', '--central', '1'];
 
+const isolate = ['unshare', '-n', 'sh', '-c', 'ip link set lo up && exec "$@"', '-'];
+const canIsolate = spawnSync('unshare', [...isolate.slice(1), 'true']).status === 0;
+if (!canIsolate) reportNotTested('envtest without a default route: it needs a network namespace');
+
 describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
-  it("routes envtest's requests through the fault proxy and preserves user identities", async () => {
+  it("routes envtest's requests through the fault proxy and preserves user identities, even without a default route", async () => {
     const dir = createTempDir();
     const envtest = join(repoRoot, 'e2e/corpus/kubernetes/envtest.js');
+    const args = [...runArgs, '--', 'node', envtest];
 
-    const { code, stdout, stderr } = await runCorral(dir, [...runArgs, '--', 'node', envtest]);
+    const { code, stdout, stderr } = await runCorral(dir, args, canIsolate ? isolate : []);
 
     expect(code, stderr).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
