@@ -54,7 +54,7 @@ const languages: Readonly<Record<string, Language>> = {
     testFile: 'jobs_test.go',
     insertFault: (request, testSource) =>
       testSource.replace('letters, err :=', `corralFailNext(t, "${request}", "answer-lost")\n$&`),
-    command: ['go', 'test', '.'],
+    command: ['go', 'test', '-vet=off', '.'],
     aptPackages: 'golang-go golang-etcd-server-dev',
     isInstalled: existsSync(`${goPath}/src/go.etcd.io/etcd/clientv3`),
   },
@@ -98,7 +98,7 @@ function runExampleTests(
     GOCACHE: join(repoRoot, '.cache/go'),
   };
   return new Promise((resolve) => {
-    const args = ['run', '--', ...command];
+    const args = ['run', '--central', '1', '--', ...command];
     const options = { cwd: dir, env };
     execFile(join(repoRoot, 'packages/cli/bin/corral'), args, options, (error, stdout, stderr) =>
       resolve({ code: error === null ? 0 : error.code, output: stdout + stderr }),

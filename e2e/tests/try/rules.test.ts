@@ -1,12 +1,12 @@
 // Tests that the rules of `corral try` name the bugs in e2e/corpus/suites, and do not flag correct
 // code. Most searches inject only one fault, to save time.
 import { describe, it, vi } from 'vitest';
-import { isInstalled, testTimeoutMs, trySuite } from './try-suite.js';
+import { isInstalled, python, testTimeoutMs, trySuite } from './try-suite.js';
 import type { Search, SearchResult } from './try-suite.js';
 
 vi.setConfig({ testTimeout: testTimeoutMs });
 
-const hasPython = isInstalled('python3');
+const hasPython = isInstalled(python);
 const hasGo = isInstalled('go');
 
 function summarize({ exitCode, findings, toReview }: SearchResult): object {
@@ -91,7 +91,7 @@ const pythonBugs: readonly Bug[] = [
   {
     title: 'a write without the lock, followed by a warning about the lease',
     suite: 'warning-hides-harm',
-    command: ['python3', 'check.py'],
+    command: [python, 'check.py'],
     only: 'Put invoice#1=lease-expired',
     onlyAfterFix: 'Txn: if lock/{lease} exists: put invoice#1=lease-expired',
     buggy: finding('lost-lease'),
@@ -183,7 +183,11 @@ describe.concurrent('a whole search', () => {
   });
 
   it.runIf(hasPython)('counts a wrapped error as propagated', async ({ expect }) => {
-    const result = await trySuite({ suite: 'swallowed-read', isFixed: true });
+    const result = await trySuite({
+      suite: 'swallowed-read',
+      isFixed: true,
+      test: 'test_users.UsersTest.test_name',
+    });
 
     expect(summarize(result)).toEqual(nothingReported);
     expect(result.passedUp.map(({ id }) => id)).toContain('Get users/a#1=answer-lost');

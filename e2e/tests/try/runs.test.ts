@@ -1,10 +1,10 @@
 // Tests which runs `corral try` makes for the suites in e2e/corpus/suites, and how those runs end.
 import { describe, it, vi } from 'vitest';
-import { isInstalled, testTimeoutMs, trySuite } from './try-suite.js';
+import { isInstalled, python, testTimeoutMs, trySuite } from './try-suite.js';
 
 vi.setConfig({ testTimeout: testTimeoutMs });
 
-describe.runIf(isInstalled('python3')).concurrent('`corral try`', () => {
+describe.runIf(isInstalled(python)).concurrent('`corral try`', () => {
   // With `--only`, a run has no timeout, so the search would otherwise never end.
   it('ends a run whose process outlives its failed test', async ({ expect }) => {
     const { findings } = await trySuite({

@@ -22,7 +22,7 @@ describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1
     it.runIf(missingPackage === undefined)(
       'reports the bug before the fix and nothing after it',
       async () => {
-        const options = { repoRoot, scratchDir, flags: ['--only', faultId] };
+        const options = { repoRoot, scratchDir, flags: ['--central', '1', '--only', faultId] };
         const buggy = await tryProgram(programDir, { ...options, isFixed: false });
         const fixed = await tryProgram(programDir, { ...options, isFixed: true });
 

@@ -1,7 +1,7 @@
 // Runs `corral try` on a temporary copy of a suite in e2e/corpus/suites.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -13,6 +13,9 @@ const suitesDir = join(repoRoot, 'e2e/corpus/suites');
 /** These timeouts only stop a search that hangs. Several searches share the cores. */
 const searchTimeoutMs = 400_000;
 export const testTimeoutMs = searchTimeoutMs + 20_000;
+
+/** The `python3` on PATH may be a pyenv shim, which takes longer to start than a test takes to run. */
+export const python = existsSync('/usr/bin/python3') ? '/usr/bin/python3' : 'python3';
 
 const commonFlags = ['-q', '-o', 'json', '--central', '1', '--jobs', '1'];
 
@@ -44,7 +47,7 @@ export type SearchResult = {
 };
 
 export async function trySuite(search: Search): Promise<SearchResult> {
-  const { suite, isFixed = false, command = ['python3', '-m', 'unittest'], test, only } = search;
+  const { suite, isFixed = false, command = [python, '-m', 'unittest'], test, only } = search;
   const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const cwd = join(scratchDir, 'suite');
   try {
@@ -82,7 +85,7 @@ export async function trySuite(search: Search): Promise<SearchResult> {
 }
 
 /** Prints the reason if the suites in this language have to be skipped. */
-export function isInstalled(program: 'python3' | 'go'): boolean {
+export function isInstalled(program: string): boolean {
   const isFound = spawnSync(program, ['--help']).error === undefined;
   if (!isFound) reportNotTested(`the suites that need ${program} are not tested here: install it`);
   return isFound;
