@@ -42,7 +42,10 @@ const runnerCases = [
 const application = `
   exports.put = async () => { throw new Error('no leader'); };
   exports.get = () => undefined;
+  exports.decode = () => Buffer.from(undefined);
+  exports.call = async () => missing();
   exports.verify = () => { throw Object.assign(new Error('expired'), { name: 'SamlAssertionError' }); };`;
+const helpers = `exports.waitFor = async () => { throw new Error('no event'); };`;
 const imports = `const assert = require('assert'), app = require('./app.js');`;
 const applicationError = {
   kind: 'error',
@@ -53,16 +56,31 @@ const applicationError = {
 describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
   const { runner, command, fakeTimers, prelude = '', suiteOptions = '' } = runnerCase;
   const createSuite = (code: string, env?: RunnerContext['env']): RunnerContext =>
-    createProject({ 'app.js': application, 'a.test.js': `${prelude}${imports}${code}` }, env);
+    createProject(
+      {
+        'app.js': application,
+        'test/helpers.js': helpers,
+        'a.test.js': `${prelude}${imports}${code}`,
+      },
+      env,
+    );
 
+  // Each case costs a start of the runner, and so does each listing.
   it('tells failed assertions from thrown errors, and reports whether the test or the application threw', async () => {
     const project = createSuite(`
       it('logs a message and then fails an assertion', () => { console.error('lease lost'); assert.ok(false, 'no lock'); });
-      it('rejects with an error from the application', () => app.put());
       it('passes an application error to assert.ifError', async () => assert.ifError(await app.put().catch((error) => error)));
       it('wraps an application error in its own error', () => app.put().catch((cause) => { throw new Error('put', { cause }); }));
+      it('gets an application error whose name ends in AssertionError', () => app.verify());
+      it('rejects with a ReferenceError from the application', () => app.call());
       it('reads a property of undefined in the test code', () => app.get().value);
-      it('gets an application error whose name ends in AssertionError', () => app.verify());`);
+      it('calls a test helper that throws', () => require('./test/helpers.js').waitFor());
+      it('passes an invalid argument to a built-in module', () => Buffer.from(undefined));
+      it('calls application code that misuses a built-in module', () => app.decode());`);
+    const error = (origin: string, message: RegExp): object => ({
+      failure: { kind: 'error', origin, message: expect.stringMatching(message) as unknown },
+    });
+    const typeError = /^TypeError: (?!TypeError)/;
 
     const results = await runEachTest(runner, command, project);
 
@@ -74,57 +92,23 @@ describe.each(runnerCases)('the runner for $runner.name', (runnerCase) => {
       at: expect.any(Number) as unknown,
     });
     expect(results).toMatchObject({
-      'rejects with an error from the application': { failure: applicationError },
       'passes an application error to assert.ifError': {
-        failure: { ...applicationError, line: 4 },
+        failure: { ...applicationError, line: 3 },
       },
       'wraps an application error in its own error': { failure: applicationError },
-      'reads a property of undefined in the test code': {
-        failure: { kind: 'error', origin: 'test' },
-      },
-      'gets an application error whose name ends in AssertionError': {
-        failure: { kind: 'error', origin: 'application' },
-      },
+      'gets an application error whose name ends in AssertionError': error(
+        'application',
+        /expired/,
+      ),
+      'rejects with a ReferenceError from the application': error(
+        'application',
+        /^ReferenceError: missing/,
+      ),
+      'reads a property of undefined in the test code': error('test', typeError),
+      'calls a test helper that throws': error('test', /no event/),
+      'passes an invalid argument to a built-in module': error('test', typeError),
+      'calls application code that misuses a built-in module': error('application', typeError),
     });
-  });
-
-  it('blames the calling code for an error thrown by a test helper or a built-in module', async () => {
-    const project = createProject({
-      'app.js': `exports.decode = () => Buffer.from(undefined);`,
-      'test/helpers.js': `exports.waitFor = async () => { throw new Error('no event'); };`,
-      'a.test.js': `${prelude}${imports}
-        it('calls a test helper that throws', () => require('./test/helpers.js').waitFor());
-        it('passes an invalid argument to a built-in module', () => Buffer.from(undefined));
-        it('calls application code that misuses a built-in module', () => app.decode());`,
-    });
-
-    expect(await runEachTest(runner, command, project)).toMatchObject({
-      'calls a test helper that throws': { failure: { kind: 'error', origin: 'test' } },
-      'passes an invalid argument to a built-in module': {
-        failure: { kind: 'error', origin: 'test' },
-      },
-      'calls application code that misuses a built-in module': {
-        failure: { kind: 'error', origin: 'application' },
-      },
-    });
-  });
-
-  it('prefixes the message of a TypeError or ReferenceError with the error name', async () => {
-    const project = createProject({
-      'app.js': `exports.read = (reply) => reply.value; exports.call = async () => missing();`,
-      'a.test.js': `${prelude}${imports}
-        it('causes a TypeError in the application', () => app.read());
-        it('causes a ReferenceError in the application', () => app.call());`,
-    });
-
-    const results = await runEachTest(runner, command, project);
-
-    for (const name of ['TypeError', 'ReferenceError']) {
-      expect(results[`causes a ${name} in the application`]?.failure?.origin).toBe('application');
-      expect(results[`causes a ${name} in the application`]?.failure?.message).toMatch(
-        new RegExp(`^${name}: (?!${name})`),
-      );
-    }
   });
 
   if (runner === jest || runner === vitest) {
