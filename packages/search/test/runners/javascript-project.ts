@@ -1,5 +1,5 @@
 // Creates a temporary JavaScript project that has this repository's test runners installed.
-import { existsSync, readFileSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect } from 'vitest';
 import type { Runner, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
@@ -16,12 +16,30 @@ export function createProject(
   files: Record<string, string>,
   env: RunnerContext['env'] = {},
 ): RunnerContext {
+  const project = createEmptyProject(files, env);
+  symlinkSync(modulesDir, join(project.cwd, 'node_modules'));
+  return project;
+}
+
+/** Installs only the commands, because `npm exec` reads every installed package. */
+export function createNpmProject(
+  files: Record<string, string>,
+  env: RunnerContext['env'] = {},
+): RunnerContext {
+  const project = createEmptyProject(files, env);
+  mkdirSync(join(project.cwd, 'node_modules'));
+  symlinkSync(join(modulesDir, '.bin'), join(project.cwd, 'node_modules/.bin'));
+  return project;
+}
+
+function createEmptyProject(
+  files: Record<string, string>,
+  env: RunnerContext['env'],
+): RunnerContext {
   // Remove the directories that npm adds to PATH, because a user's shell does not have them.
   const directories = (process.env['PATH'] ?? '').split(delimiter);
   const PATH = directories.filter((dir) => !dir.endsWith('node_modules/.bin')).join(delimiter);
-  const project = createRunnerContext({ 'package.json': '{}', ...files }, { PATH, ...env });
-  symlinkSync(modulesDir, join(project.cwd, 'node_modules'));
-  return project;
+  return createRunnerContext({ 'package.json': '{}', ...files }, { PATH, ...env });
 }
 
 /**

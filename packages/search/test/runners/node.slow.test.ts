@@ -10,6 +10,7 @@ import {
   listIds,
   logCall,
   readLog,
+  createNpmProject,
   createProject,
   runEachTest,
 } from './javascript-project.js';
@@ -117,7 +118,7 @@ describe('the runner for `node --test`', () => {
     async (line, runner) => {
       // The test spawns a child process that inherits stdout, which keeps the runner from exiting.
       // The child exits when the file `alive` is deleted.
-      const project = createProject({
+      const project = createNpmProject({
         'package.json': '{ "scripts": { "test": "node --test" } }',
         alive: '',
         'a.test.js': `const { after, test } = require('node:test');

@@ -4,7 +4,7 @@ import { createPackageScriptRunner } from '../../src/runners/javascript/package-
 import { javascriptRunners } from '../../src/runners/javascript/runners.js';
 import { TestListingError } from '../../src/runners/runner.js';
 import type { RunnerContext } from '../../src/runners/runner.js';
-import { listIds, readLog, createProject } from './javascript-project.js';
+import { listIds, readLog, createNpmProject } from './javascript-project.js';
 import { runAlone } from './runner-context.js';
 
 const runner = createPackageScriptRunner(javascriptRunners);
@@ -15,7 +15,7 @@ const spec = `it('reports variables', () => {
 it('is another', () => {});`;
 
 function createPackage(scripts: Record<string, string>, overrides: object = {}): RunnerContext {
-  return createProject({
+  return createNpmProject({
     'package.json': JSON.stringify({ name: 'shop', scripts, ...overrides }),
     'src/a.js': spec,
     'preload.js': 'global.preloaded = true',
@@ -77,7 +77,7 @@ describe('the runner for test commands that go through npm, yarn or pnpm', () =>
   });
 
   it("obeys the project's and the user's .npmrc", async () => {
-    const project = createProject(
+    const project = createNpmProject(
       {
         'package.json': JSON.stringify({
           name: 'shop',
@@ -98,7 +98,7 @@ describe('the runner for test commands that go through npm, yarn or pnpm', () =>
   });
 
   it('does not list the tests if .npmrc selects workspaces', async () => {
-    const project = createProject({
+    const project = createNpmProject({
       'package.json': JSON.stringify({ workspaces: ['a'], scripts: { test: 'mocha' } }),
       'a/package.json': '{ "name": "a" }',
       '.npmrc': 'workspaces=true',
@@ -127,7 +127,8 @@ describe('the runner for test commands that go through npm, yarn or pnpm', () =>
     const project = createPackage({ test });
     expect(runner.recognizes(['npm', 'test'], project)).toBe(true);
 
-    const listing = runner.list(['npm', 'test'], project);
+    // With `npm test`, the runner would first start npm to read its configuration, which is slow.
+    const listing = runner.list(['yarn', 'test'], project);
 
     await expect(listing).rejects.toThrow(TestListingError);
     await expect(listing).rejects.toThrow(reason);
