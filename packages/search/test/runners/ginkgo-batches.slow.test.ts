@@ -1,8 +1,11 @@
 // Tests that real Ginkgo 2 runs the specs of a batch on demand.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { findGinkgo } from '@corral/kit/testing';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { detectRunner } from '../../src/execution/detect-runner.js';
 import type { Test } from '../../src/runners/runner.js';
 import { createRunnerContext } from './runner-context.js';
@@ -48,9 +51,11 @@ var _ = Describe("shop", func() {
 })
 `;
 
+let binary = '';
+
 async function listSuite() {
-  const context = { ...createRunnerContext({ 'shop_test.go': source }), wantsBatches: true };
-  const command = [await ginkgo!.build(context.cwd)];
+  const context = { ...createRunnerContext({}), wantsBatches: true };
+  const command = [binary];
   return { cwd: context.cwd, tests: await detectRunner(command, context)!.list(command, context) };
 }
 
@@ -87,6 +92,13 @@ async function startWorker(names: readonly string[]) {
 }
 
 describe.runIf(ginkgo !== undefined)('a batch', () => {
+  beforeAll(async () => {
+    const dir = realpathSync(mkdtempSync(join(tmpdir(), 'corral-ginkgo-')));
+    writeFileSync(join(dir, 'shop_test.go'), source);
+    binary = await ginkgo!.build(dir);
+    return () => rmSync(dir, { recursive: true, force: true });
+  });
+
   it('has the specs of an Ordered container as a sequence', async () => {
     const { tests } = await listSuite();
     const listNames = (isSelected: (test: Test) => boolean): string =>
