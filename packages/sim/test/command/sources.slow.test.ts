@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const repository = join(import.meta.dirname, '../../../..');
 const repositoryCopy = mkdtempSync(join(tmpdir(), 'corral-sim-tree-'));
-const electionFile = join(repositoryCopy, 'packages/raft/src/election.ts');
+const quorumFile = join(repositoryCopy, 'packages/raft/src/quorum.ts');
 
 const git = (...args: readonly string[]): string =>
   execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b', ...args], {
@@ -31,22 +31,22 @@ beforeAll(() => {
 afterAll(() => rmSync(repositoryCopy, { recursive: true }));
 
 it('runs edited sources without a build, and names the edited file in its output', () => {
-  const text = readFileSync(electionFile, 'utf8');
-  const changed = text.replace(/ = canVote && core\.log\.isUpToDate\(.*;/, ' = canVote;');
+  const text = readFileSync(quorumFile, 'utf8');
+  const changed = text.replace('Math.floor(size / 2) + 1', '1');
   expect(changed).not.toBe(text);
   const before = run('corral-sim', '--seed', '6');
 
-  writeFileSync(electionFile, changed);
-  // Run many seeds, because any single one may miss the bug.
-  const after = run('corral-sim', '--seeds', '1..40');
+  writeFileSync(quorumFile, changed);
+  // Unlike a single seed, a range runs in a worker process.
+  const after = run('corral-sim', '--seeds', '6..9');
 
   const commit = git('rev-parse', '--short=8', 'HEAD').trim();
   expect(before).toMatchObject({ status: 0, stderr: '' });
   expect(before.stdout).toContain(`\ncode: commit ${commit}\n`);
   expect(after.status).toBe(9);
-  expect(after.stderr).toMatch(/leader completeness: a\d/);
+  expect(after.stderr).toMatch(/^seed \d violated an invariant/);
   expect(after.stdout).toContain(
-    `\ncode: commit ${commit}, with changes in packages/raft/src/election.ts\n`,
+    `\ncode: commit ${commit}, with changes in packages/raft/src/quorum.ts\n`,
   );
 });
 
