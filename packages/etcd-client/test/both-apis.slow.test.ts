@@ -1,4 +1,4 @@
-// Tests the etcdctl executable with ETCDCTL_API unset: users, roles, `auth`, `get` and `watch`,
+// Tests etcdctl with ETCDCTL_API unset: users, roles, `auth`, `get` and `watch`,
 // against servers with both APIs and servers with only one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TestContext } from 'vitest';
 import { selectApi } from '../src/etcdctl/select-api.js';
-import { longTimeouts } from './support/etcdctl.js';
+import { longTimeouts, runCorral } from './support/etcdctl.js';
 import {
   areInstalled,
   corralEtcd2,
@@ -31,6 +31,8 @@ class Shell {
    * because those flags would prevent the fallback to v3.
    */
   hasV2 = true;
+  /** Whether `run` calls etcdctl in this process, which is much faster than starting the executable. */
+  isInProcess = false;
   readonly #context: TestContext;
 
   constructor(url: string, context: TestContext) {
@@ -39,21 +41,9 @@ class Shell {
   }
 
   start(line: string): { readonly result: RunResult; readonly exited: Promise<RunResult> } {
-    const [command = '', input = ''] = line.split(' <');
-    const args = command.split(' ');
-    const commandIndex = args.findIndex((arg) => !/^[A-Z_]+=/.test(arg));
-    const variables = args.slice(0, commandIndex).map((arg) => arg.split('='));
-    const env = {
-      ETCDCTL_ENDPOINTS: this.url,
-      ...longTimeouts,
-      ...(Object.fromEntries(variables) as Variables),
-    };
+    const { args, env, input } = this.#parse(line);
     const program = join(import.meta.dirname, '../bin/etcdctl.js');
-    const commandArgs = args.slice(commandIndex);
-    const isV2 = this.hasV2 && selectApi(commandArgs, (env as Variables)['ETCDCTL_API']) === '2';
-    // On a busy machine, hashing a password can exceed the v2 default timeout of 2 s.
-    const timeoutFlags = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
-    const child = spawn(process.execPath, [program, ...timeoutFlags, ...commandArgs], { env });
+    const child = spawn(process.execPath, [program, ...args], { env });
     this.#context.onTestFinished(() => void child.kill('SIGKILL'));
     const result: RunResult = { code: null, stdout: '', stderr: '' };
     child.stdout.on('data', (chunk) => (result.stdout += String(chunk)));
@@ -64,7 +54,9 @@ class Shell {
   }
 
   run(line: string): Promise<RunResult> {
-    return this.start(line).exited;
+    if (!this.isInProcess) return this.start(line).exited;
+    const { args, env, input } = this.#parse(line);
+    return runCorral(args, { environment: env, input });
   }
 
   /** Runs the lines and expects each to succeed without a warning. Resolves to the output of the last one. */
@@ -76,6 +68,23 @@ class Shell {
       output = stdout;
     }
     return output;
+  }
+
+  #parse(line: string): { args: readonly string[]; env: Variables; input: string } {
+    const [command = '', input = ''] = line.split(' <');
+    const args = command.split(' ');
+    const commandIndex = args.findIndex((arg) => !/^[A-Z_]+=/.test(arg));
+    const variables = args.slice(0, commandIndex).map((arg) => arg.split('='));
+    const env = {
+      ETCDCTL_ENDPOINTS: this.url,
+      ...longTimeouts,
+      ...(Object.fromEntries(variables) as Variables),
+    };
+    const commandArgs = args.slice(commandIndex);
+    const isV2 = this.hasV2 && selectApi(commandArgs, (env as Variables)['ETCDCTL_API']) === '2';
+    // On a busy machine, hashing a password can exceed the v2 default timeout of 2 s.
+    const timeoutFlags = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
+    return { args: [...timeoutFlags, ...commandArgs], env, input };
   }
 }
 
@@ -153,8 +162,14 @@ describe.concurrent.for(dualApiServers)('etcdctl against %s with both APIs', (pr
 });
 
 describe.concurrent('etcdctl against a server with both APIs', () => {
+  async function startInProcessShell(context: TestContext): Promise<Shell> {
+    const shell = await startShell(corralEtcd2, context, '--bcrypt-cost=4');
+    shell.isInProcess = true;
+    return shell;
+  }
+
   it('copies v3 permissions to v2, and warns about ranges that v2 cannot express', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk('role add app', 'role grant-permission app readwrite app/ --prefix');
     await shell.runOk('role grant-permission app read app/ --prefix');
 
@@ -172,7 +187,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('maps a v2 grant to one v3 range, but a v2 revoke to all matching ranges', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk('role add r', 'role grant-permission r read  --prefix');
     await shell.runOk('role grant-permission r read app/ --prefix');
     await shell.runOk('role grant r --path /* --write', 'role grant r --path /app/* --write');
@@ -187,7 +202,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('keeps a v2 permission while any v3 range with the same pattern grants it', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     const v2RoleAfter = (line: string): Promise<string> => shell.runOk(line, `${v2} role get r`);
     const readWrite = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n\t/x/*\n';
     const readOnly = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n';
@@ -200,7 +215,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('does not let user add overwrite a password in the other API', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk(`${v3} user add carol:orig`, `${v3} user add svc --no-password`);
     await shell.runOk(`${v2} user add root:orig`);
 
@@ -220,7 +235,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('warns that v3 member changes need no password if only v2 has auth', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk(`${v2} user add root:pw`);
 
     expect((await shell.run('auth enable')).stderr).toMatch(
@@ -231,7 +246,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('revokes a deleted role from its users, and never extends the v2 guest role', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk('user add bob:pw', 'role add guest', 'user grant-role bob guest');
 
     expect((await shell.run('role grant-permission guest read a')).stderr).toContain('not applied');
@@ -246,7 +261,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('manages accounts that exist in only one of the APIs', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk(`${v2} user add old:pw`, `${v3} user add new:pw`, 'role add app');
 
     expect(await shell.runOk('user list')).toBe('new\nold\n');
@@ -264,7 +279,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('changes nothing when one API rejects the user', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk(`${v2} user add root:two`, `${v2} auth enable`);
 
     expect(await shell.run('user add bob --new-user-password pw')).toEqual({
@@ -279,7 +294,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('reports a change that fails halfway, and completes it on a retry', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     const faultyProxy = createServer((request, response) => {
       const { url: path = '', method, headers } = request;
       if (['/v3/auth/role/add', '/v2/auth/roles/first'].includes(path) && method !== 'GET')
@@ -320,7 +335,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('keeps watching one API when the other denies access', async (context) => {
-    const shell = await startShell(corralEtcd2, context);
+    const shell = await startInProcessShell(context);
     await shell.runOk(
       'user add root:pw',
       'user add bob:pw',

@@ -7,6 +7,7 @@ import type { Readable, Writable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import type { Io } from '../../src/command-line/io.js';
 import { runEtcdctl } from '../../src/etcdctl/run.js';
+import { selectApi } from '../../src/etcdctl/select-api.js';
 import { runEtcdctl3 } from '../../src/etcdctl3/run.js';
 import { realEtcdctl } from './servers.js';
 
@@ -38,6 +39,12 @@ export const runCorralDualApi: Runner = async (args, options) => {
 export const runRealV2 = realRunner('2');
 export const runCorralV3 = inProcessRunner(runEtcdctl3);
 export const runRealV3 = realRunner('3');
+/** Selects the API as the executable does, but never falls back to v3 if a server lacks v2. */
+export const runCorral = inProcessRunner((args, io) => {
+  const apiVariable = io.environment['ETCDCTL_API'];
+  const run = selectApi(args, apiVariable) === '3' ? runEtcdctl3 : runEtcdctl;
+  return run(args, { ...io, mayUseBothApis: apiVariable === undefined });
+});
 
 /** Starts our etcdctl as a process with piped standard input and output. It is killed when the test ends. */
 export function startEtcdctl(
