@@ -35,7 +35,11 @@ it('generates a test that passes on a real cluster', { timeout: 120_000 }, () =>
   );
   const { resolve } = createRequire(import.meta.url);
   const alias = { 'corral/vitest': resolve('@corral/cluster/vitest') };
-  const config = `export default ${JSON.stringify({ resolve: { alias } })};\n`;
+  // Let Node load the built packages, as it does from node_modules. Vite would transform each module.
+  const config = `export default {
+    resolve: ${JSON.stringify({ alias })},
+    test: { server: { deps: { external: [/\\/dist\\//] } } },
+  };`;
   writeFileSync(join(dir, 'vitest.config.mjs'), config);
 
   const vitest = join(resolve('vitest/package.json'), '../vitest.mjs');

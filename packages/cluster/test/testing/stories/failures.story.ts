@@ -1,7 +1,7 @@
 // The input of ../failover-test.slow.test.ts. Most of these tests fail on purpose.
+import type { Cluster } from '@corral/cluster';
+import { expect, failoverTest } from '@corral/cluster/vitest';
 import { ClusterError } from '@corral/kit';
-import type { Cluster } from '../../../src/client/cluster.js';
-import { expect, failoverTest } from '../../../src/vitest.js';
 
 const restartAtOnce = {
   file: 'restart.yaml',
