@@ -44,13 +44,15 @@ async function startContainer(
   await container.start();
   return {
     container,
-    exec: async (...args) => {
-      const { code, stdout, stderr } = await execInContainer(engine!, container.id, args);
-      if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
-      return stdout;
-    },
+    exec: (...args) => exec(container.id, args),
     [Symbol.asyncDispose]: () => container.remove({ force: true, v: true }),
   };
+}
+
+async function exec(containerId: string, args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await execInContainer(engine!, containerId, args);
+  if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
+  return stdout;
 }
 
 const eventually = (description: string, action: () => Promise<string>): Promise<string> =>
@@ -159,12 +161,14 @@ describe.runIf(engine !== undefined)('component images', () => {
       const [{ text }] = writers['compose']!(cluster).files;
       // Let Docker choose free host ports, because the fixed ones may be in use.
       writeFileSync(file, text.replace(/127\.0\.0\.1:\d+:/g, '127.0.0.1::'));
-      const run = async (...args: readonly string[]): Promise<string> => {
-        const result = await promisify(execFile)(compose!, ['-f', file, '-p', name, ...args]);
-        return result.stdout.trim();
+      const run = (...args: readonly string[]): Promise<unknown> =>
+        promisify(execFile)(compose!, ['-f', file, '-p', name, ...args]);
+      // Avoid `docker-compose exec`, which takes a second of CPU time for each attempt.
+      const etcdctl = async (node: string, ...args: readonly string[]): Promise<string> => {
+        const label = [`com.docker.compose.project=${name}`, `com.docker.compose.service=${node}`];
+        const [container] = await engine!.docker.listContainers({ all: true, filters: { label } });
+        return eventually(`${node} to respond`, () => exec(container!.Id, ['/etcdctl', ...args]));
       };
-      const etcdctl = (node: string, ...args: readonly string[]): Promise<string> =>
-        eventually(`${node} to respond`, () => run('exec', '-T', node, '/etcdctl', ...args));
       onTestFinished(async () => {
         await run('down', '-v', '-t', '0');
       });
@@ -176,8 +180,8 @@ describe.runIf(engine !== undefined)('component images', () => {
       await run('down');
       await run('up', '-d');
 
-      expect(await etcdctl('n1', 'get', '/before')).toBe('1');
-      expect(await etcdctl('n1', 'get', '/meanwhile')).toBe('2');
+      expect(await etcdctl('n1', 'get', '/before')).toBe('1\n');
+      expect(await etcdctl('n1', 'get', '/meanwhile')).toBe('2\n');
     },
   );
 
