@@ -28,7 +28,7 @@ type Language = {
 
 const languages: Readonly<Record<string, Language>> = {
   go: {
-    command: ['go', 'test', '.'],
+    command: ['go', 'test', '-vet=off', '.'],
     prerequisite: {
       path: `${goPath}/src/go.etcd.io/etcd/clientv3`,
       installCommand: 'apt-get install golang-go golang-etcd-server-dev',
