@@ -1,4 +1,5 @@
-// Tests quorum behavior under partitions, the loss of a majority and a paused leader.
+// Tests quorum behavior under partitions, the loss of a majority, a paused leader and the loss of
+// two of five members.
 import { findWriteGaps } from '@corral/checker';
 import type { ClusterStatus } from '@corral/cluster';
 import { describe, expect } from 'vitest';
@@ -113,5 +114,19 @@ describe('quorum', () => {
 
     const counts = await expectNoDataLoss(workload);
     expect(counts.unknown).toBe(0);
+  });
+
+  it('keeps serving requests after two of five members are killed', async ({ sharedCluster }) => {
+    const cluster = await sharedCluster({ central: 5, workers: 0 });
+    const [leader = '', follower = '', ...survivors] = centralNodeNames(await cluster.status());
+    const workload = await startWorkload(cluster, survivors);
+    await workload.progress(30, 10_000);
+
+    await cluster.kill(leader);
+    await cluster.kill(follower);
+    await workload.progress(30, 10_000);
+    await workload.halt();
+
+    await expectNoDataLoss(workload);
   });
 });
