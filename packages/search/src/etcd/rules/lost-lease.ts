@@ -78,8 +78,11 @@ function findUnguardedWrites({ requests }: FaultTrace): readonly EtcdRequestReco
   const lockKeys = requests
     .filter(isOwnedByLease)
     .flatMap((request) => getAcquiredKey(request)?.keys.from ?? []);
+  const guards = lockKeys.flatMap((key) =>
+    ['exists', 'is unchanged', 'has the same'].map((condition) => ` ${key} ${condition}`),
+  );
   const isGuarded = ({ text, answer }: EtcdRequestRecord): boolean =>
-    answer !== conditionUnmet && lockKeys.some((key) => text.startsWith(`Txn: if ${key} `));
+    answer !== conditionUnmet && guards.some((guard) => text.includes(guard));
   return requests.filter((request) => request.isAfterLeaseLoss === true && !isGuarded(request));
 }
 

@@ -45,20 +45,18 @@ describe('the lost-lease rule, which detects an application that ignores the exp
 
     it.each([
       ['Txn: if locks/{lease} has the same create revision: put jobs/a', 'expected fault-effect'],
+      ['Txn: if jobs/a is unchanged and locks/{lease} exists: put jobs/a', 'expected fault-effect'],
+      ['Txn: if locks/{lease} does not exist: put jobs/a', 'finding lost-lease'],
       ['Put jobs/a', 'finding lost-lease'],
-    ])(
-      'judges `%s` after a new lock that the proxy has not linked to the writer',
-      (write, verdict) => {
-        const lock =
-          'LeaseGrant\nTxn: if locks/{lease} does not exist: put locks/{lease} (lease 1)';
-        const scripts = {
-          baseline: `${lock}\n${write}`,
-          trace: `${lock}\n${write} !lease-expired`,
-        };
+    ])('judges `%s` by whether etcd has checked the lock', (write, verdict) => {
+      const lock = 'LeaseGrant\nTxn: if locks/{lease} does not exist: put locks/{lease} (lease 1)';
+      const scripts = {
+        baseline: `${lock}\n${write}`,
+        trace: `${lock}\n${write} !lease-expired`,
+      };
 
-        expect(classifyRun({ ...scenario, ...scripts }).verdict).toBe(verdict);
-      },
-    );
+      expect(classifyRun({ ...scenario, ...scripts }).verdict).toBe(verdict);
+    });
 
     it('reports no bug when the leader is elected again before it writes', () => {
       const trace = `${lost}\nLeaseGrant\n${acquire} (lease 2)\nPut jobs/a`;
