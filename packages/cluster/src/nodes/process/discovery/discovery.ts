@@ -54,6 +54,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   #startCount = 0;
   #starting: Promise<void> | undefined;
   #restarting: Promise<void> | undefined;
+  #restartDelays = backoff(restartDelays);
   /** Aborted from the beginning of a stop until the next start. */
   #stopController = new AbortController();
   /** The proxy keeps its port across restarts, because the nodes are already configured with it. */
@@ -85,6 +86,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
 
   start(): Promise<void> {
     if (this.#stopController.signal.aborted) this.#stopController = new AbortController();
+    this.#restartDelays = backoff(restartDelays);
     this.#starting = this.#start();
     return this.#starting;
   }
@@ -154,9 +156,9 @@ export class ClusterDiscovery implements DiscoveryHandle {
     if (crashed === undefined) return;
     this.#service = { url: crashed.url, handle: respondDown, close: () => Promise.resolve() };
     await crashed.close().catch((error: unknown) => this.#logFailure(error));
-    for (const delays = backoff(restartDelays); ;) {
+    for (;;) {
       try {
-        await this.#options.clock.sleep(delays.next(), { signal });
+        await this.#options.clock.sleep(this.#restartDelays.next(), { signal });
         this.#service = await this.#startService();
         return;
       } catch (error) {
