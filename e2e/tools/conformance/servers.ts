@@ -30,7 +30,7 @@ export const realEtcd = (binary: string): Server => ({
 
 /** `flags` are those of `corral up`. */
 export const corralCluster = (...flags: readonly string[]): Server => ({
-  name: 'default cluster',
+  name: flags.length === 0 ? 'default cluster' : `corral up ${flags.join(' ')}`,
   isCluster: true,
   start: (lines) => startCluster(lines, flags),
 });
