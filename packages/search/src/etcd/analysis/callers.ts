@@ -25,6 +25,11 @@ export function mayTestDiscardError(
   );
 }
 
+/** Whether the request is known to come from background work, which has no caller to return an error to. */
+export function isSentInBackground({ caller }: EtcdRequestRecord): boolean {
+  return caller !== undefined && caller.errorPath === undefined;
+}
+
 /** Returns the application's calls for the first of these requests for which they are known. */
 export function findCallerFrames(
   run: TestRun,

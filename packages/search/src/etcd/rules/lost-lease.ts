@@ -4,6 +4,7 @@ import type { EtcdRequestRecord } from '@corral/witness';
 import type { Category } from '../../classifier/outcome.js';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
+import { isSentInBackground } from '../analysis/callers.js';
 import {
   findInBaseline,
   findSuccessfulRetry,
@@ -13,7 +14,7 @@ import {
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { findRelease, getAcquiredKey, isLeasedLock, isOwnedByLease } from '../analysis/locks.js';
-import { hasFailedOnResult, isErrorPropagated } from '../analysis/test-failure.js';
+import { hasFailedOnResult, isErrorLogged, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** A client may need this long to stop its work, once etcd has told it that its lease is gone. */
 const reactionMs = 1_000;
@@ -59,10 +60,13 @@ export const ignoredLeaseError: Rule = {
     );
     if (trace.effect !== 'lease-loss' || rejected === undefined) return undefined;
     if (!hasFailedOnResult(run)) return undefined;
+    // Logging, or a call of an error handler, is all that background work can do to report an error.
+    const isReported = isSentInBackground(rejected) && isErrorLogged(trace);
+    const reaction = isReported ? 'only logged' : 'did not report';
     return {
-      category: 'finding',
+      category: isReported ? 'to-review' : 'finding',
       errorSources: [rejected],
-      message: `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${rejected.text}`,
+      message: `etcd rejected a write because its lease no longer existed, and the application ${reaction} the error: ${rejected.text}`,
       advice: 'Return the error, or repeat the write with a new lease.',
       proof: [{ request: rejected, label: 'rejected' }],
       cause: identifyHandler(trace, rejected),

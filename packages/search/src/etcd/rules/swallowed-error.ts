@@ -3,6 +3,7 @@
 import type { EtcdRequestRecord } from '@corral/witness';
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
+import { isSentInBackground } from '../analysis/callers.js';
 import { findAbandonedRequest, identifyHandler, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -62,6 +63,10 @@ function assignBlame(
   if (request.caller?.errorPath === 'none' && isErrorLogged(trace)) {
     const message =
       'A request failed in a function that has no error result, and the error was only logged.';
+    return { category: 'to-review', message };
+  }
+  if (isSentInBackground(request) && isErrorLogged(trace)) {
+    const message = 'A request failed in the background and was not retried. The error was logged.';
     return { category: 'to-review', message };
   }
   const isCheck =

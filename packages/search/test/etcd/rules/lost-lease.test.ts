@@ -98,6 +98,23 @@ describe('the lost-lease rule, which detects an application that ignores the exp
       expect(classifyRun({ baseline, trace, failure }).verdict).toBe('propagated injected-error');
     });
 
+    it.each([
+      ['to-review', undefined],
+      ['finding', 'checked'],
+    ] as const)(
+      'returns "%s" for a logged error whose path to the test is %s',
+      (category, errorPath) => {
+        const details = {
+          output: [leaseError.message],
+          callers: { 'Put sessions/a#1': { errorPath } },
+        };
+
+        expect(classifyRun({ baseline, trace, failure: wrongValue, ...details }).verdict).toBe(
+          `${category} lost-lease`,
+        );
+      },
+    );
+
     it('does not blame the application for a write after the test has failed', () => {
       const late = 'LeaseGrant\nGet sessions/a !lease-expired\nfail\nPut sessions/a (lease 1)';
       const scripts = { baseline: `${baseline}\nGet sessions/a`, trace: late };

@@ -130,6 +130,7 @@ describe('the swallowed-error rule, which detects an application that hides a fa
     ['finding swallowed-error', { errorPath: 'checked' }],
     ['to-review swallowed-error', { errorPath: 'discarded' }],
     ['to-review swallowed-error', { errorPath: 'none' }],
+    ['to-review swallowed-error', { errorPath: undefined }],
     ['test-request', { isTest: true }],
   ] as const)('returns "%s" for a logged error when the caller is %j', (verdict, caller) => {
     const details = { output: [injectedError.message], callers: { 'Get limits/a#1': caller } };
