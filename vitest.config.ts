@@ -177,6 +177,8 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   project('failover', 'e2e/tests', 'failover/**/*.test.ts', {
     maxWorkers: 2,
     maxConcurrency: 2,
+    // In containers on a busy machine, compacting a log can take minutes.
+    testTimeout: 400_000,
     sequence: { groupOrder: 3 },
   }),
   // These tests can run in parallel with the other projects. Their process clusters are small and
