@@ -77,7 +77,9 @@ export function locateTestResults(
     .filter((variable) => /^\w+$/.test(process.env[variable] ?? ''))
     .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
     .join('');
-  const reproduceCommand = `${selection}CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
+  // In Corral's own repository, tests load the sources, but the nodes run the last build.
+  const rebuild = import.meta.url.endsWith('.ts') ? 'npm run package && ' : '';
+  const reproduceCommand = `${rebuild}${selection}CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
   return { dir, reproduceCommand };
 }
 

@@ -92,7 +92,7 @@ export class RecordingClient {
         const responses = apis.map((api, i) => `${JSON.stringify(values[i] ?? null)} (${api})`);
         throw new ClusterError(
           'E_FAILED',
-          `a read of ${key} via ${node} returned ${responses.join(' and ')}`,
+          `a write was lost, or a read is stale: every write of ${key} went to all APIs, but a linearizable read via ${node} returned ${responses.join(' and ')}`,
         );
       },
       tryPut: async (key, value) =>
