@@ -134,18 +134,17 @@ const quickProjects = (): TestProjectInlineConfiguration[] => [
 /** The sample of the fault matrix that runs with the other end-to-end tests. */
 const sampledFaultsGlob = 'faults/{disk-errors,quorum-loss,support/measurements}.test.ts';
 
-const faultsProject = (include: string, maxWorkers: number): TestProjectInlineConfiguration =>
+const faultsProject = (include: string): TestProjectInlineConfiguration =>
   project('faults', 'e2e/tests', include, {
     testTimeout: 600_000,
-    maxWorkers,
+    maxWorkers: hasDocker() ? 2 : 3,
     sequence: { groupOrder: 1 },
   });
 
 /** The projects of `npm run matrix`. */
 function matrixProjects(): TestProjectInlineConfiguration[] {
   return [
-    // Container clusters are idle less often than process clusters.
-    faultsProject('faults/**/*.test.ts', hasDocker() ? 2 : 3),
+    faultsProject('faults/**/*.test.ts'),
     project('long', 'e2e/tests', 'long/*.test.ts', {
       // CORRAL_MINUTES sets the duration, and each wait has its own timeout.
       testTimeout: 0,
@@ -161,13 +160,14 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
   // into the next file in the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
-  // These tests have tighter timeouts, so they run after the other parallel projects, with fewer workers.
+  // These tests assert timing, so they run only after the other parallel projects. With Docker they
+  // get fewer workers, because container clusters are idle less often than process clusters.
   project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
     ...clusterTestOptions,
-    maxWorkers: 3,
+    maxWorkers: hasDocker() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
-  faultsProject(sampledFaultsGlob, 3),
+  faultsProject(sampledFaultsGlob),
   // The newcomer has namespaces of its own. It makes the machine busy, which the failover tests tolerate.
   project('newcomer', 'e2e/tests', 'newcomer/*.test.ts', {
     maxWorkers: 2,
