@@ -96,7 +96,8 @@ async function runSteps(cluster: DefaultCluster, heading: string): Promise<Clust
   for (const { script, state } of readSteps(heading)) {
     const command = script.split('\n').at(-1);
     const { code, stderr } = await cluster.run(['bash', '-ec', script]);
-    expect(code, `${command}\n${stderr}`).toBe(0);
+    // The page's `retry` repeats an error 30 times.
+    expect(code, [command, ...new Set(stderr.split('\n'))].join('\n')).toBe(0);
     await waitForTrueStatus(cluster, state).catch((error: unknown) => {
       throw new Error(`wrong status after: ${command}`, { cause: error });
     });
