@@ -55,35 +55,34 @@ describe.concurrent('a proxy', () => {
     test.extend('apis', [api])(
       `does not repeat a ${name} whose response is lost`,
       async ({ cluster, proxy, expect }) => {
-        // On a slow host, the proxy may notice the cut and avoid the follower.
-        const failures = await repeatSetUp(
-          'the proxy to report a lost response',
-          async (attempt) => {
-            await cluster.heal();
-            await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
-            const directory = `/once-${attempt}`;
-            const { leader, followers } = await cluster.waitFor.roles();
-            // The writes need open connections, because a cut link accepts no new ones.
-            for (let i = 0; i < requestCount; i++) await send(proxy, '/warm-up');
-            using watch = await RecordedWatch.open(cluster, leader, { api, directory });
+        // On a slow host, the proxy may notice the cut and avoid the follower, or an election may drop a write.
+        await repeatSetUp('three writes to be applied, and one to get a 502', async (attempt) => {
+          await cluster.heal();
+          await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
+          const directory = `/once-${attempt}`;
+          const { leader, followers } = await cluster.waitFor.roles();
+          // The writes need open connections, because a cut link accepts no new ones.
+          for (let i = 0; i < requestCount; i++) await send(proxy, '/warm-up');
+          using watch = await RecordedWatch.open(cluster, leader, { api, directory });
 
-            await cluster.partition(followers[0], 'w1', { oneWay: true });
-            const statuses = Promise.all(
-              ['a', 'b', 'c'].map((key) => send(proxy, `${directory}/${key}`)),
-            );
-            await expect.poll(() => watch.events.length).toBeGreaterThanOrEqual(3);
-            // If the reset does not cross the cut, the proxy gives up after its own timeout.
-            await cluster.resetConnections('w1', followers[0]);
+          await cluster.partition(followers[0], 'w1', { oneWay: true });
+          let haveResponses = false;
+          const statuses = Promise.all(
+            ['a', 'b', 'c'].map((key) => send(proxy, `${directory}/${key}`)),
+          ).finally(() => (haveResponses = true));
+          await expect.poll(() => watch.events.length >= 3 || haveResponses).toBe(true);
+          // If the reset does not cross the cut, the proxy gives up after its own timeout.
+          await cluster.resetConnections('w1', followers[0]);
 
-            const errors = (await statuses).filter((status) => status >= 300);
-            await send(await getClientUrl(cluster, leader), `${directory}/marker`);
-            const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
-            await expect.poll(keys).toContain('marker');
-            expect(keys().toSorted()).toEqual(['a', 'b', 'c', 'marker']);
-            return errors.length > 0 && errors;
-          },
-        );
-        expect(failures).toEqual([502]);
+          const errors = (await statuses).filter((status) => status >= 300);
+          const leaderUrl = await getClientUrl(cluster, leader);
+          await expect.poll(() => send(leaderUrl, `${directory}/marker`)).toBeLessThan(300);
+          const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
+          await expect.poll(keys).toContain('marker');
+          const applied = keys().filter((key) => key !== 'marker');
+          expect(applied, 'a write was applied twice').toEqual([...new Set(applied)]);
+          return applied.length === 3 && errors.join() === '502';
+        });
       },
     );
   }
