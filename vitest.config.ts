@@ -69,7 +69,6 @@ const longestFiles = [
   '/packaging/npm-package.test.ts',
   '/packaging/archive.test.ts',
   '/packaging/single-container.test.ts',
-  '/newcomer/readme.test.ts',
   '/scenarios/runbooks.test.ts',
   '/scenarios/runtimes.test.ts',
   '/scenarios/debugger.test.ts',
@@ -168,11 +167,6 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
     sequence: { groupOrder: 1 },
   }),
   faultsProject(sampledFaultsGlob),
-  // The newcomer has namespaces of its own. It makes the machine busy, which the failover tests tolerate.
-  project('newcomer', 'e2e/tests', 'newcomer/*.test.ts', {
-    maxWorkers: 2,
-    sequence: { groupOrder: 3 },
-  }),
   // The failover tests mostly wait for elections and timeouts, so a few of them run side by side.
   project('failover', 'e2e/tests', 'failover/**/*.test.ts', {
     maxWorkers: 2,
@@ -193,8 +187,9 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
     globalSetup: ['./e2e/tests/packaging/support/build-package.ts'],
   }),
   // These tests must not run concurrently with any other test. An imitated Mac cannot see which ports
-  // other tests use on the host, where Docker publishes its ports.
-  project('serial', 'e2e/tests', '{macos,serial}/**/*.test.ts', {
+  // other tests use on the host, where Docker publishes its ports. The newcomer's `npm test` loads the
+  // machine enough to cause elections in other clusters.
+  project('serial', 'e2e/tests', '{macos,newcomer,serial}/**/*.test.ts', {
     ...clusterTestOptions,
     fileParallelism: false,
     sequence: { groupOrder: 2 },
