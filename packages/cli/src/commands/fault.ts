@@ -138,7 +138,7 @@ export async function partition(
   const cluster = await openRunningCluster(flags, context);
   const [a, b] = await readGroups(cluster, args);
   const oneWay = flags.oneWay === true;
-  const status = await cluster.status();
+  const status = await cluster.status({ units: false });
   const { leader } = status;
   const links = linksBetween(a, b, { oneWay });
   requireRelayedLinks(cluster.plan, { kind: 'cut', links });

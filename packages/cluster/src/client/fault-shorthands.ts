@@ -20,7 +20,7 @@ type SlowLinkOptions = {
 
 export abstract class FaultShorthands {
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
-  abstract status(): Promise<ClusterStatus>;
+  abstract status(options?: { readonly units: boolean }): Promise<ClusterStatus>;
   /** Accepts a node's name, a unique prefix of its name, its role, or `client`. */
   abstract linkEnd(target: string): Promise<string>;
 
@@ -134,7 +134,7 @@ export abstract class FaultShorthands {
   /** Partitions a node from all other nodes. */
   async isolate(target: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     const node = await this.linkEnd(target);
-    const { nodes } = await this.status();
+    const { nodes } = await this.status({ units: false });
     const peers = nodes.map((peer) => peer.name).filter((name) => name !== node);
     return this.partition([node], peers, options);
   }

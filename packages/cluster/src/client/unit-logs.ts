@@ -96,7 +96,7 @@ export class UnitLogs {
     const { unit, since, follow, environment } = this.#options;
     const names = this.#options.nodes ?? this.#cluster.plan.nodes.map((node) => node.name);
     if (names.some((name) => !this.#accesses.has(name))) {
-      const { nodes } = await this.#cluster.status();
+      const { nodes } = await this.#cluster.status({ units: false });
       for (const node of nodes.filter(({ name }) => names.includes(name))) {
         if (this.#accesses.has(node.name)) continue;
         this.#accesses.set(node.name, this.#cluster.access(node, environment));
