@@ -33,7 +33,7 @@ export async function createClient(
   nodes?: readonly string[],
   timeoutMs = 10_000,
 ): Promise<EtcdClient> {
-  const status = await cluster.status();
+  const status = await cluster.status({ units: false });
   const selected = status.nodes.filter((node) => nodes?.includes(node.name) ?? true);
   const client = connect(selected, timeoutMs);
   clientsByCluster.set(cluster, [...(clientsByCluster.get(cluster) ?? []), client]);
@@ -76,7 +76,7 @@ export async function expectReplicated(
   value: string,
   timeoutMs = 10_000,
 ): Promise<void> {
-  const { nodes } = await cluster.status();
+  const { nodes } = await cluster.status({ units: false });
   const members = nodes.filter(({ role, state }) => role === 'central' && state === 'running');
   for (const member of members) {
     const client = connect([member], 10_000);
@@ -108,10 +108,25 @@ export async function execOnNode(
   name: string,
   args: readonly string[],
 ): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
-  const access = cluster.access(await cluster.resolve(name), process.env);
+  const access = await accessNode(cluster, name);
   const [stdout, stderr] = [new TextCollector(), new TextCollector()];
   const code = await access.run(args, { stdin: undefined, stdout, stderr });
   return { code, stdout: stdout.text, stderr: stderr.text };
+}
+
+/** Polls with a check that runs programs on nodes. Without long pauses, that would occupy a whole core. */
+export function pollNodes<T>(
+  what: string,
+  check: () => Promise<T | undefined>,
+  timeoutMs = 60_000,
+): Promise<T> {
+  return poll(check, {
+    clock: systemClock,
+    what,
+    timeoutMs,
+    intervalMs: 200,
+    intervalMaxMs: 1_000,
+  });
 }
 
 /** Sends SIGKILL to a node's etcd process, and leaves the rest of the node running. */
@@ -122,7 +137,7 @@ export async function killMember(cluster: Cluster, name: string): Promise<void> 
 }
 
 export async function readMemberLog(cluster: Cluster, name: string, lines = 200): Promise<string> {
-  const access = cluster.access(await cluster.resolve(name), process.env);
+  const access = await accessNode(cluster, name);
   return (await access.lastLines('etcd2.service', lines)).join('\n');
 }
 
@@ -130,6 +145,11 @@ export async function readMemberLog(cluster: Cluster, name: string, lines = 200)
 export function centralNodeNames(status: ClusterStatus): string[] {
   const names = status.nodes.filter((node) => node.role === 'central').map((node) => node.name);
   return names.sort((a, b) => Number(b === status.leader) - Number(a === status.leader));
+}
+
+/** The state of the units would cost a `docker exec` on every node. */
+async function accessNode(cluster: Cluster, name: string): Promise<ReturnType<Cluster['access']>> {
+  return cluster.access(await cluster.resolve(name, { units: false }), process.env);
 }
 
 function connect(nodes: readonly NodeStatus[], timeoutMs: number): EtcdClient {

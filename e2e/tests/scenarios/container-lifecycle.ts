@@ -1,10 +1,9 @@
 // Docker-only tests of a node's lifecycle: a reboot from inside the node, and the removal of its
 // container with `docker rm`.
-import { poll, systemClock } from '@corral/kit';
 import { expect } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
 import { it } from '../../support/fixtures.js';
-import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
+import { createClient, execOnNode, expectReplicated, pollNodes } from '../../support/helpers.js';
 import { fastRestartOptions } from '../../support/test-cluster.js';
 
 export function defineContainerLifecycleTests(): void {
@@ -16,20 +15,17 @@ export function defineContainerLifecycleTests(): void {
     const bootTime = await execOnNode(cluster, nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
 
     await execOnNode(cluster, nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
-    await poll(
-      async () => {
-        const currentBootTime = await execOnNode(cluster, nodeBefore.name, [
-          'stat',
-          '-c',
-          '%Y',
-          '/proc/1',
-        ]).catch(() => undefined);
-        return currentBootTime?.code === 0 && currentBootTime.stdout !== bootTime.stdout
-          ? true
-          : undefined;
-      },
-      { clock: systemClock, what: 'the node to come back', timeoutMs: 60_000 },
-    );
+    await pollNodes('the node to come back', async () => {
+      const currentBootTime = await execOnNode(cluster, nodeBefore.name, [
+        'stat',
+        '-c',
+        '%Y',
+        '/proc/1',
+      ]).catch(() => undefined);
+      return currentBootTime?.code === 0 && currentBootTime.stdout !== bootTime.stdout
+        ? true
+        : undefined;
+    });
     await cluster.waitFor.healthy({ within: '60s' });
     const { nodes } = await cluster.status();
     const nodeAfter = nodes.find((node) => node.name === nodeBefore.name);

@@ -4,11 +4,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import { poll, systemClock } from '@corral/kit';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
-import { createClient, execOnNode } from '../../support/helpers.js';
+import { createClient, execOnNode, pollNodes } from '../../support/helpers.js';
 import { bootTestCluster, destroyTestCluster } from '../../support/test-cluster.js';
 import type { TestCluster } from '../../support/test-cluster.js';
 
@@ -30,7 +29,7 @@ async function waitForFlanneld(cluster: Cluster, node: string, expected: RegExp)
     return expected.test(`${unit?.state}: ${unit?.reason ?? ''}`) ? true : undefined;
   };
   const description = `flanneld of ${node} to be ${expected}`;
-  await poll(check, { clock: systemClock, what: description, timeoutMs: 30_000 });
+  await pollNodes(description, check);
 }
 
 describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
@@ -54,11 +53,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
   /** Polls, because flanneld adds the route to a subnet shortly after the subnet is leased. */
   const waitUntilReachable = (): Promise<true> =>
-    poll(async () => ((await canReachEcho()) ? true : undefined), {
-      clock: systemClock,
-      what: 'w1 to be reachable',
-      timeoutMs: 30_000,
-    });
+    pollNodes('w1 to be reachable', async () => (await canReachEcho()) || undefined);
 
   async function expectPartitionBlocksTraffic(): Promise<void> {
     const partition = await cluster.partition(['n1'], ['w1']);
@@ -115,15 +110,12 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await sh('w1', 'systemctl enable docker.service');
 
     await execOnNode(cluster, 'w1', ['systemctl', 'reboot']).catch(() => undefined);
-    await poll(
-      async () => {
-        // The boot ID changes before the Docker socket accepts connections, so check both.
-        const script = 'cat /proc/sys/kernel/random/boot_id && docker version >/dev/null';
-        const currentBootId = await sh('w1', script).catch(() => bootId);
-        return currentBootId === bootId ? undefined : true;
-      },
-      { clock: systemClock, what: 'w1 and its Docker daemon to come back', timeoutMs: 60_000 },
-    );
+    await pollNodes('w1 and its Docker daemon to come back', async () => {
+      // The boot ID changes before the Docker socket accepts connections, so check both.
+      const script = 'cat /proc/sys/kernel/random/boot_id && docker version >/dev/null';
+      const currentBootId = await sh('w1', script).catch(() => bootId);
+      return currentBootId === bootId ? undefined : true;
+    });
 
     await waitUntilReachable();
     expect((await fetchEchoAddress('w1')).split('.', 3)).toEqual(addressBefore.split('.', 3));
@@ -146,11 +138,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await sh('n1', 'systemctl restart flanneld');
 
     const script = `. /run/flannel/subnet.env; ip -4 -o address show dev docker0 | grep -F " $FLANNEL_SUBNET "`;
-    await poll(() => sh('w1', script).catch(() => undefined), {
-      clock: systemClock,
-      what: 'Docker to use the new subnet',
-      timeoutMs: 60_000,
-    });
+    await pollNodes('Docker to use the new subnet', () => sh('w1', script).catch(() => undefined));
     await sh('w1', 'docker start echo');
     await waitUntilReachable();
 
@@ -167,11 +155,10 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     // Pass `-d`, because socat logs a connection reset only as a warning.
     await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${target} PIPE`);
     const script = 'docker inspect -f "{{.State.Pid}}" held | xargs -I% nsenter -t % -n ss -Htn';
-    await poll(async () => ((await sh('n1', script)).startsWith('ESTAB') ? true : undefined), {
-      clock: systemClock,
-      what: 'the connection',
-      timeoutMs: 30_000,
-    });
+    await pollNodes(
+      'the connection',
+      async () => (await sh('n1', script)).startsWith('ESTAB') || undefined,
+    );
 
     await cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });
 

@@ -1,11 +1,10 @@
 // Tests fleet, started from a cloud-config. A submitted unit must run on a node with matching
 // metadata, survive an etcd leader change, and move when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
-import { poll, systemClock } from '@corral/kit';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
-import { execOnNode } from '../../support/helpers.js';
+import { execOnNode, pollNodes } from '../../support/helpers.js';
 
 const makeCloudConfig = (metadata: string): string => `#cloud-config
 coreos:
@@ -63,11 +62,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       return `${stdout}${stderr}${code === 0 ? '' : `exit ${code}\n`}`;
     };
     const waitFor = (description: string, condition: () => Promise<boolean>): Promise<true> =>
-      poll(async () => (await condition()) || undefined, {
-        clock: systemClock,
-        what: description,
-        timeoutMs: 60_000,
-      });
+      pollNodes(description, async () => (await condition()) || undefined);
     const addressOf = (name: string): string =>
       nodes.find((node) => node.name === name)?.address ?? '-';
     await waitFor('fleet to list all machines', async () => {

@@ -1,9 +1,8 @@
 // Tests that a cluster is only healthy while the stack services of all its nodes work.
-import { poll, systemClock } from '@corral/kit';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { describe, expect } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';
-import { createClient, execOnNode } from '../../support/helpers.js';
+import { createClient, execOnNode, pollNodes } from '../../support/helpers.js';
 
 const text = `#cloud-config
 coreos:
@@ -62,15 +61,12 @@ describe.each(runtimes)('the health of %s nodes', (runtime) => {
     const etcdctl = 'ETCDCTL_API=2 etcdctl';
     await run('n1', `${etcdctl} user add root:pw && ${etcdctl} auth enable`);
     await run('n1', `${etcdctl} -u root:pw role revoke guest --path '/*' --rw`);
-    const problems = await poll(
-      async () => {
-        const current = await listProblems();
-        return current.filter((line) => line.includes('authentication')).length === 3
-          ? current
-          : undefined;
-      },
-      { clock: systemClock, what: 'three problems', timeoutMs: 60_000, intervalMs: 500 },
-    );
+    const problems = await pollNodes('three problems', async () => {
+      const current = await listProblems();
+      return current.filter((line) => line.includes('authentication')).length === 3
+        ? current
+        : undefined;
+    });
     expect(problems.map((line) => line.split(':')[0])).toEqual(
       ['fleet', 'locksmithd', 'flanneld'].map((name) => `n1 ${name}.service cannot use etcd`),
     );

@@ -9,6 +9,8 @@ type KeyResponse = { readonly value?: string; readonly expiration?: string } | u
 
 const hourMs = 3_600_000;
 const eventually = { timeout: 60_000, interval: 100 };
+/** For checks that start a program, and would otherwise occupy a whole core. */
+const slowly = { ...eventually, interval: 1_000 };
 
 describe.each(await detectRuntimes())('faults on %s nodes', { timeout: 240_000 }, (runtime) => {
   let cluster: DefaultCluster;
@@ -27,7 +29,7 @@ describe.each(await detectRuntimes())('faults on %s nodes', { timeout: 240_000 }
 
   async function healAll(): Promise<void> {
     await fault('heal --all');
-    await expect.poll(async () => (await cluster.status()).state, eventually).toBe('healthy');
+    await expect.poll(async () => (await cluster.status()).state, slowly).toBe('healthy');
   }
 
   /** Resolves with undefined if the member is down, or responds with an error. */
@@ -96,7 +98,7 @@ describe.each(await detectRuntimes())('faults on %s nodes', { timeout: 240_000 }
     async (flag, logged) => {
       await fault(`disk n2 --${flag}`);
       await expectWrite('n1', flag);
-      await expect.poll(() => cluster.corral('logs', 'n2'), eventually).toMatch(logged);
+      await expect.poll(() => cluster.corral('logs', 'n2'), slowly).toMatch(logged);
       await cluster.corral('node', 'restart', 'n2');
 
       expect(await put('n2', `${flag}-through-n2`)).toBeUndefined();

@@ -2,11 +2,10 @@
 // service on another worker, both before and after all nodes are upgraded to a new image.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { poll, systemClock } from '@corral/kit';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
 import { it, runtimes } from '../../support/fixtures.js';
-import { execOnNode } from '../../support/helpers.js';
+import { execOnNode, pollNodes } from '../../support/helpers.js';
 
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
 const readExample = (file: string): string => readFileSync(join(exampleDir, file), 'utf8');
@@ -43,13 +42,10 @@ describe.runIf(runtimes.includes('docker'))(
         return stdout.includes('says') ? stdout : undefined;
       };
       const waitForGreeting = (phase: string): Promise<string> =>
-        poll(
+        pollNodes(
+          `a greeting ${phase} the upgrade`,
           async () => readGreeting((await fleet.nodeOf('visitor')) ?? '').catch(() => undefined),
-          {
-            clock: systemClock,
-            what: `a greeting ${phase} the upgrade`,
-            timeoutMs: 120_000,
-          },
+          120_000,
         );
       const greetingPattern = /^10\.1\.\d+\.\d+ says hello from w[12]\n$/;
 
