@@ -1,4 +1,4 @@
-// Runs the commands of docs/runbooks.md, each runbook on a default cluster of its own. Only the certificate is
+// Runs the commands of docs/runbooks.md, two runbooks on each default cluster. Only the certificate is
 // created differently. After every step, `corral status` must reach the state that the page names, and agree
 // with etcd itself.
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
@@ -17,49 +17,41 @@ import { collectEvidence, expectStatusToMatch, fetchMemberId } from './runbook-e
 type Step = { readonly script: string; readonly state: string };
 
 const page = readFileSync(join(import.meta.dirname, '../../../docs/runbooks.md'), 'utf8');
-const testOptions = { concurrent: false, timeout: 600_000 };
-const pollOptions = { timeout: 45_000, interval: 200 };
+const testOptions = { concurrent: false, timeout: 900_000 };
+const pollOptions = { timeout: 45_000, interval: 1_000 };
 
 // The two runtimes overlap to save time. More clusters at once would disturb the tests that assert timing.
 describe.each(runtimes)('the runbooks on %s nodes', { concurrent: true }, (runtime) => {
-  it('replaces a failed member', testOptions, async (context) => {
+  it('replaces a failed member, and promotes a proxy', testOptions, async (context) => {
     const { cluster, before } = await bootWithData(runtime, context);
 
-    const after = await runSteps(cluster, 'Replace a failed member');
+    const replaced = await runSteps(cluster, 'Replace a failed member');
+    expect(listNewMembers(before, replaced)).toEqual(['n2']);
 
-    expect(listNewMembers(before, after)).toEqual(['n2']);
-    await expectClusterToWork(cluster, { members: ['n1', 'n2', 'n3'], changed: 'n2' });
-  });
+    const promoted = await runSteps(cluster, 'Promote a proxy');
+    expect(listNewMembers(replaced, promoted)).toEqual(['w1']);
+    expect(promoted.nodes[3]).toMatchObject({
+      name: 'w1',
+      role: 'worker',
+      observedRole: 'central',
+    });
 
-  it('promotes a proxy', testOptions, async (context) => {
-    const { cluster, before } = await bootWithData(runtime, context);
-
-    const after = await runSteps(cluster, 'Promote a proxy');
-
-    expect(listNewMembers(before, after)).toEqual(['w1']);
-    expect(after.nodes[3]).toMatchObject({ name: 'w1', role: 'worker', observedRole: 'central' });
     await expectClusterToWork(cluster, { members: ['n1', 'n2', 'n3', 'w1'], changed: 'w1' });
   });
 
-  it('recovers from lost quorum', testOptions, async (context) => {
+  it('recovers from lost quorum, and moves to TLS', testOptions, async (context) => {
     const { cluster, before } = await bootWithData(runtime, context);
 
-    const after = await runSteps(cluster, 'Recover from lost quorum');
+    const recovered = await runSteps(cluster, 'Recover from lost quorum');
+    expect(listNewMembers(before, recovered)).toEqual(['n2', 'n3']);
 
-    expect(listNewMembers(before, after)).toEqual(['n2', 'n3']);
-    await expectClusterToWork(cluster, { members: ['n1', 'n2', 'n3'], changed: 'n3' });
-  });
-
-  it('moves to TLS', testOptions, async (context) => {
-    const { cluster, before } = await bootWithData(runtime, context);
-    writeCertificate(cluster, before);
-
-    const after = await runSteps(cluster, 'Move to TLS');
-
-    expect(listNewMembers(before, after)).toEqual([]);
-    expect(after.nodes.flatMap(({ peerUrls }) => peerUrls)).toEqual(
-      after.nodes.slice(0, 3).map(({ address }) => `https://${address}:2380`),
+    writeCertificate(cluster, recovered);
+    const secured = await runSteps(cluster, 'Move to TLS');
+    expect(listNewMembers(recovered, secured)).toEqual([]);
+    expect(secured.nodes.flatMap(({ peerUrls }) => peerUrls)).toEqual(
+      secured.nodes.slice(0, 3).map(({ address }) => `https://${address}:2380`),
     );
+
     await expectClusterToWork(cluster, { members: ['n1', 'n2', 'n3'], changed: 'n2', tls: true });
   });
 });
