@@ -1,17 +1,9 @@
 // Tests adding, removing and restarting members, and discovery with more nodes than the cluster size.
 import { readFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { describe, expect } from 'vitest';
 import { it } from '../../support/fixtures.js';
-import {
-  centralNodeNames,
-  createClient,
-  expectNoDataLoss,
-  expectReplicated,
-  startWorkload,
-} from '../../support/helpers.js';
+import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
 /**
  * The cloud-config for all five nodes. Nodes that register with discovery after the cluster is full
@@ -118,60 +110,4 @@ describe('membership', () => {
     const counts = await expectNoDataLoss(workload);
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
-
-  it('sends a snapshot to a follower that fell behind the compacted log', async ({
-    bootCluster,
-  }) => {
-    const central = {
-      file: 'small-snapshots.yaml',
-      text: `#cloud-config
-
-coreos:
-  etcd2:
-    discovery: https://discovery.etcd.io/small-snapshots
-    advertise-client-urls: http://$private_ipv4:2379
-    initial-advertise-peer-urls: http://$private_ipv4:2380
-    listen-client-urls: http://$private_ipv4:2379
-    listen-peer-urls: http://$private_ipv4:2380
-    snapshot-count: 200
-`,
-    };
-    const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
-    const [leader = '', liveFollower = '', laggingFollower = ''] = centralNodeNames(
-      await cluster.status(),
-    );
-    await cluster.kill(laggingFollower);
-    const workload = await startWorkload(cluster, [leader, liveFollower]);
-    await workload.progress(20, 10_000);
-    const { clientUrls } = await cluster.resolve(leader);
-
-    // Force log compaction by writing more than `snapshot-count` plus the 5,000 entries that are
-    // kept after a snapshot. This is fast because concurrent writes share one disk sync.
-    const acceptedCounts = await Promise.all(
-      Array.from({ length: 40 }, () => pipelineWrites(clientUrls[0] ?? '', 150)),
-    );
-    await workload.halt();
-    await cluster.heal();
-    await cluster.waitFor.healthy({ within: '30s' });
-
-    const client = await createClient(cluster, [leader]);
-    await client.keys.set('/last', 'entry');
-    await expectReplicated(cluster, '/last', 'entry');
-    const node = await cluster.resolve(laggingFollower);
-    const log = cluster.access(node, process.env).log({ unit: 'etcd2.service', follow: false });
-    const lines = (await log.more()).map(({ text }) => text);
-    log.close();
-    expect(acceptedCounts.reduce((sum, count) => sum + count)).toBe(6_000);
-    expect(lines.join('\n')).toContain('restored snapshot of the leader');
-    await expectNoDataLoss(workload);
-  });
 });
-
-/** Sends `count` writes on one connection, and returns how many succeeded. */
-async function pipelineWrites(url: string, count: number): Promise<number> {
-  const { hostname, port } = new URL(url);
-  const socket = connect(Number(port), hostname);
-  const request = 'PUT /v2/keys/many?value=x HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n';
-  socket.write(`${request}\r\n`.repeat(count - 1) + `${request}Connection: close\r\n\r\n`);
-  return (await text(socket)).match(/^HTTP\/1\.1 20[01]/gm)?.length ?? 0;
-}

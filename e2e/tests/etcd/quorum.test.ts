@@ -1,7 +1,5 @@
-// Tests quorum behavior under partitions, the loss of a majority, a paused leader and the loss of
-// two of five members.
+// Tests quorum behavior after the loss of a majority, without a leader, and with a paused leader.
 import { findWriteGaps } from '@corral/checker';
-import type { ClusterStatus } from '@corral/cluster';
 import { describe, expect } from 'vitest';
 import { it } from '../../support/fixtures.js';
 import {
@@ -12,32 +10,7 @@ import {
   startWorkload,
 } from '../../support/helpers.js';
 
-function commitIndexOf(status: ClusterStatus, name: string): number {
-  return status.nodes.find((node) => node.name === name)?.raft?.commit ?? Infinity;
-}
-
 describe('quorum', () => {
-  it('lets a partitioned follower catch up after the partition heals', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster({ workers: 0 });
-    const [leader = '', follower1 = '', follower2 = ''] = centralNodeNames(await cluster.status());
-    const workload = await startWorkload(cluster, [leader, follower1]);
-
-    await cluster.partition([follower2], [leader, follower1]);
-    await workload.progress(40, 10_000);
-    const isolatedCommit = commitIndexOf(await cluster.status(), follower2);
-    const leaderCommit = commitIndexOf(await cluster.status(), leader);
-    await cluster.heal();
-    await workload.halt();
-    const client = await createClient(cluster, [leader]);
-    await client.keys.set('/healed', 'yes');
-
-    await expectReplicated(cluster, '/healed', 'yes');
-    expect(leaderCommit - isolatedCommit).toBeGreaterThan(20);
-    await expectNoDataLoss(workload);
-  });
-
   it('rejects writes but still serves local reads when quorum is lost', async ({
     sharedCluster,
   }) => {
@@ -114,19 +87,5 @@ describe('quorum', () => {
 
     const counts = await expectNoDataLoss(workload);
     expect(counts.unknown).toBe(0);
-  });
-
-  it('keeps serving requests after two of five members are killed', async ({ sharedCluster }) => {
-    const cluster = await sharedCluster({ central: 5, workers: 0 });
-    const [leader = '', follower = '', ...survivors] = centralNodeNames(await cluster.status());
-    const workload = await startWorkload(cluster, survivors);
-    await workload.progress(30, 10_000);
-
-    await cluster.kill(leader);
-    await cluster.kill(follower);
-    await workload.progress(30, 10_000);
-    await workload.halt();
-
-    await expectNoDataLoss(workload);
   });
 });

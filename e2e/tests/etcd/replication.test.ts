@@ -1,5 +1,4 @@
-// Tests replication to every member, reads and writes through the workers' proxies, and a proxy's
-// tracking of membership changes.
+// Tests replication to every member, and reads, writes and watches through the workers' proxies.
 import { describe, expect } from 'vitest';
 import { it } from '../../support/fixtures.js';
 import {
@@ -62,26 +61,5 @@ describe('replication', () => {
     await workload.halt();
     const counts = await expectNoDataLoss(workload);
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
-  });
-
-  it("keeps a worker's proxy working as members are added and removed", async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster({ workers: 1 });
-    const workload = await startWorkload(cluster, ['w1', 'w1']);
-
-    const newMember = await cluster.addNode('central');
-    await cluster.waitFor.until('the new member', (status) =>
-      status.nodes.find((node) => node.name === newMember)?.raft != null ? true : undefined,
-    );
-    for (const name of ['n1', 'n2']) await cluster.removeNode(name);
-
-    await workload.progress(30, 10_000);
-    await workload.halt();
-
-    const client = await createClient(cluster, ['w1']);
-    await client.keys.set('/after', 'moved');
-    await expectReplicated(cluster, '/after', 'moved');
-    await expectNoDataLoss(workload);
   });
 });

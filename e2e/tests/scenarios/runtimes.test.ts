@@ -1,6 +1,6 @@
 // Tests faults whose behavior may differ between the process and Docker runtimes. The tests share
 // one cluster per runtime, because booting takes longer than most tests. Faults that do not depend
-// on the runtime are tested in e2e/tests/etcd.
+// on the runtime are tested in e2e/tests/failover and e2e/tests/etcd.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
@@ -25,26 +25,6 @@ import { defineContainerLinkTests } from './container-links.js';
 describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
   describe.runIf(runtime === 'docker')('link faults', defineContainerLinkTests);
   describe.runIf(runtime === 'docker')('container lifecycle', defineContainerLifecycleTests);
-
-  it('loses no writes when the leader is killed and later rejoins', async ({ sharedCluster }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
-    const { memberId } = await cluster.waitFor.leader();
-    const [leader = '', ...followers] = centralNodeNames(await cluster.status());
-    const workload = await startWorkload(cluster, [...followers, 'w1']);
-    await workload.progress(50, 10_000);
-
-    await cluster.kill(leader);
-    await workload.progress(100, 10_000);
-    const newLeader = await cluster.waitFor.leader({ not: leader });
-    await cluster.heal();
-    await cluster.waitFor.healthy({ within: '20s' });
-    await workload.progress(20, 10_000);
-    await workload.halt();
-
-    expect(newLeader.name).not.toBe(leader);
-    expect((await cluster.resolve(leader)).memberId).toBe(memberId);
-    await expectNoDataLoss(workload);
-  });
 
   it("restarts the leader's killed etcd process while the followers keep serving", async ({
     sharedCluster,
