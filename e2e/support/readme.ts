@@ -69,10 +69,6 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
     expect(outputOf('e2e -- elections')).toMatch(/^0 passed, 1 failed/m);
   });
 
-  it('runs the smoke tests', () => {
-    expect(outputOf('npm test')?.match(/^verified: /gm)).toHaveLength(3);
-  });
-
   it("finds the example's bug", () => {
     expect(outputOf('corral try')).toContain('delete jobs/0#1=answer-lost');
   });

@@ -12,9 +12,10 @@ if (!runsAllE2e)
   reportNotTested(`\`${allE2eCommand}\` runs on the imitated Mac only with CORRAL_TEST_MACOS=all`);
 
 const suffixes = {
-  // The tests that depend on the operating system. The macOS workflow runs all quick tests.
+  // The tests that depend on the operating system. The macOS workflow runs all quick tests. The
+  // README's own commands and run-and-try.test.ts do what the smoke tests do.
   'npm test':
-    ' -- smoke tools/ kv-raft/test/{disk,etcd-data,process}/' +
+    ' -- tools/ kv-raft/test/{disk,etcd-data,process}/' +
     ' packages/{cli,cloudinit,cluster,etcd-client,images,kit,kubernetes,search,test-environment,trials,witness}/',
   'npx nx e2e -- failover': '/article',
 };

@@ -34,6 +34,10 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
     expect(outputOf('npm ci')).toContain(`newcomer 0002 ${nodeVersion}\nunshare: unshare failed`);
   });
 
+  it('runs the smoke tests', () => {
+    expect(outputOf('npm test')?.match(/^verified: /gm)).toHaveLength(3);
+  });
+
   it('tests the failover of process nodes, and explains why it skips containers', () => {
     expect(outputOf('e2e -- failover')).toContain('containers are not tested here');
     expect(outputOf('e2e -- failover')).toMatch(/^1 passed, 0 failed/m);
