@@ -133,22 +133,23 @@ const quickProjects = (): TestProjectInlineConfiguration[] => [
 /** The sample of the fault matrix that runs with the other end-to-end tests. */
 const sampledFaultsGlob = 'faults/{disk-errors,quorum-loss,support/measurements}.test.ts';
 
-const faultsProject = (include: string): TestProjectInlineConfiguration =>
+const faultsProject = (include: string, maxWorkers: number): TestProjectInlineConfiguration =>
   project('faults', 'e2e/tests', include, {
     testTimeout: 600_000,
-    maxWorkers: hasDocker() ? 2 : 3,
-    sequence: { groupOrder: 1 },
+    maxWorkers,
+    sequence: { groupOrder: 3 },
   });
 
 /** The projects of `npm run matrix`. */
 function matrixProjects(): TestProjectInlineConfiguration[] {
   return [
-    faultsProject('faults/**/*.test.ts'),
+    // Container clusters are idle less often than process clusters.
+    faultsProject('faults/**/*.test.ts', hasDocker() ? 2 : 3),
     project('long', 'e2e/tests', 'long/*.test.ts', {
       // CORRAL_MINUTES sets the duration, and each wait has its own timeout.
       testTimeout: 0,
       fileParallelism: false,
-      sequence: { groupOrder: 2 },
+      sequence: { groupOrder: 4 },
     }),
   ];
 }
@@ -159,14 +160,14 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
   // into the next file in the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
-  // These tests assert timing, so they run only after the other parallel projects. With Docker they
-  // get fewer workers, because container clusters are idle less often than process clusters.
+  // These tests have tighter timeouts, so they run after the other parallel projects, with fewer workers.
   project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
     ...clusterTestOptions,
-    maxWorkers: hasDocker() ? 2 : 3,
+    maxWorkers: 3,
     sequence: { groupOrder: 1 },
   }),
-  faultsProject(sampledFaultsGlob),
+  // These tests judge durations, so they run beside the failover tests, which are light.
+  faultsProject(sampledFaultsGlob, 2),
   // The failover tests mostly wait for elections and timeouts, so a few of them run side by side.
   project('failover', 'e2e/tests', 'failover/**/*.test.ts', {
     maxWorkers: 2,

@@ -20,7 +20,7 @@ const page = readFileSync(join(import.meta.dirname, '../../../docs/runbooks.md')
 const testOptions = { concurrent: false, timeout: 900_000 };
 const pollOptions = { timeout: 45_000, interval: 1_000 };
 
-// The two runtimes overlap to save time. More clusters at once would disturb the tests that assert timing.
+// The two runtimes overlap to save time. More clusters at once would slow down the other scenarios.
 describe.each(runtimes)('the runbooks on %s nodes', { concurrent: true }, (runtime) => {
   it('replaces a failed member, and promotes a proxy', testOptions, async (context) => {
     const { cluster, before } = await bootWithData(runtime, context);
