@@ -37,11 +37,11 @@ describe.concurrent.for(['process', 'docker'] as const)(
 
         // Healing restarts the old leader, which must catch up.
         await cluster.heal();
-        expect((await cluster.resolve(oldLeader.name)).memberId).toBe(oldLeader.memberId);
         for (const node of ['n1', 'n2', 'n3', 'w1']) {
           expect(await client.via(node).get('before')).toBe('first leader');
           expect(await client.via(node).get('after')).toBe('next leader');
         }
+        expect((await cluster.resolve(oldLeader.name)).memberId).toBe(oldLeader.memberId);
       },
     );
   },

@@ -145,7 +145,7 @@ test
   .extend('spec', { central: 5 })
   .concurrent(
     'five members tolerate the loss of two, but not of three',
-    async ({ cluster, client }) => {
+    async ({ cluster, client, startWorkload }) => {
       const { leader, followers } = await cluster.waitFor.roles();
       await client.via(leader).put('color', 'red');
       await cluster.kill([leader, followers[0]]);
@@ -153,6 +153,9 @@ test
       // A new leader serves reads before any client has written in its term.
       expect(await client.via(newLeader).get('color')).toBe('red');
       await client.via(newLeader).put('color', 'green');
+      const workload = await startWorkload({ through: followers.slice(1), rate: 30 });
+      await workload.progress(20, 30_000);
+      await workload.halt();
 
       const [third = '', survivor = ''] = followers.slice(1).filter((name) => name !== newLeader);
       await cluster.kill(third);

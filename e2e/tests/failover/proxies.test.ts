@@ -66,21 +66,27 @@ describe.concurrent('a proxy', () => {
           using watch = await RecordedWatch.open(cluster, leader, { api, directory });
 
           await cluster.partition(followers[0], 'w1', { oneWay: true });
+          const sentKeys = ['a', 'b', 'c'];
           let haveResponses = false;
           const statuses = Promise.all(
-            ['a', 'b', 'c'].map((key) => send(proxy, `${directory}/${key}`)),
+            sentKeys.map((key) => send(proxy, `${directory}/${key}`)),
           ).finally(() => (haveResponses = true));
           await expect.poll(() => watch.events.length >= 3 || haveResponses).toBe(true);
           // If the reset does not cross the cut, the proxy gives up after its own timeout.
           await cluster.resetConnections('w1', followers[0]);
 
-          const errors = (await statuses).filter((status) => status >= 300);
+          const results = await statuses;
+          const errors = results.filter((status) => status >= 300);
           const leaderUrl = await getClientUrl(cluster, leader);
           await expect.poll(() => send(leaderUrl, `${directory}/marker`)).toBeLessThan(300);
           const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
           await expect.poll(keys).toContain('marker');
           const applied = keys().filter((key) => key !== 'marker');
           expect(applied, 'a write was applied twice').toEqual([...new Set(applied)]);
+          const acknowledged = sentKeys.filter((_, i) => (results[i] ?? 0) < 300);
+          expect(applied, 'an acknowledged write was lost').toEqual(
+            expect.arrayContaining(acknowledged),
+          );
           return applied.length === 3 && errors.join() === '502';
         });
       },
@@ -220,6 +226,7 @@ describe.concurrent('a proxy', () => {
   test('follows membership changes, and remembers them across its restart', async ({
     cluster,
     client,
+    startWorkload,
     proxy,
     expect,
   }) => {
@@ -240,6 +247,11 @@ describe.concurrent('a proxy', () => {
     // No request has failed at the removed member, so only a new member list can shorten the list.
     await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
     expect(await client.via('w1').get('color')).toBe('green');
+
+    const workload = await startWorkload({ through: ['w1'], rate: 30 });
+    await workload.progress(10, 30_000);
+    await cluster.removeNode(leader);
+    await workload.progress(20, 30_000);
   });
 });
 

@@ -13,7 +13,7 @@ if (!runsAllE2e)
 
 const suffixes = {
   // The tests that depend on the operating system. The macOS workflow runs all quick tests. The
-  // README's own commands and run-and-try.test.ts do what the smoke tests do.
+  // README's own commands and run-and-try.test.ts cover what depends on it in the smoke tests.
   'npm test':
     ' -- tools/ kv-raft/test/{disk,etcd-data,process}/' +
     ' packages/{cli,cloudinit,cluster,etcd-client,images,kit,kubernetes,search,test-environment,trials,witness}/',

@@ -27,6 +27,9 @@ describe.each(runtimes)('the runbooks on %s nodes', { concurrent: true }, (runti
 
     const replaced = await runSteps(cluster, 'Replace a failed member');
     expect(listNewMembers(before, replaced)).toEqual(['n2']);
+    expect(await cluster.corral('exec', 'n2', '--', 'etcdctl', '--no-sync', 'ls')).toContain(
+      '/old',
+    );
 
     const promoted = await runSteps(cluster, 'Promote a proxy');
     expect(listNewMembers(replaced, promoted)).toEqual(['w1']);
