@@ -83,8 +83,9 @@ if (containers !== undefined) {
     stopped: openNode('w1', 'killed'),
     writeLog: async (unit, lines) => {
       const script = lines.map((line) => `echo '${line}'`).join('; ');
-      const args = ['systemd-run', '-q', '--wait', `--unit=${unit}`, 'sh', '-c', script];
-      const { code, stderr } = await run(...args);
+      // systemd logs the description, which by default is the command with the text of all lines.
+      const flags = ['-q', '--wait', `--unit=${unit}`, '--description=writer'];
+      const { code, stderr } = await run('systemd-run', ...flags, 'sh', '-c', script);
       expect(code, stderr).toBe(0);
       await run('journalctl', '--sync');
     },
