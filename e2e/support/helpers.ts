@@ -5,6 +5,7 @@ import { checkHistory } from '@corral/checker';
 import type {
   Cluster,
   ClusterStatus,
+  NodeAccess,
   NodeStatus,
   OperationCounts,
   Workload,
@@ -148,7 +149,7 @@ export function centralNodeNames(status: ClusterStatus): string[] {
 }
 
 /** The state of the units would cost a `docker exec` on every node. */
-async function accessNode(cluster: Cluster, name: string): Promise<ReturnType<Cluster['access']>> {
+async function accessNode(cluster: Cluster, name: string): Promise<NodeAccess> {
   return cluster.access(await cluster.resolve(name, { units: false }), process.env);
 }
 

@@ -20,7 +20,7 @@ import {
 } from '../../support/docker.js';
 import { readArticleConfig } from '../../support/article.js';
 import { it, runtimes } from '../../support/fixtures.js';
-import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
+import { createClient, execOnNode, expectReplicated, pollNodes } from '../../support/helpers.js';
 
 const runtime = 'docker';
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
@@ -179,7 +179,7 @@ coreos:
     expect(await httpGet(`http://127.0.0.1:${port}/`)).toBe('heard');
     const client = await createClient(cluster);
     const waitFor = <T>(description: string, check: () => Promise<T | undefined>): Promise<T> =>
-      poll(check, { clock: systemClock, what: description, timeoutMs: 20_000 });
+      pollNodes(description, check, 20_000);
     const oneshotValue = await waitFor('the oneshot', () =>
       client.keys.get('/once').then(
         ({ node }) => node.value,

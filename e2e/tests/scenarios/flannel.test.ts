@@ -29,7 +29,7 @@ async function waitForFlanneld(cluster: Cluster, node: string, expected: RegExp)
     return expected.test(`${unit?.state}: ${unit?.reason ?? ''}`) ? true : undefined;
   };
   const description = `flanneld of ${node} to be ${expected}`;
-  await pollNodes(description, check);
+  await pollNodes(description, check, 30_000);
 }
 
 describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
@@ -53,7 +53,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
   /** Polls, because flanneld adds the route to a subnet shortly after the subnet is leased. */
   const waitUntilReachable = (): Promise<true> =>
-    pollNodes('w1 to be reachable', async () => (await canReachEcho()) || undefined);
+    pollNodes('w1 to be reachable', async () => (await canReachEcho()) || undefined, 30_000);
 
   async function expectPartitionBlocksTraffic(): Promise<void> {
     const partition = await cluster.partition(['n1'], ['w1']);
@@ -158,6 +158,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await pollNodes(
       'the connection',
       async () => (await sh('n1', script)).startsWith('ESTAB') || undefined,
+      30_000,
     );
 
     await cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });

@@ -3,7 +3,6 @@
 // such as tools/engine.sh.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect } from 'vitest';
 import { findDaemonPid } from '../../support/docker.js';
@@ -12,6 +11,7 @@ import {
   centralNodeNames,
   execOnNode,
   expectNoDataLoss,
+  pollNodes,
   startWorkload,
 } from '../../support/helpers.js';
 
@@ -58,7 +58,8 @@ describe.runIf(canRestart)('a Docker cluster', () => {
       // Wait for the partition to take effect again. Its firewall rules were lost when the
       // container stopped, and Corral's daemon restores them once the container starts.
       const curl = ['curl', '-s', '-o', '/dev/null', '--max-time', '1'];
-      await poll(
+      await pollNodes(
+        'the link to be cut again',
         async () => {
           const { code } = await execOnNode(cluster, 'w1', [
             ...curl,
@@ -66,7 +67,7 @@ describe.runIf(canRestart)('a Docker cluster', () => {
           ]);
           return code === 28 ? true : undefined;
         },
-        { clock: systemClock, what: 'the link to be cut again', timeoutMs: 20_000 },
+        20_000,
       );
       await cluster.heal();
       await cluster.act(stoppedNode, 'start');

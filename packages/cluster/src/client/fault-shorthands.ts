@@ -2,6 +2,7 @@
 import { linksBetween } from '@corral/trials';
 import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
 import type { ClusterStatus } from '../model/status/status.js';
+import type { InspectOptions } from '../model/runtime/runtime.js';
 
 export type FaultOptions = {
   /** The fault heals automatically after this time. */
@@ -20,7 +21,7 @@ type SlowLinkOptions = {
 
 export abstract class FaultShorthands {
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
-  abstract status(options?: { readonly units: boolean }): Promise<ClusterStatus>;
+  abstract status(options?: Partial<InspectOptions>): Promise<ClusterStatus>;
   /** Accepts a node's name, a unique prefix of its name, its role, or `client`. */
   abstract linkEnd(target: string): Promise<string>;
 
