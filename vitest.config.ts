@@ -9,7 +9,7 @@ import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
-import { packageNames } from './packages/kit/src/programs/package-names.js';
+import { packageNames } from './packages/kit/src/programs/workspace-packages.js';
 import { excludedTestGlobs } from './tools/testing/linux-only-tests.js';
 import './tools/testing/test-temp-dir.js';
 
@@ -122,7 +122,7 @@ const hasDocker = (): boolean => spawnSync('docker', ['version']).status === 0;
 /** The projects of `npm test`: the tests that need only the sources, and the end-to-end smoke tests. */
 const quickProjects = (): TestProjectInlineConfiguration[] => [
   // Use one project for all packages, so that each worker loads a shared module only once.
-  project('quick', '{packages/*/test,bench/test,tools}', '**/*.test.ts', {
+  project('quick', '{packages/*/test,packages/*/*/test,bench/test,tools}', '**/*.test.ts', {
     ...quickTestOptions,
     exclude: [...defaults.exclude, slowGlob],
   }),
@@ -155,7 +155,7 @@ function matrixProjects(): TestProjectInlineConfiguration[] {
 }
 
 const slowProjects = (): TestProjectInlineConfiguration[] => [
-  project('slow', '{packages/*/test,bench/test,tools}', slowGlob),
+  project('slow', '{packages/*/test,packages/*/*/test,bench/test,tools}', slowGlob),
   project('slow-isolated', 'packages', slowIsolatedGlob, isolatedOptions),
   // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
   // into the next file in the same process.

@@ -16,8 +16,8 @@ import {
 } from '@corral/kv-raft/host';
 import type { DataDirOptions } from '@corral/kv-raft/host';
 import type { Entry } from '@corral/raft';
-import { Store } from '@corral/store';
-import type { WriteCommand } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { WriteCommand } from '@corral/v2-store';
 import { waitUntilWritable } from './harness/http.js';
 import { startStandaloneMember } from './standalone-member.js';
 import { median, formatNumber } from './harness/statistics.js';

@@ -28,7 +28,10 @@ const { values } = parseArgs({
   },
 });
 const settleMs = 3_000;
-const fakeServer = join(import.meta.dirname, '../../packages/dashboard/test/support/serve-fake.js');
+const fakeServer = join(
+  import.meta.dirname,
+  '../../packages/web/dashboard/test/support/serve-fake.js',
+);
 /** Long enough to fill the charts for a screenshot. */
 const historyMs = 15_000;
 

@@ -30,7 +30,7 @@ it('`--trace` shows the code path of a write, and the kv-raft README lists every
   const undocumentedFiles = [...files].filter(
     (file) => !readme.includes(` ${file.replace('kv-raft/src/', '')} `),
   );
-  expect(output).toMatch(/^at the follower:\n.* packages\/grpc\/src\/serve\.ts:\d+\n/);
+  expect(output).toMatch(/^at the follower:\n.* packages\/etcd\/grpc\/src\/serve\.ts:\d+\n/);
   expect(output).toMatch(/^ +fs\.write$[^]*Chunk\.replace[^]*FrameSender\.sendResponse/m);
   expect(undocumentedFiles).toEqual([]);
   const [, line] = /kv-calls\.ts:(\d+)/.exec(output) ?? [];

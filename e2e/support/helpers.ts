@@ -1,7 +1,7 @@
 // Clients, workloads, commands and assertions for a running cluster.
 import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
-import { checkHistory } from '@corral/checker';
+import { checkHistory } from '@corral/history-checker';
 import type {
   Cluster,
   ClusterStatus,

@@ -9,7 +9,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 
-const packagesDir = join(import.meta.dirname, '../../packages');
+const webPackagesDir = join(import.meta.dirname, '../../packages/web');
 
 /**
  * The packages that have a web page, each with the stylesheets of the libraries that its page uses.
@@ -24,7 +24,7 @@ for (const name of requestedNames.length > 0 ? requestedNames : Object.keys(libr
 
 /** @param {string} name @param {readonly string[]} styles */
 async function bundlePage(name, styles) {
-  const packageDir = join(packagesDir, name);
+  const packageDir = join(webPackagesDir, name);
   /** @param {string} file */
   const readSource = (file) => readFileSync(join(packageDir, 'src/page', file), 'utf8');
   const { resolve } = createRequire(join(packageDir, 'package.json'));

@@ -31,7 +31,7 @@ export const inlineBcrypt = {
 export const inlineRunnerPlugins = {
   name: 'inline-runner-plugins',
   load: {
-    filter: { id: /search\/dist\/runners\/plugins\.js$/ },
+    filter: { id: /fault-search\/dist\/runners\/plugins\.js$/ },
     handler(id) {
       const dir = join(id, '../../../plugins');
       const entries = readdirSync(dir, { recursive: true, encoding: 'utf8' })

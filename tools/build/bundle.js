@@ -63,10 +63,10 @@ if (values.out === undefined) {
   await bundleIntoDist('etcd', 'kv-raft', 'etcd-main.js', 'etcd/bundle');
   await bundleIntoDist('corral', 'cli', 'main.js');
   await bundleIntoDist('coreos-cloudinit', 'cloudinit', 'main.js');
-  await bundleIntoDist('etcdctl', 'etcd-client', 'etcdctl/main.js');
-  await bundleIntoDist('daemon', 'cluster', 'daemon/main.js');
+  await bundleIntoDist('etcdctl', 'etcd/etcd-client', 'etcdctl/main.js');
+  await bundleIntoDist('daemon', 'harness/cluster', 'daemon/main.js');
   // etcdutl needs no bundle, but shares etcdctl's directory of CommonJS bin scripts.
-  const etcdutlLauncher = join(packagesDir, 'etcd-client/dist/etcdutl/launch-main');
+  const etcdutlLauncher = join(packagesDir, 'etcd/etcd-client/dist/etcdutl/launch-main');
   await bundleModule(`${etcdutlLauncher}.js`, `${etcdutlLauncher}.cjs`, { external: './main.js' });
   await writeEntryPoints();
 } else for (const name of positionals) await bundleProgram(name, values.out);
@@ -123,10 +123,10 @@ function launcherPlugin(bundleDir, { usesLocalCache }) {
  * Bundles a program into a subdirectory of its package's dist/, where the program's launcher looks
  * for it.
  *
- * @param {string} name @param {string} packageName @param {string} main
+ * @param {string} name @param {string} packageDir @param {string} main
  */
-async function bundleIntoDist(name, packageName, main, subdir = 'bundle') {
-  const dist = join(packagesDir, packageName, 'dist');
+async function bundleIntoDist(name, packageDir, main, subdir = 'bundle') {
+  const dist = join(packagesDir, packageDir, 'dist');
   const bundleDir = join(dist, subdir);
   const { dir, base } = parse(join(dist, main));
   const launcher = join(dir, `launch-${base}`);

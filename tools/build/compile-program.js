@@ -14,8 +14,8 @@ import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
 import { poll, systemClock } from '../../packages/kit/dist/index.js';
 import { freePorts } from '../../packages/kit/dist/testing/free-port.js';
-import { ClusterState } from '../../packages/cluster/dist/model/state/cluster-state.js';
-import { makePlan } from '../../packages/cluster/dist/model/planner/plan.js';
+import { ClusterState } from '../../packages/harness/cluster/dist/model/state/cluster-state.js';
+import { makePlan } from '../../packages/harness/cluster/dist/model/planner/plan.js';
 import { encodeCodeCache, readBundle } from '../../packages/kit/dist/programs/bundled.js';
 
 /**

@@ -30,7 +30,7 @@ export function isCurrent(bundleDir, launcher, bundlerFiles) {
  */
 export function listStampFiles(modules) {
   const distDirs = new Set(
-    modules.flatMap((module) => /^.*?\/packages\/[^/]+\/dist\//.exec(module) ?? []),
+    modules.flatMap((module) => /^.*?\/packages\/(?:[^/]+\/)?[^/]+\/dist\//.exec(module) ?? []),
   );
   const pages = modules.filter((module) => module.endsWith('/validator/dist/built-page.js'));
   return [...[...distDirs].map((path) => join(path, '.tsbuildinfo')), ...pages];

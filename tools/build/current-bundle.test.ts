@@ -47,11 +47,11 @@ it.each(['tool.js', 'input'])('treats a bundle as stale if the file `%s` is newe
 });
 
 it("lists each package's .tsbuildinfo and the validator page as stamp files", () => {
-  const modules = ['kit/dist/a.js', 'kit/dist/b/c.js', 'validator/dist/built-page.js'];
+  const modules = ['kit/dist/a.js', 'kit/dist/b/c.js', 'web/validator/dist/built-page.js'];
   expect(listStampFiles(modules.map((name) => `/corral/packages/${name}`))).toEqual([
     '/corral/packages/kit/dist/.tsbuildinfo',
-    '/corral/packages/validator/dist/.tsbuildinfo',
-    '/corral/packages/validator/dist/built-page.js',
+    '/corral/packages/web/validator/dist/.tsbuildinfo',
+    '/corral/packages/web/validator/dist/built-page.js',
   ]);
   expect(listStampFiles(['/corral/node_modules/yaml/dist/index.js'])).toEqual([]);
 });

@@ -8,9 +8,10 @@ const packagesDir = join(import.meta.dirname, '../../packages');
 
 /** Maps a released path to the module that it loads, both relative to packages/. */
 const forwardedEntries = {
-  'cluster/dist/keeper/launch-keeper-main.cjs': 'cluster/dist/daemon/launch-main.cjs',
-  'cluster/dist/keeper/keeper-main.js': 'cluster/dist/daemon/main.js',
-  'kubernetes/dist/envtest/stand-in-main.js': 'kubernetes/dist/envtest/shim-main.js',
+  'harness/cluster/dist/keeper/launch-keeper-main.cjs':
+    'harness/cluster/dist/daemon/launch-main.cjs',
+  'harness/cluster/dist/keeper/keeper-main.js': 'harness/cluster/dist/daemon/main.js',
+  'try/kubernetes/dist/envtest/stand-in-main.js': 'try/kubernetes/dist/envtest/shim-main.js',
 };
 
 export async function writeEntryPoints() {
@@ -19,10 +20,12 @@ export async function writeEntryPoints() {
     const code = entry.endsWith('.cjs') ? `require('${specifier}');\n` : `import '${specifier}';\n`;
     writeAtomically(join(packagesDir, entry), code);
   }
-  const workerDir = join(packagesDir, 'cluster/dist/nodes/doors');
+  const workerDir = join(packagesDir, 'harness/cluster/dist/nodes/doors');
   await writeClientProxyWorker(join(workerDir, 'doors.worker.js'));
   await writeFaultProxyForOldWorkers(workerDir);
-  await writeMachineFaults(join(packagesDir, 'cluster/dist/nodes/machine/machine-faults.cjs'));
+  await writeMachineFaults(
+    join(packagesDir, 'harness/cluster/dist/nodes/machine/machine-faults.cjs'),
+  );
 }
 
 /**
@@ -31,7 +34,7 @@ export async function writeEntryPoints() {
  * @param {string} file
  */
 export async function writeMachineFaults(file) {
-  await bundleModule(join(packagesDir, 'cluster/dist/nodes/machine/preload/main.js'), file);
+  await bundleModule(join(packagesDir, 'harness/cluster/dist/nodes/machine/preload/main.js'), file);
 }
 
 /**
@@ -42,12 +45,15 @@ export async function writeMachineFaults(file) {
  * @param {string} file
  */
 export async function writeClientProxyWorker(file) {
-  const worker = join(packagesDir, 'cluster/dist/nodes/client-proxy/client-proxies.worker.js');
+  const worker = join(
+    packagesDir,
+    'harness/cluster/dist/nodes/client-proxy/client-proxies.worker.js',
+  );
   await bundleModule(worker, file);
 }
 
 /**
- * Writes a self-contained copy of `@corral/witness` that only modules in `workerDir` resolve. It
+ * Writes a self-contained copy of `@corral/fault-proxy` that only modules in `workerDir` resolve. It
  * serves workers of releases up to f94488f1, which are not bundled and import the package at the
  * first request fault. By then Node has cached their old `@corral/kit`, which lacks the exports
  * that the current package needs.
@@ -55,8 +61,11 @@ export async function writeClientProxyWorker(file) {
  * @param {string} workerDir
  */
 async function writeFaultProxyForOldWorkers(workerDir) {
-  const packageDir = join(workerDir, 'node_modules/@corral/witness');
-  await bundleModule(join(packagesDir, 'witness/dist/index.js'), join(packageDir, 'index.js'));
+  const packageDir = join(workerDir, 'node_modules/@corral/fault-proxy');
+  await bundleModule(
+    join(packagesDir, 'harness/fault-proxy/dist/index.js'),
+    join(packageDir, 'index.js'),
+  );
   writeAtomically(
     join(packageDir, 'package.json'),
     '{ "type": "module", "exports": "./index.js" }\n',

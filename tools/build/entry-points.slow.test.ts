@@ -22,11 +22,11 @@ function copyToEmptyDir(module: string): string {
 
 describe('the build output', () => {
   it.each([
-    'packages/cluster/dist/keeper/launch-keeper-main.cjs',
-    'packages/cluster/dist/keeper/keeper-main.js',
-    'packages/cluster/dist/nodes/doors/doors.worker.js',
-    'packages/dashboard/dist/main.js',
-    'packages/kubernetes/dist/envtest/stand-in-main.js',
+    'packages/harness/cluster/dist/keeper/launch-keeper-main.cjs',
+    'packages/harness/cluster/dist/keeper/keeper-main.js',
+    'packages/harness/cluster/dist/nodes/doors/doors.worker.js',
+    'packages/web/dashboard/dist/main.js',
+    'packages/try/kubernetes/dist/envtest/stand-in-main.js',
     'dist/keeper.js',
     'dist/doors.js',
     'dist/page.js',
@@ -42,7 +42,7 @@ describe('the build output', () => {
 
 describe('the client proxy worker', () => {
   it.each([
-    ['a clone', 'packages/cluster/dist/nodes/doors/doors.worker.js'],
+    ['a clone', 'packages/harness/cluster/dist/nodes/doors/doors.worker.js'],
     ['the npm package', 'dist/doors.js'],
   ])('is a self-contained file in %s, with the fault proxy bundled in', async (_, path) => {
     const worker = new Worker(copyToEmptyDir(join(root, path)), { execArgv: [] });
@@ -56,8 +56,8 @@ describe('the client proxy worker', () => {
   });
 
   it('can still import a self-contained fault proxy if the worker is from an earlier release', async () => {
-    const importer = join(root, 'packages/cluster/dist/nodes/doors/door-witness.js');
-    const faultProxy = copyToEmptyDir(createRequire(importer).resolve('@corral/witness'));
+    const importer = join(root, 'packages/harness/cluster/dist/nodes/doors/door-witness.js');
+    const faultProxy = copyToEmptyDir(createRequire(importer).resolve('@corral/fault-proxy'));
 
     expect(await import(pathToFileURL(faultProxy).href)).toHaveProperty('LinkWitness');
   });

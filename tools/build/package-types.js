@@ -3,6 +3,7 @@
 // because users do not have those packages.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { findPackageDir } from '../../packages/kit/dist/programs/workspace-packages.js';
 
 /** Imports that resolve in the user's project and stay unchanged. Node's types come from @types/node. */
 const externalPattern = /^(node:|vitest$)/;
@@ -38,7 +39,7 @@ export function collectTypes(entries, { packages, out }) {
 
   /** @param {string} file */
   function toOutputPath(file) {
-    return join(out, relative(packages, file).replace('/dist/', '/'));
+    return join(out, relative(packages, file).replace(/^(?:[^/]+\/)??([^/]+)\/dist\//, '$1/'));
   }
 }
 
@@ -51,6 +52,8 @@ function resolveDeclaration(specifier, importer, packages) {
     throw new Error(
       `${importer}: imports types from ${specifier}, which users of the package do not have`,
     );
-  const { exports } = JSON.parse(readFileSync(join(packages, packageName, 'package.json'), 'utf8'));
-  return join(packages, packageName, exports[`.${subpath}`].types);
+  const root = dirname(packages);
+  const packageDir = join(root, findPackageDir(root, packageName));
+  const { exports } = JSON.parse(readFileSync(join(packageDir, 'package.json'), 'utf8'));
+  return join(packageDir, exports[`.${subpath}`].types);
 }

@@ -38,9 +38,9 @@ const nodeOnlyPrograms = programNamesIn('process nodes');
 const imageOnlyPrograms = programNamesIn('component image');
 /** The entry points that users import. They must match `exports` in package.json. */
 const libraryEntries = {
-  index: 'cluster/dist/index.js',
-  vitest: 'cluster/dist/vitest.js',
-  check: 'cluster/dist/client/check/index.js',
+  index: 'harness/cluster/dist/index.js',
+  vitest: 'harness/cluster/dist/vitest.js',
+  check: 'harness/cluster/dist/client/check/index.js',
 };
 /**
  * The entry points that Corral loads by path. The keys are file names in dist/ that a running
@@ -48,10 +48,10 @@ const libraryEntries = {
  */
 const internalEntries = {
   cli: 'cli/dist/main.js',
-  keeper: 'cluster/dist/daemon/main.js',
-  page: 'dashboard/dist/main.js',
-  container: 'dashboard/dist/container-main.js',
-  'stand-in': 'kubernetes/dist/envtest/shim-main.js',
+  keeper: 'harness/cluster/dist/daemon/main.js',
+  page: 'web/dashboard/dist/main.js',
+  container: 'web/dashboard/dist/container-main.js',
+  'stand-in': 'try/kubernetes/dist/envtest/shim-main.js',
   'needed-node': 'kit/dist/machine/needed-node.js',
 };
 /** Users of corral/vitest install vitest themselves. */

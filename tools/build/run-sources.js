@@ -18,13 +18,14 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
+import { listPackageDirs, root } from './package-dirs.js';
 
 /** @import { Plugin, RolldownOutput } from 'rolldown' */
 
-const root = join(import.meta.dirname, '../..');
+const packageDirs = listPackageDirs().map((dir) => join(root, dir));
 const cacheDir = join(root, '.cache/programs');
 /** Evicting an unused bundle does not affect a running program, which has already read it. */
 const cacheTtlMs = 24 * 3_600_000;
@@ -40,11 +41,10 @@ const resolveToSources = {
   async resolveId(id, importer) {
     if (/^([./]|node:)/.test(id) || importer === undefined) return null;
     const [, packageName, subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
-    if (packageName !== undefined) {
-      const { exports } = JSON.parse(
-        readFileSync(join(root, 'packages', packageName, 'package.json'), 'utf8'),
-      );
-      return join(root, 'packages', packageName, exports[`.${subpath}`]['@corral/source']);
+    const dir = packageDirs.find((path) => basename(path) === packageName);
+    if (dir !== undefined) {
+      const { exports } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
+      return join(dir, exports[`.${subpath}`]['@corral/source']);
     }
     const resolved = await this.resolve(id, importer, { skipSelf: true });
     return resolved === null ? null : { id: resolved.id, external: 'absolute' };
@@ -56,11 +56,7 @@ const [, scriptPath = ''] = process.argv;
 const main = scriptPath.endsWith('.ts')
   ? resolve(scriptPath)
   : join(dirname(realpathSync(scriptPath)), '../src/main.ts');
-const packageDir = join(
-  root,
-  'packages',
-  relative(join(root, 'packages'), main).split('/')[0] ?? '',
-);
+const packageDir = packageDirs.find((dir) => main.startsWith(`${dir}/`)) ?? dirname(main);
 const bundleDir = await build();
 // The program and its child processes print this value with their results, to identify the code
 // under test.
@@ -135,7 +131,7 @@ function writeToCache(id, output) {
   return bundleDir;
 }
 
-/** For example, "commit 0123abcd, with changes in packages/raft/src/election.ts". */
+/** For example, "commit 0123abcd, with changes in packages/etcd/raft/src/election.ts". */
 function describeCode() {
   /** @param {string[]} args */
   const git = (...args) =>
@@ -148,7 +144,7 @@ function describeCode() {
       '--no-renames',
       '-uall',
       '--',
-      ':(glob)packages/*/src/**',
+      ':(glob)packages/**/src/**',
     ];
     const changed = git(...args).match(/(?<=^.. ).+$/gm) ?? [];
     if (changed.length === 0) return commit;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../..');
-const pluginsDir = join(root, 'packages/search/plugins');
+const pluginsDir = join(root, 'packages/try/fault-search/plugins');
 
 it('bundles every test runner plug-in into the npm package', () => {
   const code = readdirSync(join(root, 'dist'))

@@ -202,13 +202,21 @@ describe('the nx project graph', () => {
   });
 
   it.each([
-    ['packages/proxy/src/index.ts', ['packages/kv-raft', 'e2e'], ['packages/raft']],
+    ['packages/proxy/src/index.ts', ['packages/kv-raft', 'e2e'], ['packages/etcd/raft']],
     // etcd-client and proxy do not depend on raft. They are affected because their tests start an
     // etcd member.
-    ['packages/raft/src/index.ts', ['packages/etcd-client', 'packages/proxy'], ['packages/units']],
-    ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
-    ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
-    ['packages/search/src/index.ts', ['packages/cli', 'e2e'], ['packages/kv-raft']],
+    [
+      'packages/etcd/raft/src/index.ts',
+      ['packages/etcd/etcd-client', 'packages/proxy'],
+      ['packages/coreos/units'],
+    ],
+    [
+      'docker/node/usr/lib/corral/launch',
+      ['packages/harness/cluster', 'examples'],
+      ['packages/kv-raft'],
+    ],
+    ['vitest.config.ts', ['packages/etcd/raft', 'packages/kit', 'e2e'], []],
+    ['packages/try/fault-search/src/index.ts', ['packages/cli', 'e2e'], ['packages/kv-raft']],
     // End-to-end tests run the commands of these pages.
     ['README.md', ['e2e'], ['packages/cli']],
     ['docs/runbooks.md', ['e2e'], ['packages/cli']],

@@ -13,7 +13,7 @@ import { basename, dirname } from 'node:path';
 
 /** @type {import('nx/src/devkit-exports').CreateNodes<Record<string, TestDependencies>>} */
 export const createNodesV2 = [
-  '{{packages/*,bench,e2e,examples,tools}/tsconfig.json,docker/Dockerfile,nx.json}',
+  '{{packages/*,packages/*/*,bench,e2e,examples,tools}/tsconfig.json,docker/Dockerfile,nx.json}',
   (files, options, { nxJsonConfiguration: { namedInputs = {}, targetDefaults = {} } }) =>
     files.map((file) => {
       const root = dirname(file);

@@ -1,66 +1,77 @@
-// Checks which layers may import which. A package declares its layer with an nx tag in its
-// package.json.
+// Checks which packages may import which. Each entry of packages/ is a layer: either one package, or a
+// group whose packages may import each other. .oxlintrc.json keeps the pure packages pure.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageNames } from '@corral/kit';
+import { findPackages } from '@corral/kit/internal';
 import { expect, it } from 'vitest';
 
-/**
- * The other layers that each layer may import. `rules` must stay pure, so it may not import `base`,
- * which provides the clock and sockets.
- */
-const allowedImports: Readonly<Record<string, readonly string[]>> = {
-  base: [],
-  rules: [],
-  store: ['base', 'rules'],
-  coreos: ['base', 'rules', 'store'],
-  harness: ['base', 'rules', 'store', 'coreos'],
-  faces: ['base', 'rules', 'store', 'coreos', 'harness'],
-  testing: ['base', 'rules', 'store', 'coreos', 'harness'],
+/** The layers directly below each layer. A layer may import these, and everything that they may. */
+const lowerLayers: Readonly<Record<string, readonly string[]>> = {
+  kit: [],
+  etcd: ['kit'],
+  proxy: ['etcd'],
+  'kv-raft': ['proxy'],
+  'discovery-service': ['kv-raft'],
+  coreos: ['etcd'],
+  cloudinit: ['coreos'],
+  harness: ['cloudinit', 'discovery-service'],
+  try: ['harness'],
+  web: ['harness'],
+  cli: ['try', 'web'],
+  testing: ['harness'],
 };
 
 type Manifest = {
-  readonly nx?: { readonly name?: string; readonly tags?: readonly string[] };
+  readonly name: string;
+  readonly nx?: { readonly name?: string };
   readonly dependencies: Readonly<Record<string, string>>;
 };
 
 const root = join(import.meta.dirname, '../..');
-const names = packageNames(root);
-const read = (...path: string[]): string => readFileSync(join(root, 'packages', ...path), 'utf8');
-const readManifest = (name: string): Manifest => JSON.parse(read(name, 'package.json')) as Manifest;
-const layerOf = (name: string): string =>
-  readManifest(name)
-    .nx?.tags?.find((tag) => tag.startsWith('layer:'))
-    ?.slice('layer:'.length) ?? '';
+const packages = findPackages(root);
+const read = (...path: string[]): string => readFileSync(join(root, ...path), 'utf8');
+const readManifest = (dir: string): Manifest => JSON.parse(read(dir, 'package.json')) as Manifest;
+/** Returns undefined for the released name of a renamed package, so that no layer may import it. */
+const layerOf = (name: string): string | undefined => packages.get(name)?.split('/')[1];
 
-function listDependencies(name: string): readonly string[] {
-  const declared = Object.keys(readManifest(name).dependencies).flatMap(
+function listAllowedLayers(layer: string): readonly string[] {
+  return [layer, ...(lowerLayers[layer] ?? []).flatMap(listAllowedLayers)];
+}
+
+function listDependencies(dir: string): readonly string[] {
+  const declared = Object.keys(readManifest(dir).dependencies).flatMap(
     (dependency) => /^@corral\/(.+)/.exec(dependency)?.[1] ?? [],
   );
-  const imported = readdirSync(join(root, 'packages', name, 'src'), {
-    recursive: true,
-    encoding: 'utf8',
-  })
+  const imported = readdirSync(join(root, dir, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((file) => /\.tsx?$/.test(file))
     .flatMap((file) => [
-      ...read(name, 'src', file).matchAll(/\b(?:from |import ?\(?)'@corral\/([\w-]+)/g),
+      ...read(dir, 'src', file).matchAll(/\b(?:from |import ?\(?)'@corral\/([\w-]+)/g),
     ])
     .map(([, dependency = '']) => dependency);
   return [...new Set([...declared, ...imported])];
 }
 
-it.each(names)('the package `%s` declares a layer and imports only from allowed layers', (name) => {
-  const layer = layerOf(name);
-  const allowed = [layer, ...(allowedImports[layer] ?? [])];
+it.each([...packages])(
+  'the package `%s` imports only from its own and lower layers',
+  (name, dir) => {
+    const layer = layerOf(name) ?? '';
+    const allowed = listAllowedLayers(layer);
 
-  expect(readManifest(name).nx?.name).toBe(name);
-  expect(Object.keys(allowedImports)).toContain(layer);
-  expect(listDependencies(name).filter((other) => !allowed.includes(layerOf(other)))).toEqual([]);
+    expect(Object.keys(lowerLayers)).toContain(layer);
+    expect(
+      listDependencies(dir).filter((other) => !allowed.includes(layerOf(other) ?? '')),
+    ).toEqual([]);
+  },
+);
+
+it.each([...packages])('the package `%s` is named after its directory', (name, dir) => {
+  expect(readManifest(dir)).toMatchObject({ name: `@corral/${name}`, nx: { name } });
 });
 
-it('packages/README.md lists every package once, with its layer', () => {
-  const rows = [...read('README.md').matchAll(/^\| \[([\w-]+)\]\(\1\/README\.md\) +\| (\w+) /gm)];
-  const listedLayers = rows.map(([, name = '', layer = '']) => `${name}: ${layer}`);
+it('packages/README.md lists every package once', () => {
+  const rows = read('packages/README.md').matchAll(/^\| \[[\w-]+\]\(([\w/-]+)\/README\.md\)/gm);
 
-  expect(listedLayers.sort()).toEqual(names.map((name) => `${name}: ${layerOf(name)}`).sort());
+  expect([...rows].map(([, dir]) => `packages/${dir}`).sort()).toEqual(
+    [...packages.values()].sort(),
+  );
 });

@@ -25,19 +25,19 @@ const loaders = {
     return (args, streams) => runCommand(args, { streams, terminal, environment: {}, signal });
   },
   async etcdctl() {
-    const { runEtcdctl } = await load('etcd-client/dist/etcdctl/run.js');
+    const { runEtcdctl } = await load('etcd/etcd-client/dist/etcdctl/run.js');
     return (args, streams) => runEtcdctl(args, { ...streams, environment: {}, signal });
   },
   async etcdutl() {
-    const { runEtcdutl } = await load('etcd-client/dist/etcdutl/run.js');
+    const { runEtcdutl } = await load('etcd/etcd-client/dist/etcdutl/run.js');
     return runEtcdutl;
   },
   async fleetctl() {
-    const { runFleetctl } = await load('fleet/dist/fleetctl/run.js');
+    const { runFleetctl } = await load('coreos/fleet/dist/fleetctl/run.js');
     return (args, streams) => runFleetctl(args, { ...streams, environment: {}, signal });
   },
   async locksmithctl() {
-    const { runLocksmithctl } = await load('locksmith/dist/locksmithctl/run.js');
+    const { runLocksmithctl } = await load('coreos/locksmith/dist/locksmithctl/run.js');
     return (args, streams) => runLocksmithctl(args, { ...streams, environment: {}, signal });
   },
 };

@@ -6,16 +6,16 @@ const linuxOnlyTests = [
   {
     reason: 'process nodes and the programs inside a node need Linux',
     globs: [
-      'packages/{flannel,fleet,locksmith,units}/**',
-      'packages/cluster/test/nodes/process/**',
-      'packages/cluster/test/client/preflight.test.ts',
+      'packages/coreos/**',
+      'packages/harness/cluster/test/nodes/process/**',
+      'packages/harness/cluster/test/client/preflight.test.ts',
       'e2e/tests/{etcd,faults,long}/**',
       'e2e/tests/scenarios/{outages,released-data}.test.ts',
     ],
   },
   {
     reason: 'only Linux builds archives, and images without a base image',
-    globs: ['packages/images/test/needs-registry.test.ts', 'e2e/tests/packaging/**'],
+    globs: ['packages/harness/images/test/needs-registry.test.ts', 'e2e/tests/packaging/**'],
   },
   {
     reason: "most slow tests use process nodes or Linux's tools",

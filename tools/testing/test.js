@@ -6,7 +6,7 @@
 //   node tools/testing/test.js others    the tests that `npm test` leaves out
 //   node tools/testing/test.js affected  the same, but only in affected projects (see tools/ci/affected.js)
 //   node tools/testing/test.js total     prints the combined summary of the last `npm test` and `others` runs
-//   npm test -- packages/raft    passes further arguments to vitest
+//   npm test -- packages/etcd/raft    passes further arguments to vitest
 //
 // Set CORRAL_IS_BUILT=yes to skip the build.
 import { spawn, spawnSync } from 'node:child_process';

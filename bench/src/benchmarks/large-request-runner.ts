@@ -1,7 +1,7 @@
 // Measures large requests and their effect on other clients. While a large request runs, a separate
 // process writes and reads single keys on all members. Corral's cluster and the other one never run
 // at the same time, because members with a large store load the host even when idle.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { errorMessage } from '@corral/kit';
 import { GrpcClient } from '../clients/grpc-client.js';
 import { median, quantile, formatNumber, sum } from '../harness/statistics.js';

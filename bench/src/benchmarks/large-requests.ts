@@ -1,6 +1,6 @@
 // Benchmarks the largest kinds of requests, and their effect on concurrent small ones.
 import { join } from 'node:path';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { runLargeBenchmark } from './large-request-runner.js';
 import type { LargeRequest } from './large-request-runner.js';
 import { GrpcClient } from '../clients/grpc-client.js';

@@ -1,5 +1,5 @@
 // Measures how long a new member takes to join a cluster with a large store.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { poll, systemClock } from '@corral/kit';
 import { GrpcClient } from '../clients/grpc-client.js';
 import { stopMember } from '../harness/bench-cluster.js';

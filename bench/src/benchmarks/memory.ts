@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { stopMember, BenchCluster } from '../harness/bench-cluster.js';
 import { putOverJson, retryUntil } from '../harness/http.js';
 import { toMetric } from '../harness/benchmark.js';

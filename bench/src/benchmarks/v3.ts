@@ -1,5 +1,5 @@
 // v3 throughput benchmarks, which send gRPC calls as fast as the members can respond.
-import { putRequest, rangeRequest, txnRequest } from '@corral/etcd3';
+import { putRequest, rangeRequest, txnRequest } from '@corral/v3-protocol';
 import { runGrpcLoad } from '../clients/h2load.js';
 import type { GrpcCall } from '../clients/h2load.js';
 import { measureRates, oneCoreWriteGoal } from './rates.js';

@@ -2,7 +2,7 @@
 // receives the event.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { watchRequest, watchResponse } from '@corral/etcd3';
+import { watchRequest, watchResponse } from '@corral/v3-protocol';
 import { encodeStreamingCall } from '../clients/grpc-encoding.js';
 import { sendRequest, putOverJson } from '../harness/http.js';
 import { toMetric, runRounds } from '../harness/benchmark.js';

@@ -1,6 +1,6 @@
 // A process that writes and reads single keys at a low, fixed rate and records each request's
 // latency. It runs separately, so that the benchmark's own work cannot delay it.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { GrpcClient } from './grpc-client.js';
 import type { Latencies } from './background-clients.js';
 

@@ -2,7 +2,7 @@
 // used to generate load.
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
-import type { Rpc } from '@corral/etcd3';
+import type { Rpc } from '@corral/v3-protocol';
 import { frameMessage } from './grpc-encoding.js';
 
 const messageHeaderBytes = 5;

@@ -2,7 +2,7 @@
 // uses little CPU and keeps up with the server.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { rangeRequest, rpcs, writeJson } from '@corral/etcd3';
+import { rangeRequest, rpcs, writeJson } from '@corral/v3-protocol';
 import { frameMessage } from './grpc-encoding.js';
 import { runH2load, parseSummary } from './h2load.js';
 

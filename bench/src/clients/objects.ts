@@ -1,7 +1,7 @@
 // Loads many equally sized objects into a cluster. Both sides get the same data. With the v3 API,
 // it is written in transactions of up to 1 MiB.
 import { Agent } from 'node:http';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { GrpcClient } from './grpc-client.js';
 import { sendRequest } from '../harness/http.js';
 import type { BenchCluster } from '../harness/bench-cluster.js';

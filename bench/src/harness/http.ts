@@ -1,7 +1,7 @@
 // Individual HTTP requests that are not part of the load, such as readiness checks, leader lookups
 // and reads of one key.
 import { Agent, request } from 'node:http';
-import { putRequest, rangeRequest, writeJson } from '@corral/etcd3';
+import { putRequest, rangeRequest, writeJson } from '@corral/v3-protocol';
 import { poll, systemClock } from '@corral/kit';
 
 export type Api = 'v2' | 'v3';

@@ -47,7 +47,7 @@ export function collectProbeReports<Report>(
  */
 export function toSourcePath(url: string): string | undefined {
   const builtPath = url.startsWith('file:') ? relative(packagesDir, fileURLToPath(url)) : '';
-  if (!/^[\w-]+\/dist\//.test(builtPath)) return undefined;
+  if (!/^([\w-]+\/){1,2}dist\//.test(builtPath)) return undefined;
   return builtPath.replace('/dist/', '/src/').replace(/js$/, 'ts');
 }
 

@@ -55,14 +55,14 @@ const { readRequestId } = await importPackageFile<{
 }>('kv-raft/dist/disk/request-codec.js');
 const proposalsFile = 'kv-raft/dist/member/requests/proposals.js';
 const storageFile = 'kv-raft/dist/disk/file-storage.js';
-const raftFile = 'raft/dist/index.js';
+const raftFile = 'etcd/raft/dist/index.js';
 /** The gRPC call whose request is currently being read. */
 let currentCall: GrpcCall | undefined;
 /** The sequence number of the latest request. It is counted here in the same way as in `Proposals`. */
 let sequence = 0;
 
 await wrapMethod(
-  'grpc/dist/streams/grpc-call.js',
+  'etcd/grpc/dist/streams/grpc-call.js',
   'GrpcCall.handleHalfClose',
   (run, _, self: GrpcCall) => {
     currentCall = self;
@@ -127,7 +127,7 @@ await wrapMethod(proposalsFile, 'Proposals.settle', (run, [settledSequence]: [nu
   mark(markKind.applied, settledSequence);
   run();
 });
-await wrapMethod('grpc/dist/streams/sender.js', 'FrameSender.flush', (run) => {
+await wrapMethod('etcd/grpc/dist/streams/sender.js', 'FrameSender.flush', (run) => {
   run();
   mark(markKind.responded);
 });

@@ -10,15 +10,15 @@ const tracepoints = [
   ['kv-raft/dist/member/requests/proposals.js', 'Proposals.add'],
   ['kv-raft/dist/peer/link.js', 'Link.send'],
   ['kv-raft/dist/member/requests/proposer.js', 'Proposer.receive'],
-  ['raft/dist/log.js', 'Log.push'],
+  ['etcd/raft/dist/log.js', 'Log.push'],
   ['kv-raft/dist/member/raft/save-queue.js', 'SaveQueue.add'],
   ['kv-raft/dist/disk/wal.js', 'Wal.save'],
-  ['raft/dist/core.js', 'Core.advanceCommit'],
-  ['mvcc/dist/keyspace/revision-log.js', 'RevisionLog.push'],
-  ['mvcc/dist/keyspace/chunk.js', 'Chunk.replace'],
+  ['etcd/raft/dist/core.js', 'Core.advanceCommit'],
+  ['etcd/mvcc/dist/keyspace/revision-log.js', 'RevisionLog.push'],
+  ['etcd/mvcc/dist/keyspace/chunk.js', 'Chunk.replace'],
   ['kv-raft/dist/member/requests/proposals.js', 'Proposals.settle'],
   ['kv-raft/dist/api/v3/message-encoder.js', 'MessageEncoder.encode'],
-  ['grpc/dist/streams/sender.js', 'FrameSender.sendResponse'],
+  ['etcd/grpc/dist/streams/sender.js', 'FrameSender.sendResponse'],
 ] as const;
 
 const stacks: Stack[] = [];

@@ -6,7 +6,7 @@ import type { SourceMapPayload } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { GrpcClient } from '../clients/grpc-client.js';
 import type { GrpcCall } from '../clients/h2load.js';
 import {

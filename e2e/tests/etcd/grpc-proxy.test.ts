@@ -1,6 +1,6 @@
 // Tests gRPC through a worker's proxy, using @grpc/grpc-js as the client.
 import { Metadata } from '@grpc/grpc-js';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { expect } from 'vitest';
 import {
   grantLease,

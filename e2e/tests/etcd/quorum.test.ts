@@ -1,5 +1,5 @@
 // Tests quorum behavior after the loss of a majority, without a leader, and with a paused leader.
-import { findWriteGaps } from '@corral/checker';
+import { findWriteGaps } from '@corral/history-checker';
 import { describe, expect } from 'vitest';
 import { it } from '../../support/fixtures.js';
 import {

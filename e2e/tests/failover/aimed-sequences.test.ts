@@ -1,5 +1,5 @@
 // The aimed sequences that a default `corral check run` also uses. Each proves that its situation
-// arose, and returns `not-covered` otherwise. Their steps are in packages/trials/src/check/sequences.
+// arose, and returns `not-covered` otherwise. Their steps are in packages/harness/check/src/check/sequences.
 import {
   expect,
   failoverTest,

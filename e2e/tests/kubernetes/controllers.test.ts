@@ -17,7 +17,7 @@ const hasKubernetes = findKubernetesOrReport({ hasControllers: true }) !== undef
 /** This script creates objects with fixed names, so it fails if a previous run left one behind. */
 const script = `
 import { readFileSync } from 'node:fs';
-import { KubernetesApi } from '${repoRoot}/packages/kubernetes/dist/control-plane/api.js';
+import { KubernetesApi } from '${repoRoot}/packages/try/kubernetes/dist/control-plane/api.js';
 const { clusters: [{ cluster }], users: [{ user }] } = JSON.parse(readFileSync(process.env.KUBECONFIG));
 const api = new KubernetesApi({ url: cluster.server, ca: atob(cluster['certificate-authority-data']), ...user });
 await api.ask('POST', '/api/v1/namespaces', { metadata: { name: 'shop', finalizers: ['example.com/never'] } });

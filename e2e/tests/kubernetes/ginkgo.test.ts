@@ -2,7 +2,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findGinkgo } from '@corral/kit/testing';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import { expect, it, vi } from 'vitest';
 import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/run-corral.js';
 import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';

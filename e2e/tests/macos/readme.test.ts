@@ -16,7 +16,7 @@ const suffixes = {
   // README's own commands and run-and-try.test.ts cover what depends on it in the smoke tests.
   'npm test':
     ' -- tools/ kv-raft/test/{disk,etcd-data,process}/' +
-    ' packages/{cli,cloudinit,cluster,etcd-client,images,kit,kubernetes,search,test-environment,trials,witness}/',
+    ' packages/{cli,cloudinit,etcd/etcd-client,harness/{check,cluster,fault-proxy,images},kit,try}/',
   'npx nx e2e -- failover': '/article',
 };
 

@@ -38,7 +38,7 @@ describe.runIf(engine !== undefined && canBuild)('the `cli` image', () => {
     const debianPackages = [...(files.get(dpkgStatusPath) ?? '').matchAll(/^Package: (.+)$/gm)].map(
       ([, name]) => name,
     );
-    const packages = matchPathSegments(/^\/opt\/corral\/packages\/([^/]+)\//);
+    const packages = matchPathSegments(/^\/opt\/corral\/packages\/(?:[^/]+\/)?([^/]+)\/dist\//);
     const libraries = matchPathSegments(/^\/opt\/corral\/node_modules\/([^/]+)\//);
     expect(debianPackages).toContain('dash');
     expect(debianPackages, 'Node 26 links libatomic').toContain('libatomic1');

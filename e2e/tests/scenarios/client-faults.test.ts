@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import type { Cluster } from '@corral/cluster';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { systemClock } from '@corral/kit';
 import { describe, expect, onTestFinished } from 'vitest';
 import { it, runtimes } from '../../support/fixtures.js';

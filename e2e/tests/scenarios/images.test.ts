@@ -28,7 +28,7 @@ const compiledBundleFiles = (name: string): readonly string[] =>
   );
 const storePackages = [
   'etcd-client',
-  'etcd3',
+  'v3-protocol',
   'grpc',
   'kit',
   'kv-raft',
@@ -36,7 +36,7 @@ const storePackages = [
   'proxy',
   'raft',
   'server-kit',
-  'store',
+  'v2-store',
 ];
 
 const expectedImages = [
@@ -44,7 +44,7 @@ const expectedImages = [
     target: 'proxy',
     entry: '/etcd-proxy',
     files: [healthCheckPath, '/usr/lib/corral/etcd-proxy.mjs'],
-    packages: ['etcd-client', 'etcd3', 'kit', 'proxy', 'server-kit'],
+    packages: ['etcd-client', 'v3-protocol', 'kit', 'proxy', 'server-kit'],
   },
   {
     target: 'kv-raft',
@@ -88,7 +88,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
       // The bundler writes each module's path in a comment above its code.
       const modules = [...files.values()]
         .join('\n')
-        .matchAll(/^\/\/ \S*packages\/([\w-]+)\/dist\//gm);
+        .matchAll(/^\/\/ \S*packages\/(?:\w+\/)?([\w-]+)\/dist\//gm);
       expect(config.Entrypoint).toEqual([expected.entry]);
       expect(componentFiles.sort()).toEqual([expected.entry, ...expected.files].sort());
       expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(expected.packages));

@@ -118,7 +118,7 @@ describe.each(['697853d', '1d3751a6'] as const)(
 );
 
 const etcdctl = async (url: string, ...args: string[]): Promise<string> => {
-  const bin = join(repoRoot, 'packages/etcd-client/bin/etcdctl.js');
+  const bin = join(repoRoot, 'packages/etcd/etcd-client/bin/etcdctl.js');
   const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: url };
   return (await promisify(execFile)(process.execPath, [bin, ...args], { env })).stdout;
 };

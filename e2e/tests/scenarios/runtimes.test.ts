@@ -146,7 +146,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  // This test is Docker-only because packages/cluster/test/nodes/process/dev-code.slow.test.ts
+  // This test is Docker-only because packages/harness/cluster/test/nodes/process/dev-code.slow.test.ts
   // covers the process runtime.
   it.runIf(runtime === 'docker')(
     'deploys a modified discovery service and reverts it',

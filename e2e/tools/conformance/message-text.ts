@@ -1,7 +1,7 @@
 // Parses and formats gRPC messages in a compact YAML notation such as `{key: a, limit: 2}`. Field
 // names are those of etcd's .proto files.
-import type { Field, MessageTable } from '@corral/etcd3';
-import { protoNameOf } from '@corral/etcd3';
+import type { Field, MessageTable } from '@corral/v3-protocol';
+import { protoNameOf } from '@corral/v3-protocol';
 import { parse } from 'yaml';
 
 export function parseMessage(table: MessageTable, text: string): object {

@@ -3,8 +3,8 @@
 // hidden.
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
-import type { RpcName } from '@corral/etcd3';
-import { rpcs } from '@corral/etcd3';
+import type { RpcName } from '@corral/v3-protocol';
+import { rpcs } from '@corral/v3-protocol';
 import { CallFailure, V3Client, sendRawRequest, openRawRequest } from '@corral/etcd-client/testing';
 import type { V3Stream } from '@corral/etcd-client/testing';
 import { parseMessage, formatMessage } from './message-text.js';

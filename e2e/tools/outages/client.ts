@@ -3,7 +3,7 @@
 import { Agent, request } from 'node:http';
 import { Client, Metadata, credentials, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { systemClock } from '@corral/kit';
 
 /** `result` is `ok` or an error message. The times are from `systemClock`. */

@@ -222,5 +222,5 @@ export {
   programNamesIn,
 } from './programs/builtin-programs.js';
 export type { BuiltinProgram, ReloadStrategy } from './programs/builtin-programs.js';
-export { packageNames } from './programs/package-names.js';
+export { packageNames } from './programs/workspace-packages.js';
 export * from './deprecated.js';

@@ -33,3 +33,8 @@ export {
 export type { LocalEtcd, Redirection } from './net/local-etcd.js';
 export { connectTls, createHttpsAgent } from './net/tls-connect.js';
 export { errorFields, stackSuffix } from './errors/stacks.js';
+export {
+  findPackageDir,
+  findPackages,
+  findPackagesWithDependencies,
+} from './programs/workspace-packages.js';

@@ -5,7 +5,7 @@
 import { crc32 } from 'node:zlib';
 import { randomPrng, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { parseBasicAuth } from '../src/auth/basic.js';
 import { toFileContent } from '../src/disk/disk-fs.js';

@@ -1,5 +1,5 @@
 // Computes write latencies, write gaps and failures from a workload's history.
-import type { History, Operation } from '@corral/checker';
+import type { History, Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 
 /** On the same clock as the history. */

@@ -1,5 +1,5 @@
 // The `test` of the fault matrix: `failoverTest` with a standard client load and with time limits.
-import { acknowledgedChanges, checkWatch } from '@corral/checker';
+import { acknowledgedChanges, checkWatch } from '@corral/history-checker';
 import type { Cluster, Workload, WorkloadOptions } from '@corral/cluster';
 import type { EtcdClient } from '@corral/etcd-client';
 import { seededPrng } from '@corral/kit';

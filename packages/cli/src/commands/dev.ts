@@ -120,7 +120,7 @@ async function watchUntilInterrupted(
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
   const watcher = watchSources(listSourceDirs(tree), () => coalescer.poke());
   if (flags.quiet !== true)
-    printErr(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
+    printErr(context, `watching ${tree}/packages/**/src; press Ctrl-C to stop\n`);
   coalescer.poke();
   await new Promise<void>((resolve) => {
     if (context.signal.aborted) resolve();

@@ -11,21 +11,16 @@ import {
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
-import { parseFault } from '@corral/trials';
+import { parseFault } from '@corral/check';
 import {
   clientEndpoint,
   linkFaults,
   linksBetween,
   nodeFaults,
   getUnsupportedReason,
-} from '@corral/trials/faults';
-import { needsMachineControl, getParameterValues } from '@corral/trials/internal/faults';
-import type {
-  FaultRecord,
-  LinkFaultKind,
-  DirectedLink,
-  NodeFaultKind,
-} from '@corral/trials/faults';
+} from '@corral/check/faults';
+import { needsMachineControl, getParameterValues } from '@corral/check/internal/faults';
+import type { FaultRecord, LinkFaultKind, DirectedLink, NodeFaultKind } from '@corral/check/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';

@@ -12,7 +12,7 @@ import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { isInState, unitStates, describeUnitLocation, withUnitType } from '@corral/cluster/fleet';
 import { isCentral, describeProblems } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
-import { suggestQuickFailover } from '@corral/trials';
+import { suggestQuickFailover } from '@corral/check';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
 import { UsageError } from '../render/error.js';

@@ -30,7 +30,7 @@ export function addDevCommand(
         .addHelpText(
           'after',
           `
-The component is built from packages/*/src and rolled out one node at a time:
+The component is built from packages/**/src and rolled out one node at a time:
 workers first, the leader last. The rollout continues only when the node is up
 and has caught up, and the cluster is as healthy as before. Otherwise that node
 is rolled back to its previous code.

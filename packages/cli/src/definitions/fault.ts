@@ -5,9 +5,9 @@ import {
   nodeFaultKinds,
   nodeFaults,
   clusterFaults,
-} from '@corral/trials/faults';
-import { listParameters } from '@corral/trials/internal/faults';
-import type { LinkFaultKind, NodeFaultKind } from '@corral/trials/faults';
+} from '@corral/check/faults';
+import { listParameters } from '@corral/check/internal/faults';
+import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { FaultFlags } from '../commands/fault.js';

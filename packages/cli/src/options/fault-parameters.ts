@@ -1,7 +1,7 @@
 // Reads the options that set a fault's parameters, such as `--delay` or `--loss`.
-import { getDescriptor, listParameters, parameterTypes } from '@corral/trials/internal/faults';
-import type { FaultParameter, ParameterValues } from '@corral/trials/internal/faults';
-import type { LinkFaultKind, NodeFaultKind } from '@corral/trials/faults';
+import { getDescriptor, listParameters, parameterTypes } from '@corral/check/internal/faults';
+import type { FaultParameter, ParameterValues } from '@corral/check/internal/faults';
+import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 import { UsageError } from '../render/error.js';
 
 /** Both results are keyed by the parameters' JSON fields. Throws UsageError. */

@@ -22,8 +22,8 @@ import type {
   QuorumView,
   FleetUnit,
 } from '@corral/cluster';
-import { getClusterFaultTexts } from '@corral/trials/faults';
-import { listAmounts } from '@corral/trials/internal/faults';
+import { getClusterFaultTexts } from '@corral/check/faults';
+import { listAmounts } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';

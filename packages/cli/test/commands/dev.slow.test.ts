@@ -32,7 +32,7 @@ function copyTree(): void {
 
 const versionFiles = {
   'kv-raft': 'packages/kv-raft/src/config/version.ts',
-  etcdctl: 'packages/etcd-client/src/etcdctl/help.ts',
+  etcdctl: 'packages/etcd/etcd-client/src/etcdctl/help.ts',
 };
 
 /** The version strings in the unmodified `versionFiles`. */
@@ -142,7 +142,7 @@ describe('corral dev', () => {
     });
     expect(stderr).toMatch(/ ok types +1 error; the code was deployed anyway/);
     expect(stderr).toMatch(
-      /warning  packages\/etcd-client\/src\/etcdctl\/help\.ts:\d+:14: TS2322: /,
+      /warning  packages\/etcd\/etcd-client\/src\/etcdctl\/help\.ts:\d+:14: TS2322: /,
     );
   });
 
@@ -176,7 +176,7 @@ describe('corral dev', () => {
     expect(code).toBe(1);
     expect(stdout).toBe('');
     expect(stderr).toMatch(
-      /E_DEV_BUILD \(1\) {2}etcd-client failed to build: packages\/etcd-client\/src\/etcdctl\/help\.ts:\d+:7: /,
+      /E_DEV_BUILD \(1\) {2}etcd-client failed to build: packages\/etcd\/etcd-client\/src\/etcdctl\/help\.ts:\d+:7: /,
     );
     expect(stderr).toContain('corral help E_DEV_BUILD');
     expect(before).toHaveLength(2);
@@ -346,7 +346,7 @@ describe('corral dev --watch', () => {
     });
 
     expect(code, stderr).toBe(130);
-    expect(stderr).toContain(`watching ${tree}/packages/*/src; press Ctrl-C to stop`);
+    expect(stderr).toContain(`watching ${tree}/packages/**/src; press Ctrl-C to stop`);
     expect(stdout.match(/is installed on n1/g)).toHaveLength(2);
     expect(buildErrors).toHaveLength(1);
     const { stdout: version } = await corral('exec', 'n1', '--', 'etcdctl', '--version');

@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

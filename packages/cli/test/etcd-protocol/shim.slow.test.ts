@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import { afterAll, expect, it } from 'vitest';
 import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import { writeSuite } from './support.js';

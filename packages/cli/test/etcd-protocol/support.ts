@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import { onTestFinished } from 'vitest';
 
 export type TryReport = {

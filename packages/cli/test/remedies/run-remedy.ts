@@ -15,7 +15,7 @@ type TriggerResult = Omit<RunResult, 'code'> & {
   readonly finished?: Promise<unknown>;
 };
 
-const etcdctl = join(import.meta.dirname, '../../../etcd-client/bin/etcdctl.js');
+const etcdctl = join(import.meta.dirname, '../../../etcd/etcd-client/bin/etcdctl.js');
 
 export type ShellEnvironment = {
   readonly home: string;

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import { afterAll, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 

@@ -1,7 +1,7 @@
 // The rules by which a client decides whether to try another endpoint. The v2 and v3 APIs each have
 // their own. The rules also explain why a server lacks an API. For example, etcd 3.4 and later do
 // not serve v2 by default.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import { parseError, parseJson } from './responses.js';
 import type { Transport, HttpResponse } from './http-transport.js';
 

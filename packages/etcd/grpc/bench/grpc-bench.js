@@ -1,6 +1,6 @@
 // Measures the CPU time per small unary call, for this server and for Node's own HTTP/2 server.
 // Requires h2load, from Debian's nghttp2-client. Build first, then run:
-//   node packages/grpc/bench/grpc-bench.js
+//   node packages/etcd/grpc/bench/grpc-bench.js
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

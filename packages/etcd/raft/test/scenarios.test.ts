@@ -1,7 +1,7 @@
 // Runs each script in scenarios/ and compares the output with the recorded one. The script language
 // is implemented in scenario/.
 // To update the recorded output (review the diff afterward):
-//   UPDATE_GOLDENS=1 npx vitest run packages/raft/test/scenarios
+//   UPDATE_GOLDENS=1 npx vitest run packages/etcd/raft/test/scenarios
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 // Speed and memory of the built store. Run after the build:
-//   node --expose-gc packages/store/bench/store-bench.js [keys]
+//   node --expose-gc packages/etcd/v2-store/bench/store-bench.js [keys]
 // Prints time per operation, heap per key, and the time to write each chunk of a snapshot.
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 
 const keys = Number(process.argv[2] ?? 500_000);
 const permanent = { dir: false, expiration: undefined, refresh: false };

@@ -1,6 +1,6 @@
 // Tests `Store.load`, which imports another program's nodes and events and preserves their indexes.
-import { Store } from '@corral/store';
-import type { Event, PlainContent, PlainNode } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { Event, PlainContent, PlainNode } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { set } from './support/commands.js';
 

@@ -1,4 +1,4 @@
-import { Store, StoreSnapshotError } from '@corral/store';
+import { Store, StoreSnapshotError } from '@corral/v2-store';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { crc32 } from '../src/encoding/crc32.js';

@@ -2,8 +2,8 @@
 // results and deliver the same events to every watcher. Snapshots must capture the state at their
 // start, whatever happens while they are written.
 import assert from 'node:assert/strict';
-import { Store } from '@corral/store';
-import type { Event, Listing, NodeView, WriteCommand } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { Event, Listing, NodeView, WriteCommand } from '@corral/v2-store';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { takeSnapshot } from './support/commands.js';

@@ -1,4 +1,4 @@
-import { Store, cleanPath, storeErrorMessages } from '@corral/store';
+import { Store, cleanPath, storeErrorMessages } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { remove, set, setDirectory, takeSnapshot, update } from './support/commands.js';
 

@@ -1,8 +1,8 @@
 // Measures the CPU time, including garbage collection, to encode 50,000 key-value pairs of 2 KiB as
 // protobuf and as JSON, in parts and in one go. Run after the build:
-//   node packages/etcd3/bench/parts-bench.js
+//   node packages/etcd/v3-protocol/bench/parts-bench.js
 import assert from 'node:assert/strict';
-import { rangeResponse, writeJsonInParts } from '@corral/etcd3';
+import { rangeResponse, writeJsonInParts } from '@corral/v3-protocol';
 
 const runs = 5;
 const kvs = Array.from({ length: 50_000 }, (_, i) => ({

@@ -2,9 +2,9 @@
 // messages: a put request and a range response with many keys. The store holds bytes as latin1
 // strings and 64-bit integers as numbers or bigints. protobufjs uses Buffers and Longs, so its
 // messages must be converted. protobufjs is installed with the dev dependencies. Run after the build:
-//   node packages/etcd3/bench/protobuf-bench.js
+//   node packages/etcd/v3-protocol/bench/protobuf-bench.js
 import protobuf from 'protobufjs';
-import { putRequest, rangeResponse } from '@corral/etcd3';
+import { putRequest, rangeResponse } from '@corral/v3-protocol';
 
 /** @typedef {ReturnType<typeof keyValue>} KeyValue */
 /** @typedef {Pick<KeyValue, 'key' | 'value' | 'lease'>} Put */

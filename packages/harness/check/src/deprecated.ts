@@ -2,7 +2,7 @@
 export type {
   /** @deprecated Use `TimelineEvent`. */
   TimelineEvent as Mark,
-} from '@corral/checker';
+} from '@corral/history-checker';
 export type {
   /** @deprecated Use `OperationMix`. */
   OperationMix as Mix,

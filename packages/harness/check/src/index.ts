@@ -13,7 +13,7 @@ export { linksAmong, linksBetween } from './faults.js';
 export { parseFault } from './parse-fault.js';
 export type { Fault, FaultKind, FaultRecord, FaultSpec, DirectedLink } from './faults.js';
 export { Timeline, describeFault } from './timeline.js';
-export type { TimelineEvent } from '@corral/checker';
+export type { TimelineEvent } from '@corral/history-checker';
 export { ClusterWaiter } from './cluster-waiter.js';
 export { suggestQuickFailover } from './store/failover-advice.js';
 export * from './deprecated.js';

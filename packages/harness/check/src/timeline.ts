@@ -1,6 +1,6 @@
 // Records a cluster's faults, recoveries and elections. Reports draw them behind the client
 // operations, and use them to show which fault caused a stall.
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { getPartitionSides, getClusterFaultTexts, listAmounts } from './faults.js';
 import type { Fault } from './faults.js';
 

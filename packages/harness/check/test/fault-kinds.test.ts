@@ -12,7 +12,10 @@ import type { Fault } from '../src/faults.js';
 import { parseFault } from '../src/parse-fault.js';
 
 it('the table in the docs lists every kind, and where it works', () => {
-  const page = readFileSync(new URL('../../../docs/faults-and-checks.md', import.meta.url), 'utf8');
+  const page = readFileSync(
+    new URL('../../../../docs/faults-and-checks.md', import.meta.url),
+    'utf8',
+  );
   const [table = ''] = /^\| Kind .*(\n\|.*)+/m.exec(page) ?? [];
   const rows = table
     .split('\n')

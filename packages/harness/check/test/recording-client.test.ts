@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 import { listEvidence } from '../src/check/evidence.js';
 import { evaluateHistory } from '../src/check/verdict.js';
 import { RecordingClient } from '../src/workload/recording-client.js';

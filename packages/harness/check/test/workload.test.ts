@@ -1,6 +1,6 @@
 // Runs the checker on workload histories from a correct store and from a misbehaving one.
-import { checkHistory } from '@corral/checker';
-import type { Operation } from '@corral/checker';
+import { checkHistory } from '@corral/history-checker';
+import type { Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Workload } from '../src/workload/workload.js';

@@ -170,4 +170,4 @@ export type {
   OperationMix as Mix,
   /** @deprecated Use `OperationKind`. */
   OperationKind as WorkKind,
-} from '@corral/trials';
+} from '@corral/check';

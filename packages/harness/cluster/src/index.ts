@@ -80,7 +80,7 @@ export type { WatchOptions } from './client/event-reader.js';
 export type { HealTarget, NodeAction } from './model/runtime/runtime.js';
 export { dashboardTokenVariable } from './model/state/dashboard-address.js';
 export type { DashboardIdleMessage } from './daemon/dashboard-listener.js';
-export { apiNames, linksBetween } from '@corral/trials';
+export { apiNames, linksBetween } from '@corral/check';
 export {
   pointsToNodeEngine,
   nodeEngineVariable,
@@ -148,5 +148,5 @@ export type {
   OperationKind,
   Workload,
   WorkloadOptions,
-} from '@corral/trials';
+} from '@corral/check';
 export * from './deprecated.js';

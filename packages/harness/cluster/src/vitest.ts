@@ -1,6 +1,6 @@
 // vitest fixtures that give each test a cluster, and matchers that check the history of its
-// clients. The matchers are defined in packages/trials/src/check/vitest.ts.
-import { test as base } from '@corral/trials/vitest';
+// clients. The matchers are defined in packages/harness/check/src/check/vitest.ts.
+import { test as base } from '@corral/check/vitest';
 import type { Cluster } from './client/cluster.js';
 import { createFailoverTest } from './testing/failover-test.js';
 import { bootTestCluster, defaultSpec } from './testing/test-cluster.js';
@@ -45,15 +45,15 @@ async function bootWithCleanup(
   return cluster;
 }
 
-export { expect } from '@corral/trials/vitest';
+export { expect } from '@corral/check/vitest';
 export {
   loseResponseToWorker,
   readFromDeposedLeader,
   readFromLaggingFollower,
   runSequence,
   writeToIsolatedLeader,
-} from '@corral/trials/internal/check';
-export type { Sequence, SequenceResult } from '@corral/trials/internal/check';
+} from '@corral/check/internal/check';
+export type { Sequence, SequenceResult } from '@corral/check/internal/check';
 export type { Cluster } from './client/cluster.js';
 export type { ClusterMonitor } from './testing/cluster-monitor.js';
 export type { ClusterPool } from './testing/cluster-pool.js';

@@ -3,8 +3,8 @@
 import { Etcd3 } from 'etcd3';
 import type { IOptions } from 'etcd3';
 import { systemClock } from '@corral/kit';
-import { FaultProxy, selectFaults, learnVocabulary } from '@corral/witness';
-import type { RequestFault, RecordedRequest } from '@corral/witness';
+import { FaultProxy, selectFaults, learnVocabulary } from '@corral/fault-proxy';
+import type { RequestFault, RecordedRequest } from '@corral/fault-proxy';
 import { describe } from 'vitest';
 import { expect, sharedTest } from '../src/vitest.js';
 import type { Cluster } from '../src/client/cluster.js';

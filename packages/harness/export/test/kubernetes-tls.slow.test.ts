@@ -110,7 +110,7 @@ it.runIf(canRunEtcd)(
       a: Object.fromEntries(fqdns.map((host, i) => [host, `10.9.0.${i}`])),
       ptr: Object.fromEntries(fqdns.map((host, i) => [`10.9.0.${i}`, host])),
     };
-    const dnsModuleUrl = new URL('../../kit/dist/testing/dns-server.js', import.meta.url).href;
+    const dnsModuleUrl = new URL('../../../kit/dist/testing/dns-server.js', import.meta.url).href;
     const dnsScript = `import { startDns } from '${dnsModuleUrl}'; await startDns(${JSON.stringify(records)}, 53);`;
     const args = [
       '-Urmn',

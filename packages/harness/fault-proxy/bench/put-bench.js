@@ -1,15 +1,15 @@
 // Measures the latency of a v3 Put with and without the fault proxy, alternating between two
 // connections. The client, proxy and store share one process, so scheduling on a busy host adds
 // little noise. Run it after the build:
-//   node packages/witness/bench/put-bench.js
+//   node packages/harness/fault-proxy/bench/put-bench.js
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
-import { FaultProxy } from '@corral/witness';
+import { FaultProxy } from '@corral/fault-proxy';
 
 const putCount = 5_000;
 const warmupCount = 1_000;

@@ -1,10 +1,10 @@
 // Measures the built checker on valid histories, in which half of the requests are reads and 2% get no response.
 // Run after the build:
-//   node packages/checker/bench/checker-bench.js
+//   node packages/harness/history-checker/bench/checker-bench.js
 import { seededPrng } from '@corral/kit';
-import { checkHistory } from '@corral/checker';
+import { checkHistory } from '@corral/history-checker';
 
-/** @import { Action, Outcome } from '@corral/checker' */
+/** @import { Action, Outcome } from '@corral/history-checker' */
 
 /**
  * Request number `time` takes effect at that time. Clients overlap, but each has only one request

@@ -2,7 +2,7 @@
 // packages and their runtime dependencies. The files from which image tags are hashed are included
 // too, so that `corral` inside the image computes the same node image tag.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import {
   bundlerScripts,
   readFilesRecursively,
@@ -44,15 +44,15 @@ export function listInstallationFiles(installDir: string): {
   }
   const links: Symlink[] = [];
   const packages = listWorkspacePackages('cli', installDir);
-  for (const name of packages) {
-    links.push({ path: `node_modules/@corral/${name}`, target: `../../packages/${name}` });
+  for (const dir of packages) {
+    links.push({ path: `node_modules/@corral/${basename(dir)}`, target: `../../${dir}` });
     for (const subpath of ['package.json', 'bin', 'dist', 'plugins']) {
-      const path = `packages/${name}/${subpath}`;
+      const path = `${dir}/${subpath}`;
       if (existsSync(join(installDir, path))) files.push(...readIncludedFiles(installDir, path));
     }
-    const { bin = {} } = lockfile.packages[`packages/${name}`] ?? {};
+    const { bin = {} } = lockfile.packages[dir] ?? {};
     for (const [program, file] of Object.entries(bin)) {
-      const target = `../../packages/${name}/${file.replace(/^\.\//, '')}`;
+      const target = `../../${dir}/${file.replace(/^\.\//, '')}`;
       links.push({ path: `node_modules/.bin/${program}`, target });
     }
   }
@@ -75,7 +75,7 @@ function findDependencyDirs(
   packages: readonly string[],
   { packages: entries }: Lockfile,
 ): readonly string[] {
-  const dirs = new Set(packages.map((name) => `packages/${name}`));
+  const dirs = new Set(packages);
   // A Set iterator also visits the entries that are added during the loop.
   for (const dependent of dirs) {
     for (const name of Object.keys(entries[dependent]?.dependencies ?? {})) {

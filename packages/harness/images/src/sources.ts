@@ -3,8 +3,9 @@
 // the image's tag.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { ClusterError, builtinPrograms, systemErrorCode } from '@corral/kit';
+import { findPackagesWithDependencies } from '@corral/kit/internal';
 import { shippedFiles, shippedUnits } from './shipped.js';
 import {
   defaultBaseImage,
@@ -103,9 +104,9 @@ function listCodeFiles(target: ImageTarget, installDir: string): readonly string
   return [
     ...bundlerScripts,
     'package-lock.json',
-    ...listWorkspacePackages(target, installDir).flatMap((name) => [
-      ...listCompiledFiles(installDir, `packages/${name}/dist`),
-      ...listPluginFiles(installDir, `packages/${name}/plugins`),
+    ...listWorkspacePackages(target, installDir).flatMap((dir) => [
+      ...listCompiledFiles(installDir, `${dir}/dist`),
+      ...listPluginFiles(installDir, `${dir}/plugins`),
     ]),
   ];
 }
@@ -127,6 +128,7 @@ export function isProgramFile(target: ImageTarget, path: string): boolean {
   );
 }
 
+/** Returns the sorted directories of the packages in an image, relative to `installDir`. */
 export function listWorkspacePackages(target: ImageTarget, installDir: string): readonly string[] {
   const programs = listImagePrograms(target);
   // An image that contains the Corral installation needs all built-in programs, because its
@@ -135,24 +137,8 @@ export function listWorkspacePackages(target: ImageTarget, installDir: string): 
     ({ name }) => includesInstallation(target) || programs.includes(name),
   );
   const cliPackages = includesInstallation(target) ? ['cli', 'dashboard'] : [];
-  return withDependencies(
-    [...cliPackages, ...includedPrograms.map((program) => program.package)],
-    installDir,
-  );
-}
-
-function withDependencies(packages: readonly string[], installDir: string): readonly string[] {
-  const names = new Set(packages);
-  // A Set iterator also visits the entries that are added during the loop.
-  for (const name of names) {
-    const manifest = readFileSync(join(installDir, 'packages', name, 'package.json'), 'utf8');
-    const { dependencies = {} } = JSON.parse(manifest) as { readonly dependencies?: object };
-    for (const dependency of Object.keys(dependencies)) {
-      const [, packageName] = /^@corral\/(.+)/.exec(dependency) ?? [];
-      if (packageName !== undefined) names.add(packageName);
-    }
-  }
-  return [...names].sort();
+  const names = [...cliPackages, ...includedPrograms.map((program) => basename(program.package))];
+  return findPackagesWithDependencies(installDir, names).toSorted();
 }
 
 /** Returns the packages that `target` needs on top of a minimal Debian. */
@@ -201,7 +187,7 @@ function shippedSourceFiles(): readonly SourceFile[] {
 function clusterEntrypoint(installDir: string): SourceFile {
   const main = isPackagedInstall(installDir)
     ? 'dist/container.js'
-    : 'packages/dashboard/dist/container-main.js';
+    : 'packages/web/dashboard/dist/container-main.js';
   // Print a banner first, because the main program takes seconds to load.
   const banner = 'Booting a three-member cluster; this takes a few seconds';
   const text = `#!/usr/bin/node\nconsole.log('${banner}');\nimport('/opt/corral/${main}');\n`;

@@ -90,7 +90,7 @@ describe('the build context', () => {
     const entries = await readBuildContext({ target: 'cli', installDir: installation.dir });
 
     const names = [...entries.keys()].filter((name) => name.startsWith('installation/'));
-    expect(names).toContain('installation/packages/cluster/dist/index.js');
+    expect(names).toContain('installation/packages/harness/cluster/dist/index.js');
     expect(names).toContain('installation/node_modules/yaml/index.js');
     expect(names).toContain('installation/packages/cli/node_modules/yaml/index.js');
     expect(names).toContain('installation/docker/Dockerfile');

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { listInstallationFiles } from '../src/installation-files.js';
 import { createTestInstallation } from './installation.js';
 
-const repoRoot = join(import.meta.dirname, '../../..');
+const repoRoot = join(import.meta.dirname, '../../../..');
 
 it('includes the main file of every included library', () => {
   const { files } = listInstallationFiles(repoRoot);
@@ -32,7 +32,7 @@ it('includes the main file of every included library', () => {
 
 it('includes the test runner plug-ins of a clone', () => {
   using clone = createTestInstallation();
-  const plugin = 'packages/search/plugins/python/a.py';
+  const plugin = 'packages/try/fault-search/plugins/python/a.py';
   clone.writeFile(plugin, 'pass');
 
   expect(listInstallationFiles(clone.dir).files.map(({ path }) => path)).toContain(plugin);

@@ -63,21 +63,21 @@ describe('the content hash of an image', () => {
   });
 
   it.each<[string, string, readonly ImageTarget[]]>([
-    ['the code of the store', 'packages/raft/dist/index.js', targetsWithStore],
+    ['the code of the store', 'packages/etcd/raft/dist/index.js', targetsWithStore],
     ['a nested file of a package', 'packages/kv-raft/dist/disk/wal.js', targetsWithStore],
     [
       'the proxy',
       'packages/proxy/dist/index.js',
       ['node', 'etcd2', 'discovery-service', 'proxy', 'kv-raft', 'cli', 'cluster'],
     ],
-    ['fleet', 'packages/fleet/dist/index.js', ['node', 'cli', 'cluster']],
+    ['fleet', 'packages/coreos/fleet/dist/index.js', ['node', 'cli', 'cluster']],
     [
       'cloudinit',
       'packages/cloudinit/dist/index.js',
       ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
-    ['the cluster package', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
-    ['a test runner plug-in', 'packages/search/plugins/python/a.py', ['cli', 'cluster']],
+    ['the cluster package', 'packages/harness/cluster/dist/index.js', ['cli', 'cluster']],
+    ['a test runner plug-in', 'packages/try/fault-search/plugins/python/a.py', ['cli', 'cluster']],
     ['a file of the `node` image', 'docker/node/etc/motd', ['node']],
     ['the Debian package list', 'docker/packages.txt', ['node', 'cli']],
     ['the lockfile', 'package-lock.json', imageTargets],
@@ -104,7 +104,7 @@ describe('the content hash of an image', () => {
   );
 
   it.each([
-    ['type declarations', 'packages/raft/dist/index.d.ts'],
+    ['type declarations', 'packages/etcd/raft/dist/index.d.ts'],
     ['the bundle of the store', 'packages/kv-raft/dist/bundle/main.js'],
     ['documentation', 'docker/README.md'],
   ])('does not change after an edit to %s', (_label, path) => {
@@ -125,12 +125,12 @@ describe('the content hash of an image', () => {
 
   it('throws when a package is not compiled', async () => {
     using installation = createTestInstallation();
-    rmSync(join(installation.dir, 'packages/store/dist'), { recursive: true });
+    rmSync(join(installation.dir, 'packages/etcd/v2-store/dist'), { recursive: true });
 
     const error = await catchClusterError(() => contentHash('etcd2', installation.dir));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toMatch(/not compiled: .*packages\/store\/dist does not exist/);
+    expect(error.message).toMatch(/not compiled: .*packages\/etcd\/v2-store\/dist does not exist/);
     expect(error.remedies).toEqual(['npm run build']);
   });
 });
@@ -139,7 +139,7 @@ describe('the inputs of an image', () => {
   it('finds the installation in a parent directory, and throws if there is none', async () => {
     using installation = createTestInstallation();
 
-    const installDir = findInstallDir(join(installation.dir, 'packages/cluster/dist'));
+    const installDir = findInstallDir(join(installation.dir, 'packages/harness/cluster/dist'));
     const error = await catchClusterError(() => findInstallDir('/'));
 
     expect(installDir).toBe(installation.dir);

@@ -79,7 +79,7 @@ export const builtinPrograms = [
   },
   {
     name: 'flanneld',
-    package: 'flannel',
+    package: 'coreos/flannel',
     main: 'flanneld/main',
     place: 'everywhere',
     dev: {
@@ -90,7 +90,7 @@ export const builtinPrograms = [
   },
   {
     name: 'mk-docker-opts',
-    package: 'flannel',
+    package: 'coreos/flannel',
     main: 'mk-docker-opts/main',
     place: 'everywhere',
   },
@@ -120,7 +120,7 @@ export const builtinPrograms = [
   },
   {
     name: 'cloud-config-validator',
-    package: 'validator',
+    package: 'web/validator',
     main: 'main',
     place: 'component image',
     image: 'coreos-cloudinit',
@@ -128,7 +128,7 @@ export const builtinPrograms = [
   { name: 'etcd-proxy', package: 'proxy', main: 'main', place: 'component image', image: 'proxy' },
   {
     name: 'etcdctl',
-    package: 'etcd-client',
+    package: 'etcd/etcd-client',
     main: 'etcdctl/main',
     place: 'everywhere',
     isCompiled: true,
@@ -137,21 +137,26 @@ export const builtinPrograms = [
   },
   {
     name: 'etcdutl',
-    package: 'etcd-client',
+    package: 'etcd/etcd-client',
     main: 'etcdutl/main',
     place: 'everywhere',
     image: 'etcd2',
   },
-  { name: 'systemctl', package: 'units', main: 'programs/systemctl/main', place: 'process nodes' },
+  {
+    name: 'systemctl',
+    package: 'coreos/units',
+    main: 'programs/systemctl/main',
+    place: 'process nodes',
+  },
   {
     name: 'journalctl',
-    package: 'units',
+    package: 'coreos/units',
     main: 'programs/journalctl/main',
     place: 'process nodes',
   },
   {
     name: 'fleetd',
-    package: 'fleet',
+    package: 'coreos/fleet',
     main: 'fleetd/main',
     place: 'everywhere',
     dev: {
@@ -162,21 +167,21 @@ export const builtinPrograms = [
   },
   {
     name: 'fleetctl',
-    package: 'fleet',
+    package: 'coreos/fleet',
     main: 'fleetctl/main',
     place: 'everywhere',
     dev: { name: 'fleetctl', renewal: { by: 'nothing' } },
   },
   {
     name: 'locksmithctl',
-    package: 'locksmith',
+    package: 'coreos/locksmith',
     main: 'locksmithctl/main',
     place: 'everywhere',
     dev: { name: 'locksmithctl', renewal: { by: 'nothing' }, aliases: ['locksmith'] },
   },
   {
     name: 'locksmithd',
-    package: 'locksmith',
+    package: 'coreos/locksmith',
     main: 'locksmithd/main',
     place: 'everywhere',
     dev: {
@@ -186,7 +191,7 @@ export const builtinPrograms = [
   },
   {
     name: 'update_engine_client',
-    package: 'locksmith',
+    package: 'coreos/locksmith',
     main: 'update-engine-client/main',
     place: 'everywhere',
     dev: { name: 'update_engine_client', renewal: { by: 'nothing' } },

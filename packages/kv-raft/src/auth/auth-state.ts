@@ -1,6 +1,6 @@
 // A parsed cache of the users and roles in this member's store. It is invalidated whenever anything
 // under "/2" changes, through any member's request or a snapshot.
-import type { Store } from '@corral/store';
+import type { Store } from '@corral/v2-store';
 import {
   compareBytes,
   decodeRole,

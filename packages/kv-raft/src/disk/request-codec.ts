@@ -11,7 +11,7 @@
 //   v3       u8 v3 command type · command (rest), read only by the v3 state machine
 //   text     u32 length in bytes · UTF-8
 import { CodedError } from '@corral/kit';
-import type { Command } from '@corral/store';
+import type { Command } from '@corral/v2-store';
 import { readUint64, writeUint64 } from './entry-codec.js';
 
 /**

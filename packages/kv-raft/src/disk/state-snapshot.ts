@@ -6,7 +6,7 @@
 // The header is JSON. A snapshot with only the v2 section has format 1, which every release can
 // read.
 import { CodedError } from '@corral/kit';
-import type { SnapshotInProgress } from '@corral/store';
+import type { SnapshotInProgress } from '@corral/v2-store';
 
 export class SnapshotContentError extends CodedError<'E_SNAPSHOT_CONTENT'> {}
 

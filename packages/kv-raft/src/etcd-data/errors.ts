@@ -1,6 +1,6 @@
 // Errors in importing the data of a real etcd. The import never modifies that data, and no message
 // advises deleting it.
-import { WireError } from '@corral/etcd3';
+import { WireError } from '@corral/v3-protocol';
 import { CodedError, errorMessage } from '@corral/kit';
 
 export type EtcdDataErrorCode =

@@ -4,7 +4,7 @@
 import { open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@corral/kit';
-import type { PlainNode } from '@corral/store';
+import type { PlainNode } from '@corral/v2-store';
 import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { usersPath } from '../auth/auth-data.js';

@@ -16,7 +16,7 @@ import {
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
-import { declaredDatabaseSize } from '@corral/etcd3';
+import { declaredDatabaseSize } from '@corral/v3-protocol';
 import { describeLimit, errorMessage, systemErrorCode } from '@corral/kit';
 import { EtcdDataError } from './errors.js';
 import { v3SnapshotFileName } from './initial-data.js';

@@ -4,7 +4,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DatabaseReader } from '@corral/etcd3';
+import { DatabaseReader } from '@corral/v3-protocol';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';

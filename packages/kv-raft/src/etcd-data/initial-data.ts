@@ -3,9 +3,9 @@
 // different data is detected.
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseReader } from '@corral/etcd3';
+import { DatabaseReader } from '@corral/v3-protocol';
 import type { Clock, Logger } from '@corral/kit';
-import type { Store } from '@corral/store';
+import type { Store } from '@corral/v2-store';
 import { Alarms } from '../api/v3/machine/alarms.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { clusterIdWithData } from '../member/common/ids.js';

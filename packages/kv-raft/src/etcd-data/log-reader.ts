@@ -2,8 +2,8 @@
 // bad record is classified as a torn tail or as corruption by the same rules as in etcd.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MessageType, int, readDelimitedFields, uid, uint } from '@corral/etcd3';
-import type { MessageOf } from '@corral/etcd3';
+import { MessageType, int, readDelimitedFields, uid, uint } from '@corral/v3-protocol';
+import type { MessageOf } from '@corral/v3-protocol';
 import { extendCrc32c } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { EtcdDataError, describeDecodeError } from './errors.js';

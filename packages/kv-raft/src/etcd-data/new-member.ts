@@ -2,7 +2,7 @@
 // own directory, as a single-member cluster. It gets new IDs, so that the old cluster cannot
 // mistake it for one of its members.
 import type { MembershipChange, SnapshotMeta } from '@corral/raft';
-import type { SnapshotInProgress, Store } from '@corral/store';
+import type { SnapshotInProgress, Store } from '@corral/v2-store';
 import { startStateSnapshot } from '../disk/state-snapshot.js';
 import { clusterId, memberId } from '../member/common/ids.js';
 import { createMember } from '../disk/data-dir.js';

@@ -10,9 +10,9 @@ import {
   text,
   uid,
   uint,
-} from '@corral/etcd3';
-import type { MessageOf } from '@corral/etcd3';
-import type { Command } from '@corral/store';
+} from '@corral/v3-protocol';
+import type { MessageOf } from '@corral/v3-protocol';
+import type { Command } from '@corral/v2-store';
 import {
   clusterVersionCommand,
   publishCommand,

@@ -1,10 +1,10 @@
 // Finds the newest intact snapshot of a real etcd, and converts the v2 store in it to `PlainContent`.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MessageType, inner, readDelimitedFields, text, uint } from '@corral/etcd3';
+import { MessageType, inner, readDelimitedFields, text, uint } from '@corral/v3-protocol';
 import { extendCrc32c } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import type { Event, NodeView, PlainContent, PlainNode, StoreStats } from '@corral/store';
+import type { Event, NodeView, PlainContent, PlainNode, StoreStats } from '@corral/v2-store';
 import { parseSnapshotName } from '../disk/snapshot-file.js';
 import { EtcdDataError, describeDecodeError } from './errors.js';
 import { readMemberFile } from './member-file.js';

@@ -2,13 +2,13 @@
 // entries according to etcd's rules.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseError, DatabaseReader, MessageType, int, text, uid } from '@corral/etcd3';
-import type { MessageOf } from '@corral/etcd3';
+import { DatabaseError, DatabaseReader, MessageType, int, text, uid } from '@corral/v3-protocol';
+import type { MessageOf } from '@corral/v3-protocol';
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { MembershipChange } from '@corral/raft';
-import { Store } from '@corral/store';
-import type { Command } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { Command } from '@corral/v2-store';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { clusterPrefix, keysPrefix } from '../member/common/backend.js';
 import type { Member } from '../member/common/backend.js';

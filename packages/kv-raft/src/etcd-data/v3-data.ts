@@ -7,8 +7,8 @@ import {
   readDelimitedFields,
   requestHeader,
   text,
-} from '@corral/etcd3';
-import type { DatabaseReaderOptions } from '@corral/etcd3';
+} from '@corral/v3-protocol';
+import type { DatabaseReaderOptions } from '@corral/v3-protocol';
 import type { Clock } from '@corral/kit';
 import { wrapWithSender, commandType } from '../api/v3/machine/commands.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';

@@ -3,8 +3,8 @@
 // membership, and the v3 database.
 import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatMemberJson } from '@corral/etcd3';
-import type { StoredMember } from '@corral/etcd3';
+import { formatMemberJson } from '@corral/v3-protocol';
+import type { StoredMember } from '@corral/v3-protocol';
 import { extendCrc32c } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';

@@ -1,7 +1,7 @@
 // Implements `Backend` for the HTTP handlers (proposals, reads, membership and statistics) on top
 // of the components that etcd-server.ts creates.
 import type { RaftNode } from '@corral/raft';
-import type { Command, CommandResult, Store } from '@corral/store';
+import type { Command, CommandResult, Store } from '@corral/v2-store';
 import type { Applier } from './state/applier.js';
 import type { AuthState } from '../auth/auth-state.js';
 import type {

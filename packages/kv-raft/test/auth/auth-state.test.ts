@@ -1,6 +1,6 @@
 // How a member reads users and roles from its store.
 import type { Entry } from '@corral/raft';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/state/applier.js';
 import { AuthState } from '../../src/auth/auth-state.js';

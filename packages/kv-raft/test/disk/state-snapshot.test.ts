@@ -1,6 +1,6 @@
 // Tests how a snapshot of the replicated state is split into chunks and sections, and that
 // malformed snapshots are rejected.
-import type { SnapshotInProgress } from '@corral/store';
+import type { SnapshotInProgress } from '@corral/v2-store';
 import { describe, expect, it, vi } from 'vitest';
 import {
   StateSnapshotReader,

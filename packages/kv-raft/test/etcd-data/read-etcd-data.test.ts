@@ -2,7 +2,7 @@
 // entries, and corruption.
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseFile, rangeRequest } from '@corral/etcd3';
+import { DatabaseFile, rangeRequest } from '@corral/v3-protocol';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { extendCrc32c, systemClock } from '@corral/kit';

@@ -1,7 +1,7 @@
 // Tests the commands that a member proposes on its own, and their timing. The fixture applies them
 // directly, without a cluster.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
-import type { Command } from '@corral/store';
+import type { Command } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/state/applier.js';
 import { Housekeeping } from '../../src/member/housekeeping.js';

@@ -1,5 +1,5 @@
 // Helpers for tests of the replicated state.
-import type { SnapshotInProgress } from '@corral/store';
+import type { SnapshotInProgress } from '@corral/v2-store';
 
 export const noopListener = {
   onRequest: () => undefined,

@@ -2,7 +2,7 @@
 // `slowAddCommand(n)` does the same in n steps. It also records the terms of the entries that it
 // applies.
 import type { Entry } from '@corral/raft';
-import type { SnapshotInProgress } from '@corral/store';
+import type { SnapshotInProgress } from '@corral/v2-store';
 import { LongCommand } from '../../src/member/state/machine.js';
 import type { StateMachine } from '../../src/member/state/machine.js';
 import { decodeV3Command, isValidRequest } from '../../src/disk/request-codec.js';

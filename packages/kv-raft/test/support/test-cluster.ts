@@ -5,7 +5,7 @@ import type { Clock } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { defaultConfig } from '@corral/raft';
 import type { NodeId } from '@corral/raft';
-import type { Command } from '@corral/store';
+import type { Command } from '@corral/v2-store';
 import type { WriteOutcome } from '../../src/member/common/backend.js';
 import { EtcdServer } from '../../src/member/etcd-server.js';
 import type { EtcdServerOptions } from '../../src/member/etcd-server-options.js';

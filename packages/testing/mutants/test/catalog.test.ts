@@ -51,7 +51,7 @@ describe('mutant catalog', () => {
       expect.objectContaining({
         code: 'E_MUTANT_TEXT',
         message: expect.stringMatching(
-          /vote-before-save.*occurs 0 times in packages\/raft/,
+          /vote-before-save.*occurs 0 times in packages\/etcd\/raft/,
         ) as string,
       }) as Error,
     );

@@ -111,7 +111,7 @@ it('identifies an accepted surviving mutant by the text of its source line', () 
 });
 
 it('finds the quoted line of every accepted surviving mutant in its source file', () => {
-  const accepted = readAccepted(join(repoRoot, 'packages/mutants/accepted-survivors.txt'));
+  const accepted = readAccepted(join(repoRoot, 'packages/testing/mutants/accepted-survivors.txt'));
 
   const outdated = accepted.filter(({ file, key }) => {
     const lines = readFileSync(join(repoRoot, file), 'utf8').split('\n');

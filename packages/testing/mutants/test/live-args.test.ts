@@ -9,7 +9,7 @@ import type { LiveCommand } from '../src/command/args.js';
 import { mutants } from '../src/index.js';
 import { assertPlantable } from '../src/trial/plant.js';
 
-const edit = { file: 'raft/src/quorum.ts', from: 'size / 2', to: 'size / 3' };
+const edit = { file: 'etcd/raft/src/quorum.ts', from: 'size / 2', to: 'size / 3' };
 
 describe('--against', () => {
   it.each([[[]], [['failover']]])('selects the whole failover set with the names %j', (names) => {
@@ -53,6 +53,18 @@ describe('--bugs', () => {
     expect(parseError(...args, 'c')).toContain('has no bug "c". Choose from: a, b');
   });
 
+  it.each([
+    ['raft/src/quorum.ts', 'etcd/raft/src/quorum.ts'],
+    ['store/src/index.ts', 'etcd/v2-store/src/index.ts'],
+    ['kv-raft/src/main.ts', 'kv-raft/src/main.ts'],
+  ])('resolves the released path %s', (file, resolved) => {
+    const path = writeBugFile([{ name: 'a', ...edit, file }]);
+
+    expect(parseLive('--against', 'check', '--bugs', path).bugs).toMatchObject([
+      { file: resolved },
+    ]);
+  });
+
   const bug = { name: 'a', ...edit };
   it.each([
     [bug, 'expected an array of objects'],
@@ -60,8 +72,11 @@ describe('--bugs', () => {
     [[edit], 'bug 1: "name" must'],
     [[bug, bug], 'bug 2: the name "a" is already taken'],
     [[{ ...bug, name: 'none' }], 'the name "none" is already taken'],
-    [[{ ...bug, file: 'packages/raft/src/quorum.ts' }], 'bug 1 (a): "file" must be a source file'],
-    [[{ ...bug, file: 'raft/src/../../../vitest.config.ts' }], '"file" must be a source file'],
+    [
+      [{ ...bug, file: 'packages/etcd/raft/src/quorum.ts' }],
+      'bug 1 (a): "file" must be a source file',
+    ],
+    [[{ ...bug, file: 'etcd/raft/src/../../../vitest.config.ts' }], '"file" must be a source file'],
     [[{ ...bug, from: '' }], '"from" must be'],
     [[{ ...bug, to: bug.from }], '"to" must be a text that differs'],
     [[{ ...bug, also: [{ ...edit, to: 1 }] }], 'bug 1 (a), edit 1 of "also": "to" must'],
@@ -71,8 +86,11 @@ describe('--bugs', () => {
   });
 
   it.each([
-    [{ ...bug, file: 'raft/src/gone.ts' }, 'packages/raft/src/gone.ts does not exist. Correct it'],
-    [{ ...bug, also: [edit] }, 'occurs 0 times in packages/raft/src/quorum.ts'],
+    [
+      { ...bug, file: 'etcd/raft/src/gone.ts' },
+      'packages/etcd/raft/src/gone.ts does not exist. Correct it',
+    ],
+    [{ ...bug, also: [edit] }, 'occurs 0 times in packages/etcd/raft/src/quorum.ts'],
   ])('rejects a bug that cannot be applied (%#)', (invalidBug, message) => {
     expect(() => assertPlantable(invalidBug)).toThrow(message);
   });

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 it.each(['--killed', '--noticed'])(
   'counts a mutant that crashes the process as killed, and lists it with `%s`',
   (flag) => {
-    const dir = 'packages/mutants/test/fixtures';
+    const dir = 'packages/testing/mutants/test/fixtures';
     const command = join(import.meta.dirname, '../dist/survivors/main.js');
     const args = [`${dir}/increment.ts`, '--tests', `${dir}/increment.cases.ts`, flag];
 

@@ -13,7 +13,7 @@ it('reports a bug that prevents the boot as `no-boot`, and leaves no files', asy
   const tempDirs = listTempDirs();
 
   const runs = await runLive(
-    { name: 'crash', file: 'raft/src/quorum.ts', from, to },
+    { name: 'crash', file: 'etcd/raft/src/quorum.ts', from, to },
     {
       against: 'check',
       runs: 1,

@@ -20,7 +20,7 @@ describe('runMutant', { timeout: 300_000 }, () => {
 
   it('reports that a mutant that changes nothing has survived', async () => {
     const text = 'return Math.floor(size / 2) + 1;';
-    const file = 'raft/src/quorum.ts';
+    const file = 'etcd/raft/src/quorum.ts';
     const noOpMutant = {
       name: 'nothing',
       rule: 'R1',

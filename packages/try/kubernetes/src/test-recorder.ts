@@ -2,7 +2,7 @@
 // that the suite's setup left behind, so that a test starts from the same state as in a process of its own.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { Baseline } from './control-plane/baseline.js';
 import type { ChangeLog } from './changes/change-log.js';
 import { SharedObjects } from './changes/shared-objects.js';

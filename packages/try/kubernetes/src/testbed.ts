@@ -3,8 +3,8 @@
 import { join, resolve } from 'node:path';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, systemClock } from '@corral/kit';
-import { KubernetesFaultProxy, findFreePort } from '@corral/witness/kubernetes';
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import { KubernetesFaultProxy, findFreePort } from '@corral/fault-proxy/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { ChangeLog } from './changes/change-log.js';
 import { jsonStorageFlags, mainServerPrefix } from './changes/stored-objects.js';
 import { Baseline } from './control-plane/baseline.js';

@@ -1,4 +1,4 @@
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { expect, it } from 'vitest';
 import { SharedObjects } from '../src/changes/shared-objects.js';
 

@@ -15,7 +15,7 @@ import {
 } from '@corral/cluster/check';
 import { describeCrashes, runDefaultCheck } from '@corral/cluster/internal/check';
 import type { DefaultCheckOptions } from '@corral/cluster/internal/check';
-import { allCheckFaultKinds } from '@corral/trials/internal/faults';
+import { allCheckFaultKinds } from '@corral/check/internal/faults';
 import type { CheckFaultKind, CheckOptions } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';

@@ -411,7 +411,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     exitCode: 5,
     meaning: "Nothing can be built, because Corral's sources or the bundler are missing.",
     causes: [
-      'You ran corral dev in an installation without packages/*/src.',
+      'You ran corral dev in an installation without the sources in packages/.',
       'The directory passed to --from is not a clone of Corral.',
       'The clone was installed with npm ci --omit=dev, which omits rolldown.',
     ],

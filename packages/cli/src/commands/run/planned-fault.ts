@@ -2,7 +2,7 @@
 // plus a time, as in `kill leader @2s`.
 import { parseDuration, shellQuote } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { isNodeKind, linkFaultKinds, nodeFaultKinds } from '@corral/trials/faults';
+import { isNodeKind, linkFaultKinds, nodeFaultKinds } from '@corral/check/faults';
 import { UsageError } from '../../render/error.js';
 
 export type PlannedFault = {

@@ -84,7 +84,7 @@ export async function runWithCluster(
   checkBootFlags(flags);
   requireProgram(command, context);
   if (faults.length > 0) {
-    const { rejectSnapshotUpdate } = await import('@corral/search');
+    const { rejectSnapshotUpdate } = await import('@corral/fault-search');
     rejectSnapshotUpdate({ words: command, cwd: context.folder, env: context.environment });
   }
   const protocol = await loadProtocol(flags);

@@ -2,7 +2,7 @@
 // around that time.
 import type { ClusterEvent } from '@corral/cluster';
 import { eventEndTime, formatEventTitle } from '@corral/cluster/words';
-import type { OutputLine } from '@corral/search';
+import type { OutputLine } from '@corral/fault-search';
 
 export type RunRecord = {
   /** Milliseconds since the epoch. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
-import type { ProtocolName } from '@corral/witness';
+import type { ProtocolName } from '@corral/fault-proxy';
 
 export type Machine = {
   readonly cpuCount: number;

@@ -2,12 +2,12 @@
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { readAccepted, parseFaultId } from '@corral/search';
-import type { Shard } from '@corral/search';
+import { readAccepted, parseFaultId } from '@corral/fault-search';
+import type { Shard } from '@corral/fault-search';
 import { selectProtocolName, checkBootFlags } from '@corral/test-environment/internal';
 import type { SearchFlags } from '@corral/test-environment/internal';
-import { requestFaultKinds } from '@corral/witness';
-import type { RequestFault, RequestFaultKind } from '@corral/witness';
+import { requestFaultKinds } from '@corral/fault-proxy';
+import type { RequestFault, RequestFaultKind } from '@corral/fault-proxy';
 import type { Context } from '../../context/context.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';

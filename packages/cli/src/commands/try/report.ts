@@ -9,8 +9,8 @@ import {
   writeAccepted,
   writeFindingsPage,
   writeJunit,
-} from '@corral/search';
-import type { Findings, Verdict } from '@corral/search';
+} from '@corral/fault-search';
+import type { Findings, Verdict } from '@corral/fault-search';
 import { formatBootFlags } from '@corral/test-environment/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';

@@ -5,7 +5,7 @@ import { chooseTempDir } from '@corral/cluster';
 import { exitCodes } from '@corral/kit';
 import type { RunProcesses } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
-import { runSearch, templateRunner } from '@corral/search';
+import { runSearch, templateRunner } from '@corral/fault-search';
 import {
   ForeignServerGuard,
   loadProtocol,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Namespace, stopProcess, hasNamespaces } from '../support/namespaces.js';
 
-const binDir = join(import.meta.dirname, '../../../../node_modules/.bin');
+const binDir = join(import.meta.dirname, '../../../../../node_modules/.bin');
 const waitOptions = { timeout: 30_000, interval: 50 };
 const storeUrl = 'http://10.0.0.254:2379';
 

@@ -1,5 +1,5 @@
 // The warnings that `auth enable` prints about keys that remain accessible without a password.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import { shellQuote } from '@corral/kit';
 import type { Permissions } from '../auth.js';
 import type { CallOptions } from '../sender.js';

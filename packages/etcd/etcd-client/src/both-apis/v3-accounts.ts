@@ -1,5 +1,5 @@
 // Implements `AccountsApi` for the v3 API.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import type { CallOptions, EtcdClientOptions } from '../sender.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';

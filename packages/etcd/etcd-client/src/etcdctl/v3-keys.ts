@@ -1,6 +1,6 @@
 // Runs `get` and `watch` against the v3 API. While ETCDCTL_API is unset, these v2 commands cover v3
 // keys too.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import { isApiMissingError, isServerV3OrLater } from '../both-apis/api-detection.js';
 import { toByteString } from '../command-line/bytes.js';
 import { errorText } from '../command-line/error-text.js';

@@ -2,7 +2,7 @@
 // original.
 import { isSetByCorral, nearestName } from '@corral/kit';
 import { stackSuffix } from '@corral/kit/internal';
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import { DualApiAccounts } from '../both-apis/dual-api-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';

@@ -2,7 +2,7 @@
 // match etcd 3.6.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { hashHistory, summarizeDatabase } from '@corral/etcd3';
+import { hashHistory, summarizeDatabase } from '@corral/v3-protocol';
 import { errorMessage, nearestName } from '@corral/kit';
 import { stackSuffix } from '@corral/kit/internal';
 import type { Io } from '../command-line/io.js';

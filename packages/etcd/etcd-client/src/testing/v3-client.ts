@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
-import { rpcs } from '@corral/etcd3';
-import type { Rpc, RpcName, Sparse } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { Rpc, RpcName, Sparse } from '@corral/v3-protocol';
 
 type MessagesOf<Name extends RpcName> =
   (typeof rpcs)[Name] extends Rpc<infer Request, infer Response>

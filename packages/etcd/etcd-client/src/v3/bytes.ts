@@ -1,6 +1,6 @@
 // Converts keys and values between the application's form (UTF-8 text or bytes) and the form in
 // messages (one character per byte).
-import type { MessageOf, keyValue } from '@corral/etcd3';
+import type { MessageOf, keyValue } from '@corral/v3-protocol';
 
 type KeyValueMessage = MessageOf<typeof keyValue>;
 

@@ -1,8 +1,8 @@
 // Calls etcd's v3 API through its JSON gateway, which also works through proxies. `FailoverSender`
 // handles failover and unknown outcomes. If the auth token has expired, `Etcd3Caller` logs in
 // again.
-import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/etcd3';
-import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/etcd3';
+import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/v3-protocol';
+import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/v3-protocol';
 import { parseJson } from '../responses.js';
 import { isUnknownPath, v3Rules } from '../api-rules.js';
 import { FailoverSender } from '../sender.js';

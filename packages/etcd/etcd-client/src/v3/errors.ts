@@ -1,6 +1,6 @@
 // Errors of the v3 API. A request that no endpoint accepted, or whose outcome is unknown, fails
 // with the `ClientError` that both APIs share.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import { CodedError } from '@corral/kit';
 import { ClientError } from '../errors.js';
 

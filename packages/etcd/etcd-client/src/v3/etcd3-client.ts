@@ -1,5 +1,5 @@
 // The client for etcd's v3 API. An application creates one instance per cluster.
-import type { RpcName } from '@corral/etcd3';
+import type { RpcName } from '@corral/v3-protocol';
 import { toByteString, toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
 import { Etcd3Caller } from './caller.js';

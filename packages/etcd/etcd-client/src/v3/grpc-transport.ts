@@ -12,8 +12,8 @@ import {
   writeJsonFailure,
   writeJsonResult,
   writeJsonStreamFailure,
-} from '@corral/etcd3';
-import type { Failure, Rpc } from '@corral/etcd3';
+} from '@corral/v3-protocol';
+import type { Failure, Rpc } from '@corral/v3-protocol';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import { connectTls } from '@corral/kit/internal';

@@ -1,5 +1,5 @@
 // A lease that is kept alive until it is revoked or lost.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import type { Etcd3Caller, BackgroundTask } from './caller.js';
 import { isEtcd3Failure } from './errors.js';
 

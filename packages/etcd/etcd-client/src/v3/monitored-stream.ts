@@ -1,5 +1,5 @@
 // Streams responses from one member, and ends the stream if the member stops responding.
-import type { RpcName } from '@corral/etcd3';
+import type { RpcName } from '@corral/v3-protocol';
 import { ClientError } from '../errors.js';
 import type { Etcd3Caller, RequestOf, ResponseOf } from './caller.js';
 

@@ -1,5 +1,5 @@
 // The transaction types that applications use, and their conversion to v3 messages.
-import type { MessageOf, Sparse, compare, responseOp } from '@corral/etcd3';
+import type { MessageOf, Sparse, compare, responseOp } from '@corral/v3-protocol';
 import { toByteString, toKeyValue, toKeyRange } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
 import type { RequestOf } from './caller.js';

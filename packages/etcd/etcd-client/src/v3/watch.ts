@@ -1,8 +1,8 @@
 // v3 watches that fail over to another member without missing events. A watch resumes after the
 // last revision that it has seen, which works because all members use the same revisions. A silent
 // member is probed for liveness.
-import { failures } from '@corral/etcd3';
-import type { WatchResponse } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
+import type { WatchResponse } from '@corral/v3-protocol';
 import { backoff } from '@corral/kit';
 import { ClientError } from '../errors.js';
 import { toKeyValue, toOptionalKeyValue, toKeyRange } from './bytes.js';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 
-const launcher = join(import.meta.dirname, '../../../../dist/programs/etcdctl/start.cjs');
+const launcher = join(import.meta.dirname, '../../../../../dist/programs/etcdctl/start.cjs');
 const slowModules = ['child_process', 'crypto', 'dns', 'http2', 'https', 'tls', 'zlib'];
 const probe = `const vm = require('node:vm');
 let isCached = false;

@@ -6,7 +6,7 @@
 // - the real etcdctl against our server
 //
 // A wrong recording therefore fails at least one of them. To record again (review the result):
-// UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl/golden
+// UPDATE_GOLDENS=1 npx vitest run packages/etcd/etcd-client/test/etcdctl/golden
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

@@ -3,7 +3,7 @@
 // etcd. Every store starts empty, so the revisions match.
 //
 // To record again (review the result):
-//   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl3
+//   UPDATE_GOLDENS=1 npx vitest run packages/etcd/etcd-client/test/etcdctl3
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { evaluatePerf } from '../../src/etcdctl3/commands/check-perf.js';
 import type { Io } from '../../src/command-line/io.js';

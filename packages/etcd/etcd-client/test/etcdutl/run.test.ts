@@ -3,8 +3,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DatabaseFile } from '@corral/etcd3';
-import type { StoredRevision } from '@corral/etcd3';
+import { DatabaseFile } from '@corral/v3-protocol';
+import type { StoredRevision } from '@corral/v3-protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runEtcdutl } from '../../src/etcdutl/run.js';
 

@@ -11,7 +11,7 @@ import { HttpTransport } from '../../src/http-transport.js';
 
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';
-export const corralEtcd2 = join(import.meta.dirname, '../../../../node_modules/.bin/etcd2');
+export const corralEtcd2 = join(import.meta.dirname, '../../../../../node_modules/.bin/etcd2');
 /** Corral's server in the mode that imitates etcd 3.6, which serves no v2 API. */
 export const corralEtcd3 = join(corralEtcd2, '../etcd');
 

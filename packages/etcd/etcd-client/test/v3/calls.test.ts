@@ -1,6 +1,12 @@
 // Tests which endpoint a v3 call goes to, how its outcome is classified, and how the client logs in.
-import { failures, httpStatusOf, rpcs, writeJsonFailure, writeJsonResult } from '@corral/etcd3';
-import type { Failure } from '@corral/etcd3';
+import {
+  failures,
+  httpStatusOf,
+  rpcs,
+  writeJsonFailure,
+  writeJsonResult,
+} from '@corral/v3-protocol';
+import type { Failure } from '@corral/v3-protocol';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { Etcd3Client } from '../../src/v3/index.js';

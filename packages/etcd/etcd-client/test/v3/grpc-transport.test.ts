@@ -4,7 +4,7 @@ import { createSecureServer } from 'node:http2';
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { createServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';

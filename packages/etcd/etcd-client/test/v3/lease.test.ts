@@ -1,7 +1,7 @@
 // Tests what the holders of leases and locks observe when members fail, clients close and keys
 // disappear.
-import { rpcs, writeJson, writeJsonResult } from '@corral/etcd3';
-import type { MessageOf, Sparse } from '@corral/etcd3';
+import { rpcs, writeJson, writeJsonResult } from '@corral/v3-protocol';
+import type { MessageOf, Sparse } from '@corral/v3-protocol';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { createV3Client, waitUntil } from '../support/clients.js';

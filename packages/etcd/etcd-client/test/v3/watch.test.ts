@@ -1,6 +1,6 @@
 // Tests v3 watches against members that die, fall silent, or have compacted their history.
-import { failures, writeJsonResult, writeJsonStreamFailure, rpcs } from '@corral/etcd3';
-import type { Sparse, WatchResponse } from '@corral/etcd3';
+import { failures, writeJsonResult, writeJsonStreamFailure, rpcs } from '@corral/v3-protocol';
+import type { Sparse, WatchResponse } from '@corral/v3-protocol';
 import type { ServerResponse } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createV3Client } from '../support/clients.js';

@@ -1,6 +1,6 @@
 // Hashes everything that is readable up to a revision, to detect diverged members. The hashes of
 // the versions are summed, so the order in which they are visited does not matter.
-import { ByteWriter } from '@corral/store/bytes';
+import { ByteWriter } from '@corral/v2-store/bytes';
 import { VersionWalker } from './version-walker.js';
 import { hash32 } from './hash32.js';
 import type { Keyspace } from '../keyspace/keyspace.js';

@@ -1,6 +1,6 @@
 // Encodes and decodes the records of a snapshot. ../FORMAT.md describes the layout. Any change to
 // it requires a new version number.
-import type { ByteReader, ByteWriter } from '@corral/store/bytes';
+import type { ByteReader, ByteWriter } from '@corral/v2-store/bytes';
 import type { Lease } from '../keyspace/lease-table.js';
 import type { KeyValue } from '../requests/requests.js';
 

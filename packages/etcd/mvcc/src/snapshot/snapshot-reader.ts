@@ -1,6 +1,6 @@
 // Reads a snapshot into a new keyspace and validates it. Any problem throws an `MvccSnapshotError`
 // and leaves the existing store untouched.
-import { ByteReader, ChunkSource } from '@corral/store/bytes';
+import { ByteReader, ChunkSource } from '@corral/v2-store/bytes';
 import { MvccSnapshotError } from '../requests/errors.js';
 import { hash32 } from './hash32.js';
 import { Keyspace } from '../keyspace/keyspace.js';

@@ -1,5 +1,5 @@
 // Incrementally writes a snapshot of the store as of the writer's creation, while writes continue.
-import { ByteWriter } from '@corral/store/bytes';
+import { ByteWriter } from '@corral/v2-store/bytes';
 import { VersionWalker } from './version-walker.js';
 import { hash32 } from './hash32.js';
 import type { Keyspace } from '../keyspace/keyspace.js';

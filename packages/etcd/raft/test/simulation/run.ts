@@ -37,5 +37,5 @@ export function runSeed(
 /** Formats a failed seed, with the command that replays it. */
 export function formatFailure({ seed, failure }: Outcome): string {
   const description = failure instanceof Violation ? failure.message : (failure?.stack ?? '');
-  return `seed ${seed}: ${description}\n  CORRAL_SIM_SEED=${seed} npx vitest run packages/raft/test/simulation`;
+  return `seed ${seed}: ${description}\n  CORRAL_SIM_SEED=${seed} npx vitest run packages/etcd/raft/test/simulation`;
 }

@@ -1,6 +1,6 @@
 // Runs the cluster simulation with enough seeds to catch the planted bugs of @corral/mutants.
-//   CORRAL_SIM_SEED=7 npx vitest run packages/raft/test/simulation          one seed
-//   CORRAL_SIM_SEEDS=100000 npx vitest run packages/raft/test/simulation    more seeds
+//   CORRAL_SIM_SEED=7 npx vitest run packages/etcd/raft/test/simulation          one seed
+//   CORRAL_SIM_SEEDS=100000 npx vitest run packages/etcd/raft/test/simulation    more seeds
 import { describe, expect, it } from 'vitest';
 import { RaftNode } from '../../src/index.js';
 import { formatFailure, runSeed } from './run.js';

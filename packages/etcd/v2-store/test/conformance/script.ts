@@ -9,8 +9,8 @@
 //   reload                                (restores into a new store and drops watchers)
 //
 // Run with UPDATE_GOLDENS=1 to rewrite the recorded output, then review the diff.
-import { Store } from '@corral/store';
-import type { CommandResult, Event, NodeView, WriteCommand } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { CommandResult, Event, NodeView, WriteCommand } from '@corral/v2-store';
 import { takeSnapshot } from '../support/commands.js';
 
 export type ScriptOptions = { readonly historyMax?: number };

@@ -1,6 +1,6 @@
 // A slow but obviously correct model of the store: a flat map from path to node, a list of events
 // and a list of watchers. Every lookup is a linear scan.
-import type { Event, NodeView, WriteCommand } from '@corral/store';
+import type { Event, NodeView, WriteCommand } from '@corral/v2-store';
 
 type NaiveNode = {
   value: string | undefined;

@@ -1,5 +1,5 @@
 // Shorthand constructors for store commands in tests.
-import type { Store, WriteCommand } from '@corral/store';
+import type { Store, WriteCommand } from '@corral/v2-store';
 
 const permanent = { dir: false, expiration: undefined, refresh: false };
 

@@ -1,6 +1,6 @@
 // Checks that a write touches only the watchers that it affects, by counting property reads on
 // watchers.
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { expect, it, vi } from 'vitest';
 import type * as Hub from '../../src/watch/watch-hub.js';
 import { remove, set } from '../support/commands.js';

@@ -1,5 +1,5 @@
-import { Store } from '@corral/store';
-import type { Event } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { Event } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { set, takeSnapshot } from '../support/commands.js';
 

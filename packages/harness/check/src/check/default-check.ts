@@ -1,6 +1,6 @@
 // The check that runs if no workload, API or fault is chosen. It uses every API, with registers,
 // watches and leases, through every member and worker.
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 import { EtcdClient } from '@corral/etcd-client';
 import type { ApiName } from '../store/store-apis.js';
 import type { StoreAddress, WorkloadOptions } from '../workload/options.js';

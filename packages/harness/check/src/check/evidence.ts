@@ -1,6 +1,6 @@
 // Formats the few requests that prove a violation, for a terminal or the message of a failed test.
-import { describeAction, describeOutcome } from '@corral/checker/internal';
-import type { History, Operation, Violation } from '@corral/checker';
+import { describeAction, describeOutcome } from '@corral/history-checker/internal';
+import type { History, Operation, Violation } from '@corral/history-checker';
 import type { CheckResult } from './verdict.js';
 
 const requestsMax = 8;

@@ -1,5 +1,5 @@
 // Merges the histories of concurrent workloads, and shifts their timestamps to start at zero.
-import type { History, LockAttempt, Watcher } from '@corral/checker';
+import type { History, LockAttempt, Watcher } from '@corral/history-checker';
 
 /**
  * Renumbers the clients and renames watchers to keep them distinct. Cluster events come from the

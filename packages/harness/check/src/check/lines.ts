@@ -1,7 +1,7 @@
 // Reads a history file line by line, within limits. `readline` would buffer a line of any length.
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { HistoryFormatError } from '@corral/checker';
+import { HistoryFormatError } from '@corral/history-checker';
 import { TooLargeError, describeLimit } from '@corral/kit';
 
 export type LineLimits = { readonly bytesMax: number; readonly lineBytesMax: number };

@@ -11,8 +11,13 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { HistoryFormatError, HistoryReader, renderHistory, writeHistory } from '@corral/checker';
-import type { History, HistoryFile, HistoryMetadata } from '@corral/checker';
+import {
+  HistoryFormatError,
+  HistoryReader,
+  renderHistory,
+  writeHistory,
+} from '@corral/history-checker';
+import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
 import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
 import { readLines } from './lines.js';
 import type { CheckResult } from './verdict.js';

@@ -1,6 +1,6 @@
 // Runs a check on a live cluster. Clients send requests while faults are injected one at a time.
 // After a failure or abort, it still tries to heal the cluster, and returns the history.
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
 import type { ApiName } from '../store/store-apis.js';

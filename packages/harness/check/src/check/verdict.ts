@@ -7,7 +7,7 @@ import {
   checkWatch,
   findLostWrites,
   findWriteGaps,
-} from '@corral/checker';
+} from '@corral/history-checker';
 import type {
   History,
   LockVerdict,
@@ -16,7 +16,7 @@ import type {
   KeyVersion,
   WatchVerdict,
   WriteGap,
-} from '@corral/checker';
+} from '@corral/history-checker';
 
 export type CheckResult = {
   /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */

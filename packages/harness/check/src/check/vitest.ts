@@ -2,7 +2,7 @@
 // the command that reproduces the test.
 import { randomInt } from 'node:crypto';
 import { join, relative } from 'node:path';
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 import { ClusterError, toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';

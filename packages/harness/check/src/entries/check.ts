@@ -1,4 +1,4 @@
-// The public API of @corral/trials/check: runs workloads on a cluster under seeded faults, and
+// The public API of @corral/check/check: runs workloads on a cluster under seeded faults, and
 // evaluates the history. It can also check external clusters.
 export { validateCheckOptions } from '../check/options.js';
 export { assertEmptyDir, readResults, writeResults, writeReport } from '../check/results-dir.js';

@@ -1,4 +1,4 @@
-// The entry point `@corral/trials/faults`.
+// The entry point `@corral/check/faults`.
 export {
   blockedLinks,
   blockingKinds,

@@ -1,2 +1,2 @@
-// The entry point `@corral/trials/vitest`.
+// The entry point `@corral/check/vitest`.
 export { expect, test } from '../check/vitest.js';

@@ -1,6 +1,6 @@
 // Checks an external cluster. Faults come from the user's nemesis command, if there is one, and the
 // check's keys are deleted afterward.
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
 import { validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';

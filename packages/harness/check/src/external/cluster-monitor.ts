@@ -1,6 +1,6 @@
 // Polls the members of an external cluster, and records elections and unresponsive members as
 // timeline events.
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';

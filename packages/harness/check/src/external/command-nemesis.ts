@@ -1,7 +1,7 @@
 // Injects faults through the user's nemesis command, which is called with `start` and `stop` as in
 // Jepsen.
 import { relative, resolve } from 'node:path';
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
 import { formatRecovery } from '../check/nemesis.js';
 import type { NemesisPlan } from '../check/nemesis.js';

@@ -1,7 +1,7 @@
 // An external cluster as the target of a check. The check writes only under its own key prefix, and
 // this class never injects faults itself.
 import { randomBytes } from 'node:crypto';
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
 import type { CheckedCluster } from '../check/checked-cluster.js';
 import { compareMembers } from '../compare-members.js';

@@ -1,4 +1,4 @@
-// The part of `@corral/trials/check` that only Corral's other packages use. It may change in any release.
+// The part of `@corral/check/check` that only Corral's other packages use. It may change in any release.
 export { runDefaultCheck } from '../check/default-check.js';
 export type { DefaultCheckRun } from '../check/default-check.js';
 export { shiftToZero } from '../check/histories.js';

@@ -1,5 +1,5 @@
 // Watches a directory through either API, so that a workload's watchers need not know which one.
-import type { Change } from '@corral/checker';
+import type { Change } from '@corral/history-checker';
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';

@@ -1,5 +1,5 @@
 // Suggests quick failover to users whose time limits are shorter than an etcd election.
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 
 /** The longest that an election should take: twice etcd's default election timeout. */
 const electionMsMax = 2_000;

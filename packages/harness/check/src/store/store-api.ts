@@ -1,6 +1,6 @@
 // The interface between workloads and a store's API: the requests that clients send, and the data
 // that a member holds.
-import type { Action, Outcome, KeyVersion } from '@corral/checker';
+import type { Action, Outcome, KeyVersion } from '@corral/history-checker';
 import type { EtcdClient, EtcdClientOptions } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 

@@ -1,7 +1,7 @@
 // The workload client for the v2 API. Each request ends as `ok`, `refused` (which reveals the key's
 // state), `not-taken` or `unknown`. The recorded outcome must never claim more than the response
 // proves.
-import type { Action, KeyVersion } from '@corral/checker';
+import type { Action, KeyVersion } from '@corral/history-checker';
 import { EtcdApiError, EtcdClient, isEtcdError } from '@corral/etcd-client';
 import type { EtcdNode, KeyResponse } from '@corral/etcd-client';
 import { toFailedResult } from './failed-result.js';

@@ -1,6 +1,6 @@
 // The workload client for the v3 API.
 import { createHash, randomUUID } from 'node:crypto';
-import type { Action } from '@corral/checker';
+import type { Action } from '@corral/history-checker';
 import { Etcd3ApiError, Etcd3Client } from '@corral/etcd-client/v3';
 import type { Condition, Operation } from '@corral/etcd-client/v3';
 import { toFailedResult } from './failed-result.js';

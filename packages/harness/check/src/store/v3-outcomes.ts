@@ -1,6 +1,6 @@
 // Converts v3 responses to history outcomes. A revision becomes an index. Create revisions are
 // omitted, because a v3 put preserves them whereas a v2 set does not.
-import type { Outcome, KeyVersion } from '@corral/checker';
+import type { Outcome, KeyVersion } from '@corral/history-checker';
 import type { KeyValue } from '@corral/etcd-client/v3';
 import type { OperationResult } from './store-api.js';
 

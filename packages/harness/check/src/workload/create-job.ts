@@ -1,5 +1,5 @@
 // Creates the job that a workload's options specify.
-import type { KeyVersion } from '@corral/checker';
+import type { KeyVersion } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { TaskGenerator, KeySpace, validateMix } from './task-generator.js';

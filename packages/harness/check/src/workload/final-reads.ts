@@ -1,7 +1,7 @@
 // Reads back every key that a workload touched, so that a lost write cannot go unnoticed. It lists
 // each directory linearizably, and records that as one read per key. Keys that no client is known
 // to have written are recorded too.
-import type { Operation, KeyVersion } from '@corral/checker';
+import type { Operation, KeyVersion } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
 import type { KeyLocation } from './task-generator.js';

@@ -1,6 +1,6 @@
 // The interface between a workload's clients and the work that they do. This file has the job for
 // ordinary keys; see also queue.ts and lock.ts.
-import type { Action, LockAttempt, Operation } from '@corral/checker';
+import type { Action, LockAttempt, Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { OperationResult, StoreClient } from '../store/store-api.js';

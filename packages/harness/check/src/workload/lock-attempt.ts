@@ -1,5 +1,5 @@
 // Tracks what is known about one attempt by a client to acquire a lock.
-import type { LockAttempt } from '@corral/checker';
+import type { LockAttempt } from '@corral/history-checker';
 import type { LockKey } from '../store/v3-lock.js';
 import type { Session } from './session.js';
 

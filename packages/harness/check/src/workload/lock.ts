@@ -1,7 +1,7 @@
 // A job whose clients take lease-based locks, and write to keys that the locks guard. Occasionally
 // a client stops renewing its lease but keeps writing. Those writes may succeed until the lease
 // expires, but must fail once another client holds the lock.
-import type { LockAttempt } from '@corral/checker';
+import type { LockAttempt } from '@corral/history-checker';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';

@@ -1,5 +1,5 @@
 // The options of a workload, and what it needs to know about its cluster.
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, OperationMix } from './task-generator.js';

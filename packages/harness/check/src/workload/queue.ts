@@ -1,7 +1,7 @@
 // A queue as etcd 2 applications build it. Entries are in-order keys, and a client dequeues one by
 // removing it with compare-and-delete. The history records an enqueue as a create of the key that
 // the store chose.
-import type { Operation } from '@corral/checker';
+import type { Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';

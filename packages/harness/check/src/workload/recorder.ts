@@ -1,7 +1,7 @@
 // Records a running workload's operations and counts, and notifies callers that wait for progress.
 // To fit a million operations in memory, it keeps only what the history needs, and shares equal key
 // versions between operations.
-import type { Operation, KeyVersion } from '@corral/checker';
+import type { Operation, KeyVersion } from '@corral/history-checker';
 
 const failuresMax = 20;
 

@@ -1,7 +1,7 @@
 // A client for hand-written sequences of requests. Each request goes to one chosen node, once for
 // each API, and is recorded like those of a workload, so the same checkers can validate the responses.
 import { randomBytes } from 'node:crypto';
-import type { Action, History, Outcome, TimelineEvent } from '@corral/checker';
+import type { Action, History, Outcome, TimelineEvent } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';

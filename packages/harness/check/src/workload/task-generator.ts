@@ -1,6 +1,6 @@
 // Generates each client's requests from a seed. With shared keys, the seed fixes the sequence of
 // keys and operation kinds. Written and expected values depend on timing.
-import type { Action, KeyVersion } from '@corral/checker';
+import type { Action, KeyVersion } from '@corral/history-checker';
 import type { Prng } from '@corral/kit';
 import { ClusterError } from '@corral/kit';
 

@@ -1,6 +1,6 @@
 // Runs watchers on everything that a workload writes. Each watcher switches to another member at
 // random times, as well as after faults. It resumes right after the last revision that it has seen.
-import type { Change, IndexCleared, Watcher } from '@corral/checker';
+import type { Change, IndexCleared, Watcher } from '@corral/history-checker';
 import { poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { createChangeSource } from '../store/change-source.js';

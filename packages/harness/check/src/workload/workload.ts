@@ -3,7 +3,7 @@
 // continues under a new client number, because that write may still take effect.
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
-import type { Operation } from '@corral/checker';
+import type { Operation } from '@corral/history-checker';
 import {
   ClusterError,
   backoff,

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { assertEmptyDir, readResults, writeResults } from '../../src/check/results-dir.js';
 import { shiftToZero } from '../../src/check/histories.js';

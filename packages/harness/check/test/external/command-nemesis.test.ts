@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TimelineEvent } from '@corral/checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError, isAlive, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Nemesis } from '../../src/check/nemesis.js';

@@ -1,5 +1,5 @@
 // Records the history of a short workload on a fake store.
-import type { History } from '@corral/checker';
+import type { History } from '@corral/history-checker';
 import { Workload } from '../../src/workload/workload.js';
 import { FakeStore } from './fake-store.js';
 

@@ -2,8 +2,8 @@
 // fills a timeline.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { describeFault } from '@corral/trials';
-import type { Timeline, TimelineEvent } from '@corral/trials';
+import { describeFault } from '@corral/check';
+import type { Timeline, TimelineEvent } from '@corral/check';
 import type { DaemonClient } from './daemon-client.js';
 import { eventEndTime, highestEventId } from '../model/events/event-times.js';
 import type { ClusterUpdate, ClusterEvent, EventHistory } from '../model/events/events.js';

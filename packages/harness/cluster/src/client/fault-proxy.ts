@@ -6,7 +6,7 @@ import type {
   RequestFaultKind as ProxyFaultKind,
   RecordedRequest,
   FaultProxy,
-} from '@corral/witness';
+} from '@corral/fault-proxy';
 
 export type RequestFaultKind = ProxyFaultKind<'etcd'>;
 
@@ -36,7 +36,7 @@ export class LazyFaultProxy {
   /** The first call starts the proxy, in front of the members that `getMemberUrls` returns. */
   async urls(getMemberUrls: () => Promise<readonly string[]>): Promise<readonly string[]> {
     this.#proxy ??= getMemberUrls().then(async (urls) => {
-      const { FaultProxy } = await import('@corral/witness');
+      const { FaultProxy } = await import('@corral/fault-proxy');
       const killLeader = this.#killLeader;
       return FaultProxy.open({ members: urls, clock: systemClock, killLeader });
     });

@@ -1,6 +1,6 @@
 // Convenience methods for tests, one for each kind of fault. They all call `inject`.
-import { linksBetween } from '@corral/trials';
-import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
+import { linksBetween } from '@corral/check';
+import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';
 

@@ -1,7 +1,7 @@
 // Requests to one member that tests use to set up a situation, or to prove that it arose.
 import { ClusterError } from '@corral/kit';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import type { ClusterWaiter } from '@corral/trials';
+import type { ClusterWaiter } from '@corral/check';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { httpProbe } from '../model/store-adapters/http-probe.js';
 import type { Etcd3ClientOptions } from './store-clients.js';

@@ -1,6 +1,6 @@
 // Creates etcd clients for a cluster, configured with the endpoints of its running nodes.
 import { Etcd3Client } from '@corral/etcd-client/v3';
-import { storeApis } from '@corral/trials';
+import { storeApis } from '@corral/check';
 import type { ClusterPlan, Role } from '../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import { urlsForClients } from '../model/status/targets.js';

@@ -4,10 +4,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, systemClock } from '@corral/kit';
-import type { ApiName, Workload, WorkloadOptions } from '@corral/trials';
-import type { RecordingClient } from '@corral/trials/internal';
-import { listEvidence, shiftToZero } from '@corral/trials/internal/check';
-import { evaluateHistory, explainFailure, writeResults } from '@corral/trials/check';
+import type { ApiName, Workload, WorkloadOptions } from '@corral/check';
+import type { RecordingClient } from '@corral/check/internal';
+import { listEvidence, shiftToZero } from '@corral/check/internal/check';
+import { evaluateHistory, explainFailure, writeResults } from '@corral/check/check';
 import type { Cluster } from '../client/cluster.js';
 import { findCrashes, readMemberLogs } from '../client/member-logs.js';
 import type { Environment } from '../model/runtime/provider.js';

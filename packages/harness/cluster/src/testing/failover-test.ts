@@ -1,9 +1,9 @@
 // `failoverTest`: vitest's `test` with a pooled cluster whose invariants are checked after the test.
 import { ClusterError, errorMessage } from '@corral/kit';
-import { apiNames } from '@corral/trials';
-import type { ApiName, WorkloadOptions } from '@corral/trials';
-import { locateTestResults } from '@corral/trials/internal/vitest';
-import { test as base } from '@corral/trials/vitest';
+import { apiNames } from '@corral/check';
+import type { ApiName, WorkloadOptions } from '@corral/check';
+import { locateTestResults } from '@corral/check/internal/vitest';
+import { test as base } from '@corral/check/vitest';
 import type { RunnerTask, TestContext } from 'vitest';
 import type { StoreKind } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';

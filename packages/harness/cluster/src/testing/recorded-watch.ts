@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline';
 import { openRawRequest, readResponse } from '@corral/etcd-client/testing';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
-import type { ApiName } from '@corral/trials';
+import type { ApiName } from '@corral/check';
 import type { Cluster } from '../client/cluster.js';
 import { connectGrpc, getClientUrl } from './node-connections.js';
 

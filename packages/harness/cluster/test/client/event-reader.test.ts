@@ -1,6 +1,6 @@
 // Tests how the daemon's events are added to the timeline of a workload.
 import { systemClock } from '@corral/kit';
-import { Timeline } from '@corral/trials';
+import { Timeline } from '@corral/check';
 import { expect, it } from 'vitest';
 import type { ClusterEvent } from '../../src/model/events/events.js';
 import { EventReader } from '../../src/client/event-reader.js';

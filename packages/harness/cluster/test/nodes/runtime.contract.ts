@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { DirectedLink } from '@corral/trials';
+import type { DirectedLink } from '@corral/check';
 import type { ClusterError } from '../../src/model/errors.js';
 import { healthyLinkRule } from '../../src/model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../src/model/runtime/runtime.js';

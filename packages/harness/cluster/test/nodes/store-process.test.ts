@@ -9,7 +9,7 @@ import { findStoreRole, readStoreSetting } from '../../src/model/store-settings/
 import { parseStoreProcess, parseUnits } from '../../src/nodes/docker/exec/units.js';
 import { readStoreProcess } from '../../src/nodes/process/store-observer.js';
 
-const script = join(import.meta.dirname, '../../../../docker/node/usr/lib/corral/store-process');
+const script = join(import.meta.dirname, '../../../../../docker/node/usr/lib/corral/store-process');
 
 /** The argument skips the change of user, which needs root. */
 function runScript(pid: number): string {

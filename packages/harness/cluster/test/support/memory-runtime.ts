@@ -1,5 +1,5 @@
 // A fake runtime whose nodes and links exist only in memory, and merely record what is done to them.
-import type { DirectedLink } from '@corral/trials';
+import type { DirectedLink } from '@corral/check';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { healthyMachineRule } from '../../src/model/runtime/machine-faults.js';

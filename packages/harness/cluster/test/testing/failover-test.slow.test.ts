@@ -11,7 +11,7 @@ type Result = {
   readonly failureMessages: readonly string[];
 };
 
-const root = join(import.meta.dirname, '../../../..');
+const root = join(import.meta.dirname, '../../../../..');
 const dir = mkdtempSync(join(tmpdir(), 'corral-failover-test-'));
 let results: readonly Result[] = [];
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:http2';
 import { promisify } from 'node:util';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { frameMessage } from '@corral/grpc/messages';
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';

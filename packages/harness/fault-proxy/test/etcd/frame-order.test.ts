@@ -1,6 +1,6 @@
 // Tests the order of HTTP/2 frames when a fault ends a call while other frames are in flight.
 import { EventEmitter } from 'node:events';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import {
   clientPreface,
   buildFrame,

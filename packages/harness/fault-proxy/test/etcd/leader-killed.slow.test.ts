@@ -1,5 +1,5 @@
 // Tests a member that is killed just as a request for it arrives. The test with a real cluster is
-// packages/cluster/test/leader-killed.slow.test.ts.
+// packages/harness/cluster/test/leader-killed.slow.test.ts.
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { frameMessage } from '@corral/grpc/messages';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';

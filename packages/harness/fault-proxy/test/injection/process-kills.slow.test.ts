@@ -149,7 +149,7 @@ it.for([
       );
       skip();
     }
-    const runSources = join(import.meta.dirname, '../../../../tools/build/run-sources.js');
+    const runSources = join(import.meta.dirname, '../../../../../tools/build/run-sources.js');
     const main = join(import.meta.dirname, '../support/pid1-runner.ts');
 
     const output = await runCommand(

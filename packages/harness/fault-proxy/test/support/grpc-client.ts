@@ -6,8 +6,8 @@ import type {
   ServiceError,
   StatusObject,
 } from '@grpc/grpc-js';
-import { rpcs } from '@corral/etcd3';
-import type { MessageOf, MessageType, RpcName, Sparse } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { MessageOf, MessageType, RpcName, Sparse } from '@corral/v3-protocol';
 import { systemClock } from '@corral/kit';
 
 type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { systemClock } from '@corral/kit';
-import { FaultProxy } from '@corral/witness';
+import { FaultProxy } from '@corral/fault-proxy';
 
 const [member = '', file = '', ...args] = process.argv.slice(2);
 const proxy = await FaultProxy.open({ members: [member], clock: systemClock });

@@ -1,7 +1,7 @@
 // Compacts the history automatically, on the leader only and on etcd's schedule (etcd 3.5,
 // v3compactor). Every member samples the revisions, so that a new leader continues where the
 // previous one stopped.
-import { compactionRequest } from '@corral/etcd3';
+import { compactionRequest } from '@corral/v3-protocol';
 import { errorMessage } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';

@@ -1,5 +1,5 @@
 // The standard gRPC server metrics for v3 calls. Calls through the JSON gateway are counted too.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import type { CallObserver, Metadata } from '@corral/grpc';
 import { grpcStatus } from '@corral/grpc';
 import { Counter, DurationHistogram, renderMetricFamily } from '@corral/kit';

@@ -1,4 +1,4 @@
-// The table of all v3 calls, keyed by their names in `rpcs` of @corral/etcd3. Each call is listed
+// The table of all v3 calls, keyed by their names in `rpcs` of @corral/v3-protocol. Each call is listed
 // explicitly, so that "Go to definition" finds its implementation. gRPC and the JSON gateway both
 // serve this table, and run each call through `Admission`.
 import type { Prng } from '@corral/kit';

@@ -9,8 +9,8 @@ import {
   readJsonMessages,
   rpcsByGatewayPath,
   rpcs,
-} from '@corral/etcd3';
-import type { Failure, Rpc } from '@corral/etcd3';
+} from '@corral/v3-protocol';
+import type { Failure, Rpc } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { CallObserver } from '@corral/grpc';
 import { isWebSocketRequest } from '@corral/kit';

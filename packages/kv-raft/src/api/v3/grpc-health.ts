@@ -1,6 +1,6 @@
 // The grpc.health.v1.Health service. As in etcd, the only known service is the whole server, whose
 // name is empty.
-import { MessageType, inner, list, text, uint } from '@corral/etcd3';
+import { MessageType, inner, list, text, uint } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Method } from '@corral/grpc';
 import type { WatchRegistry } from './calls/watches.js';

@@ -1,6 +1,6 @@
 // Exposes the v3 calls as gRPC methods.
-import { WireError, rpcs } from '@corral/etcd3';
-import type { Rpc, RpcName } from '@corral/etcd3';
+import { WireError, rpcs } from '@corral/v3-protocol';
+import type { Rpc, RpcName } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Method, MethodsByPath, StreamMethod, UnaryMethod } from '@corral/grpc';
 import type { Admission } from './calls/admission.js';

@@ -9,8 +9,8 @@ import {
   writeJsonResult,
   writeJsonResultInParts,
   writeJsonStreamFailure,
-} from '@corral/etcd3';
-import type { Failure, MessageType } from '@corral/etcd3';
+} from '@corral/v3-protocol';
+import type { Failure, MessageType } from '@corral/v3-protocol';
 import { grpcStatus, checkSendLength } from '@corral/grpc';
 import { waitForDrain } from '@corral/kit';
 import type { Scheduler } from './machine/scheduler.js';

@@ -1,7 +1,7 @@
 // Sends the responses of a streaming call as a sequence of JSON messages.
 import type { ServerResponse } from 'node:http';
-import { writeJsonStreamFailure } from '@corral/etcd3';
-import type { Failure, MessageType } from '@corral/etcd3';
+import { writeJsonStreamFailure } from '@corral/v3-protocol';
+import type { Failure, MessageType } from '@corral/v3-protocol';
 import type { StreamClient } from './calls/calls.js';
 import { writeOkHead, sendStreamFailure } from './json-body-writer.js';
 import type { JsonBodyWriter } from './json-body-writer.js';

@@ -1,7 +1,7 @@
 // Encodes v3 responses as protobuf. For a large response, the size is computed in steps that let
 // other work run, and the bytes are generated as they are sent.
-import { rpcs } from '@corral/etcd3';
-import type { LongMessage, MessageType, Sparse, WatchResponse } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { LongMessage, MessageType, Sparse, WatchResponse } from '@corral/v3-protocol';
 import type { Scheduler } from './machine/scheduler.js';
 
 export type EncodedMessage = Uint8Array | LongMessage;

@@ -1,6 +1,6 @@
 // The interface between the HTTP handlers and the server. Handlers deal with HTTP and JSON, and the
 // backend with Raft, the log and membership. Times are in milliseconds.
-import type { Command, CommandResult, Store } from '@corral/store';
+import type { Command, CommandResult, Store } from '@corral/v2-store';
 import type { AuthState } from '../../auth/auth-state.js';
 import type { FailoverMode } from '../../config/failover.js';
 import type { V3Command } from '../../disk/request-codec.js';

@@ -1,7 +1,7 @@
 // Owns the replicated state. Applies committed entries to it, and reports their results. Applying
 // depends only on the log, never on a clock or configuration, so all members reach the same state.
 import type { Entry, MembershipChange, NodeId, SnapshotMeta } from '@corral/raft';
-import type { SnapshotInProgress, Store } from '@corral/store';
+import type { SnapshotInProgress, Store } from '@corral/v2-store';
 import type { AuthState } from '../../auth/auth-state.js';
 import { LongCommand } from './machine.js';
 import type { StateMachine } from './machine.js';

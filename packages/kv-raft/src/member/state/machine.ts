@@ -2,7 +2,7 @@
 // group: the v2 store, which also holds members and users, and the v3 store. Each receives its own
 // kind of command in log order, and has its own section in snapshots.
 import type { Entry } from '@corral/raft';
-import type { SnapshotInProgress } from '@corral/store';
+import type { SnapshotInProgress } from '@corral/v2-store';
 import type { MachineTag } from '../../disk/state-snapshot.js';
 
 /**

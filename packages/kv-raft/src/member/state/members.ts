@@ -2,7 +2,7 @@
 // /0/removed_members/ID, /0/version. Each change is a separate store write, so that X-Etcd-Index
 // advances as in etcd. `Members` caches a parsed copy for fast reads.
 import type { MembershipChange, NodeId } from '@corral/raft';
-import type { Command, NodeView, Store } from '@corral/store';
+import type { Command, NodeView, Store } from '@corral/v2-store';
 import { clusterVersion } from '../../config/version.js';
 import { clusterPrefix } from '../common/backend.js';
 import type { Member } from '../common/backend.js';

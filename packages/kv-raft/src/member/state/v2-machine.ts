@@ -1,7 +1,7 @@
 // The v2 state machine: the key tree, which also stores the members and users.
 import type { Entry, MembershipChange } from '@corral/raft';
-import { Store } from '@corral/store';
-import type { CommandResult, SnapshotInProgress } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { CommandResult, SnapshotInProgress } from '@corral/v2-store';
 import { authPrefix } from '../../auth/auth-data.js';
 import { AuthState } from '../../auth/auth-state.js';
 import { clusterPrefix, keysPrefix } from '../common/backend.js';

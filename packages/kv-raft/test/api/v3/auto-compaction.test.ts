@@ -1,6 +1,6 @@
 // Automatic compaction follows the schedule of etcd 3.5 and runs only on the leader.
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { compactionRequest, putRequest } from '@corral/etcd3';
+import { compactionRequest, putRequest } from '@corral/v3-protocol';
 import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,5 +1,5 @@
 // gRPC calls with malformed or missing request messages.
-import type { RpcName } from '@corral/etcd3';
+import type { RpcName } from '@corral/v3-protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sharedMember } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/api/v3-client.js';

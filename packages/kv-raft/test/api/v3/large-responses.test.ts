@@ -1,6 +1,6 @@
 // Tests large responses, which are encoded as they are sent, including the effect of concurrent writes.
-import { rangeResponse, readJson } from '@corral/etcd3';
-import type { WatchResponse } from '@corral/etcd3';
+import { rangeResponse, readJson } from '@corral/v3-protocol';
+import type { WatchResponse } from '@corral/v3-protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendRawRequest, openRawRequest } from '../../support/api/exchange.js';
 import { sharedMember } from '../../support/member.js';

@@ -8,7 +8,7 @@ import { LeaseManager } from '../../../src/api/v3/calls/lease-manager.js';
 import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import type { FailoverMode } from '../../../src/config/failover.js';
-import { putRequest } from '@corral/etcd3';
+import { putRequest } from '@corral/v3-protocol';
 import { startCluster } from '../../support/test-cluster.js';
 import type { TestCluster } from '../../support/test-cluster.js';
 import { anonymousCaller } from '../../support/api/anonymous-caller.js';

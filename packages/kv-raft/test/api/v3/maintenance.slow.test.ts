@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { DatabaseReader } from '@corral/etcd3';
+import { DatabaseReader } from '@corral/v3-protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
 import { sharedMember, temporaryDirectory } from '../../support/member.js';

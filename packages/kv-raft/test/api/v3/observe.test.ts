@@ -1,5 +1,5 @@
 // Observing an election on a member that lags behind the others.
-import type { LeaderResponse, Sparse } from '@corral/etcd3';
+import type { LeaderResponse, Sparse } from '@corral/v3-protocol';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { ObserveStream } from '../../../src/api/v3/locks/observe-call.js';

@@ -1,6 +1,6 @@
 // Tests that permissions are checked against current state, so that a lagging member does not admit
 // a user who has lost them.
-import { compactionRequest, putRequest, rangeRequest, rpcs } from '@corral/etcd3';
+import { compactionRequest, putRequest, rangeRequest, rpcs } from '@corral/v3-protocol';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';

@@ -1,5 +1,5 @@
 // Watches over gRPC. No event is lost, duplicated or reordered, however slow the client is.
-import type { WatchResponse } from '@corral/etcd3';
+import type { WatchResponse } from '@corral/v3-protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sharedMember } from '../../support/member.js';
 import { V3Client } from '../../support/api/v3-client.js';

@@ -1,5 +1,5 @@
 import type { Entry, MembershipChange } from '@corral/raft';
-import type { Command, CommandResult } from '@corral/store';
+import type { Command, CommandResult } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../../src/member/state/applier.js';
 import { LongCommand } from '../../../src/member/state/machine.js';

@@ -1,6 +1,6 @@
 // Tests how the membership is stored under etcd's keys.
 import type { MembershipChange } from '@corral/raft';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import {
   Members,

@@ -1,6 +1,6 @@
 // Tests the v2 state machine: the side effects of commands on members and auth, snapshots, expiry,
 // and the cleanup after a large deletion.
-import type { Command, WriteCommand } from '@corral/store';
+import type { Command, WriteCommand } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { authPrefix } from '../../../src/auth/auth-data.js';
 import { LongCommand } from '../../../src/member/state/machine.js';

@@ -1,6 +1,6 @@
 // A fake backend whose writes take effect immediately, with a hook for injecting concurrent writes.
-import { Store } from '@corral/store';
-import type { Command } from '@corral/store';
+import { Store } from '@corral/v2-store';
+import type { Command } from '@corral/v2-store';
 import { AuthState } from '../../../src/auth/auth-state.js';
 import type { Backend, RequestFailure } from '../../../src/member/common/backend.js';
 

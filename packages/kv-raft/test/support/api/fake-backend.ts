@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { AuthState } from '../../../src/auth/auth-state.js';
 import type { PasswordHasher } from '../../../src/auth/hasher.js';
 import type { Backend } from '../../../src/member/common/backend.js';

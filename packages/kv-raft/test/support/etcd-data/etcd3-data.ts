@@ -5,7 +5,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { rangeRequest } from '@corral/etcd3';
+import { rangeRequest } from '@corral/v3-protocol';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { expect } from 'vitest';

@@ -12,7 +12,7 @@ export type Edit = {
 /**
  * The checker that must catch a mutant:
  * - `cluster` simulates complete servers with @corral/sim.
- * - `core` simulates only the Raft core (packages/raft/test/simulation), which finds rare
+ * - `core` simulates only the Raft core (packages/etcd/raft/test/simulation), which finds rare
  *   interleavings sooner.
  * - `tests` runs a test file, for bugs that no simulation reaches.
  */

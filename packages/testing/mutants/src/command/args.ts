@@ -50,7 +50,7 @@ Options:
   --list       List each mutant's rule, name and bug without running it
   --jobs J     Number of mutants to run in parallel (default: 1)
   --budget S   CPU time limit for each mutant, in seconds (default: 600)
-  --update     Write the results to the table in packages/mutants/README.md
+  --update     Write the results to the table in packages/testing/mutants/README.md
   -o json      Print the results to stdout as JSON
   -h, --help   Show this help
 

@@ -1,11 +1,13 @@
 // Reads the JSON file of `--bugs`, which holds planted bugs that are not in the catalog.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Bug, Edit } from '../catalog/mutant.js';
+import { repoRoot } from '../trial/plant.js';
 
 const expectedFormat =
   'an array of objects with "name", "file", "from", "to" and optionally "also"';
-const sourcePathPattern = /^[\w-]+\/src(\/[\w-][\w.-]*)+\.ts$/;
+const sourcePathPattern = /^(?!packages\/)([\w-]+\/){1,2}src(\/[\w-][\w.-]*)+\.ts$/;
 
 /** Throws an error that names the file, the bug and the invalid field. */
 export function readBugFile(path: string, reservedNames: readonly string[]): readonly Bug[] {
@@ -42,7 +44,7 @@ function parseEdit(value: unknown, location: string): Edit {
   const { file, from, to, ...otherFields } = requireObject(value, location);
   if (typeof file !== 'string' || !sourcePathPattern.test(file)) {
     throw new Error(
-      `${location}: "file" must be a source file relative to packages/, such as raft/src/quorum.ts`,
+      `${location}: "file" must be a source file relative to packages/, such as etcd/raft/src/quorum.ts`,
     );
   }
   if (typeof from !== 'string' || from === '')
@@ -52,7 +54,18 @@ function parseEdit(value: unknown, location: string): Edit {
   // Other text fields are notes. Anything else may be a misspelled "also", whose edits would be lost.
   const unknownField = Object.keys(otherFields).find((key) => typeof otherFields[key] !== 'string');
   if (unknownField !== undefined) throw new Error(`${location}: unknown field "${unknownField}"`);
-  return { file, from, to };
+  return { file: resolvePackageName(file), from, to };
+}
+
+/**
+ * A path may start with a package's name in place of its directory. npm's links also cover the
+ * released names of renamed packages, so `store/src/a.ts` becomes `etcd/v2-store/src/a.ts`.
+ */
+function resolvePackageName(file: string): string {
+  const [name = '', ...segments] = file.split('/');
+  const link = join(repoRoot, 'node_modules/@corral', name);
+  if (!existsSync(link)) return file;
+  return join(relative(join(repoRoot, 'packages'), realpathSync(link)), ...segments);
 }
 
 function requireObject(value: unknown, location: string): Readonly<Record<string, unknown>> {

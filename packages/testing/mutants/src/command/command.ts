@@ -138,6 +138,6 @@ function toJson({ mutant, ...verdict }: Verdict): Record<string, unknown> {
 }
 
 async function updateReadme(verdicts: readonly Verdict[]): Promise<void> {
-  const path = join(repoRoot, 'packages/mutants/README.md');
+  const path = join(repoRoot, 'packages/testing/mutants/README.md');
   writeFileSync(path, await updateTable(readFileSync(path, 'utf8'), verdicts, mutants));
 }

@@ -16,7 +16,7 @@ export async function updateTable(
 ): Promise<string> {
   const [from, to] = [readme.indexOf(startMarker), readme.indexOf(endMarker)];
   if (from < 0 || to < from)
-    throw new Error(`packages/mutants/README.md lacks the table marker ${startMarker}`);
+    throw new Error(`packages/testing/mutants/README.md lacks the table marker ${startMarker}`);
   const rows = parseRows(readme);
   for (const verdict of verdicts) {
     if (verdict.outcome === 'caught') rows.set(verdict.mutant.name, formatRow(verdict));

@@ -115,7 +115,7 @@ async function runSuite(
   sandbox: Sandbox,
   testFilters: readonly string[],
 ): Promise<RunResult> {
-  const reporter = join(tree, 'packages/mutants/src/live/suite-reporter.ts');
+  const reporter = join(tree, 'packages/testing/mutants/src/live/suite-reporter.ts');
   const vitest = [join(tree, 'node_modules/vitest/vitest.mjs'), 'run', '--project=failover'];
   const command = await sandbox.runNode(
     [...vitest, '--bail=1', '--reporter=verbose', `--reporter=${reporter}`, ...testFilters],

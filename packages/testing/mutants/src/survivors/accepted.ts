@@ -2,7 +2,7 @@
 // to be harmless. It has the format in which the command prints survivors, so you can paste one in
 // and add the reason. Line numbers after the file name are ignored:
 //
-//   packages/raft/src/log.ts
+//   packages/etcd/raft/src/log.ts
 //     the source line
 //       the original text -> its replacement
 //         the reason why the mutation is harmless

@@ -9,12 +9,12 @@ import type { AcceptedSurvivor } from './accepted.js';
 import { runMutationTests } from './run-mutation-tests.js';
 import type { FileMutation, MutationReport, MutationOptions } from './run-mutation-tests.js';
 
-const acceptedFile = 'packages/mutants/accepted-survivors.txt';
+const acceptedFile = 'packages/testing/mutants/accepted-survivors.txt';
 
 export const usage = `Mutation testing: make hundreds of small changes to source files, and list those that no test detects
 
 Usage:
-  npx nx run mutants:mutation -- FILE...     such as packages/raft/src/follower.ts
+  npx nx run mutants:mutation -- FILE...     such as packages/etcd/raft/src/follower.ts
 
 Options:
   --tests PATH   A test file or directory. Repeatable. The default is the test directory that matches the
@@ -52,7 +52,7 @@ export async function runMutationCommand(
   const missing = [...files, ...values.tests].find((path) => !existsSync(join(repoRoot, path)));
   if (missing !== undefined) throw new Error(`${missing} does not exist in ${repoRoot}`);
   if (files.length === 0)
-    throw new Error('specify a source file, such as packages/raft/src/log.ts');
+    throw new Error('specify a source file, such as packages/etcd/raft/src/log.ts');
   const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(findTestPath))];
   const accepted = readAccepted(join(repoRoot, acceptedFile));
   const keys = new Set(accepted.map(({ key }) => key));
@@ -111,10 +111,9 @@ async function testAllFiles(
 }
 
 function findTestPath(file: string): string {
-  const [, name = '', dir = ''] = /^packages\/([^/]+)\/src\/(.*)\/[^/]*$/.exec(file) ?? [];
-  const matchingDir = `packages/${name}/test/${dir}`;
-  if (name !== '' && existsSync(join(repoRoot, matchingDir))) return matchingDir;
-  return `packages/${file.split('/')[1] ?? ''}/test`;
+  const [, packageDir = '', dir = ''] = /^(.+?)\/(?:src|test)((?:\/.+)?)\/[^/]*$/.exec(file) ?? [];
+  const matchingDir = `${packageDir}/test${dir}`;
+  return existsSync(join(repoRoot, matchingDir)) ? matchingDir : `${packageDir}/test`;
 }
 
 function printReport(

@@ -7,8 +7,8 @@ import { applyEdits, repoRoot } from './plant.js';
 
 /** The entry module of each checker. It must export `findFailure`, a `SeedRunner` (see run-seeds.ts). */
 const checkerModules = {
-  cluster: 'packages/sim/test/mutant-checker.ts',
-  core: 'packages/raft/test/simulation/mutant-checker.ts',
+  cluster: 'packages/testing/sim/test/mutant-checker.ts',
+  core: 'packages/etcd/raft/test/simulation/mutant-checker.ts',
 };
 
 const entry = 'checker-entry';
@@ -20,7 +20,7 @@ export async function bundleChecker(
 ): Promise<void> {
   const importPath = (path: string): string => JSON.stringify(join(repoRoot, path));
   const program =
-    `import { runUntilFailure } from ${importPath('packages/mutants/src/trial/run-seeds.ts')};\n` +
+    `import { runUntilFailure } from ${importPath('packages/testing/mutants/src/trial/run-seeds.ts')};\n` +
     `import { findFailure } from ${importPath(checkerModules[checker])};\n` +
     'await runUntilFailure(process.argv.slice(2), findFailure);\n';
   const bundle = await rolldown({

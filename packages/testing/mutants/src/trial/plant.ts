@@ -43,7 +43,7 @@ export function assertPlantable(bug: Bug): void {
         : `its snippet occurs ${occurrences} times in packages/${file}; expected once`;
     const remedy =
       'rule' in bug
-        ? 'The source has changed, so update the mutant in packages/mutants/src/catalog'
+        ? 'The source has changed, so update the mutant in packages/testing/mutants/src/catalog'
         : 'Correct it in the file of --bugs';
     throw new PlantError(
       'E_MUTANT_TEXT',

@@ -114,7 +114,10 @@ export async function runTests(
   edits: readonly Edit[],
   options: RunOptions,
 ): Promise<TestResult> {
-  const program = ['tools/build/run-sources.js', 'packages/mutants/src/trial/tests-main.ts'];
+  const program = [
+    'tools/build/run-sources.js',
+    'packages/testing/mutants/src/trial/tests-main.ts',
+  ];
   const args = [...program, join('packages', file), JSON.stringify(edits), names];
   return (await runChecker(args, options)) as TestResult;
 }

@@ -1,7 +1,7 @@
 // Checks the responses that v2 clients receive against the events that the store applied. Each
 // response carries a store index, which fixes its position in the history, so this needs no
 // linearizability search.
-import type { Action, Outcome, KeyVersion } from '@corral/checker';
+import type { Action, Outcome, KeyVersion } from '@corral/history-checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { StoreChecker } from './store-checker.js';
 

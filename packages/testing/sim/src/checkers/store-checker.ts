@@ -1,8 +1,8 @@
 // Checks that all members produce the same store event at each index. The first member to apply an
 // index defines the expected event, and other members, watchers and clients are compared with it.
-import type { Operation } from '@corral/checker';
+import type { Operation } from '@corral/history-checker';
 import type { CheckResults } from '@corral/raft/testing';
-import type { Event, Store } from '@corral/store';
+import type { Event, Store } from '@corral/v2-store';
 
 export class StoreChecker {
   readonly #verdicts: CheckResults;

@@ -1,8 +1,8 @@
 // Checks that v3 members, clients and watchers agree on the changes in each revision. The first
 // member to apply a revision defines its changes. Every response includes its revision, so a simple
 // reference model can compute the expected response.
-import { rpcs, writeJson } from '@corral/etcd3';
-import type { MessageType } from '@corral/etcd3';
+import { rpcs, writeJson } from '@corral/v3-protocol';
+import type { MessageType } from '@corral/v3-protocol';
 import type { Event, KeyValue, MvccStore } from '@corral/mvcc';
 import { NaiveStore } from '@corral/mvcc/testing';
 import type { CheckResults } from '@corral/raft/testing';

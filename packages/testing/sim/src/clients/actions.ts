@@ -1,8 +1,8 @@
 // Translates a client's action into a v2 HTTP request or a store command. Also translates the
 // response into an `Outcome` for the linearizability checker.
-import type { Action, Outcome, KeyVersion } from '@corral/checker';
+import type { Action, Outcome, KeyVersion } from '@corral/history-checker';
 import type { WriteOutcome } from '@corral/kv-raft/parts';
-import type { Command, Event } from '@corral/store';
+import type { Command, Event } from '@corral/v2-store';
 import type { HttpResponseHead, HttpRequest } from '../network/http.js';
 
 const rejectionReasons: Readonly<Record<number, 'not-found' | 'exists' | 'compare-failed'>> = {

@@ -1,6 +1,6 @@
 // The v2 clients. Each sends one request at a time to a randomly chosen member. Every operation is
 // recorded for the history checker.
-import type { Action, Operation, Outcome, KeyVersion } from '@corral/checker';
+import type { Action, Operation, Outcome, KeyVersion } from '@corral/history-checker';
 import type { Prng } from '@corral/kit';
 import type { ClientChecker } from '../checkers/client-checker.js';
 import type { SimContext, Machine } from '../machine/machine.js';

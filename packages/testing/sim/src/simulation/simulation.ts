@@ -2,7 +2,7 @@
 // queue on virtual time, and the seed determines everything. A run has two phases. First faults are
 // injected, and no invariant may be violated. Then all faults are healed, and the cluster must
 // recover within a bounded time.
-import { checkHistory } from '@corral/checker';
+import { checkHistory } from '@corral/history-checker';
 import { errorMessage, seededPrng, systemErrorCode } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { DiskError, peerSilenceTimeoutMs } from '@corral/kv-raft/parts';

@@ -1,6 +1,6 @@
 // Makes a v3 API call as a client would, sending JSON over the simulated network.
-import { readJson, writeJson } from '@corral/etcd3';
-import type { Rpc, Sparse } from '@corral/etcd3';
+import { readJson, writeJson } from '@corral/v3-protocol';
+import type { Rpc, Sparse } from '@corral/v3-protocol';
 import { roundTrip } from '../clients/round-trip.js';
 import type { NoResponse } from '../clients/round-trip.js';
 import type { SimContext, Machine } from '../machine/machine.js';

@@ -1,7 +1,7 @@
 // The v3 clients. Each makes one call at a time to a randomly chosen member, and the checker
 // verifies the response to every successful read or write.
 import type { Prng } from '@corral/kit';
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import type { AnyRequest, V3Checker } from '../checkers/v3-checker.js';
 import type { SimContext } from '../machine/machine.js';
 import { callV3 } from './call.js';

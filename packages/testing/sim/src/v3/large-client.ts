@@ -1,8 +1,8 @@
 // A v3 client that sends large requests. It writes thousands of keys in a few transactions, lists
 // them all, and deletes them at once. A listing must be a consistent snapshot, in which all keys of
 // one transaction have the same value.
-import { rpcs } from '@corral/etcd3';
-import type { Rpc, Sparse } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { Rpc, Sparse } from '@corral/v3-protocol';
 import type { Prng } from '@corral/kit';
 import { largeKeyRange } from '../checkers/v3-checker.js';
 import type { SimContext } from '../machine/machine.js';

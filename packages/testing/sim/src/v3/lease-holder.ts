@@ -1,6 +1,6 @@
 // A v3 client that attaches a key to a lease, renews the lease for a while, and then lets it
 // expire. It checks that the key is deleted neither before the lease expires nor long after.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import type { Prng } from '@corral/kit';
 import type { SimContext } from '../machine/machine.js';
 import { electionTimeoutMs } from '../options/options.js';

@@ -1,6 +1,6 @@
 // A v3 client that watches the clients' keys, reconnecting to any member as needed. It must receive
 // each change once and in order, and all changes of one revision together.
-import { readJson, rpcs, writeJson } from '@corral/etcd3';
+import { readJson, rpcs, writeJson } from '@corral/v3-protocol';
 import type { Prng } from '@corral/kit';
 import type { KeyValue } from '@corral/mvcc';
 import { streamForever } from '../clients/stream.js';

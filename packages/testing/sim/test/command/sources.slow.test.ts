@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-const repository = join(import.meta.dirname, '../../../..');
+const repository = join(import.meta.dirname, '../../../../..');
 const repositoryCopy = mkdtempSync(join(tmpdir(), 'corral-sim-tree-'));
-const quorumFile = join(repositoryCopy, 'packages/raft/src/quorum.ts');
+const quorumFile = join(repositoryCopy, 'packages/etcd/raft/src/quorum.ts');
 
 const git = (...args: readonly string[]): string =>
   execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b', ...args], {
@@ -46,7 +46,7 @@ it('runs edited sources without a build, and names the edited file in its output
   expect(after.status).toBe(9);
   expect(after.stderr).toMatch(/^seed \d violated an invariant/);
   expect(after.stdout).toContain(
-    `\ncode: commit ${commit}, with changes in packages/raft/src/quorum.ts\n`,
+    `\ncode: commit ${commit}, with changes in packages/etcd/raft/src/quorum.ts\n`,
   );
 });
 

@@ -1,6 +1,6 @@
 // Classifies one fault in one test: applies the protocol's rules, and checks that the fault is the
 // cause. The result depends only on the arguments, not on what else the search has tried.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import { wasFaultInjected } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
 import type { Category, ClassifiedOutcome, Outcome } from './outcome.js';

@@ -1,5 +1,5 @@
 // The result of trying one fault in one test.
-import type { RecordedRequest, RequestFault } from '@corral/witness';
+import type { RecordedRequest, RequestFault } from '@corral/fault-proxy';
 import type { TestRun } from '../runs/test-run.js';
 import type { RunCounts } from './statistics.js';
 

@@ -1,7 +1,7 @@
 // The interface of a rule, which classifies the runs with one fault. A rule is a pure function. If it needs
 // another run to decide, it requests that run in its result. It is called again once the run has been made.
-import type { RecordedRequest, RequestFault } from '@corral/witness';
-import type { Pause } from '@corral/witness/kubernetes';
+import type { RecordedRequest, RequestFault } from '@corral/fault-proxy';
+import type { Pause } from '@corral/fault-proxy/kubernetes';
 import type { Hold } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';
 import type { Category, Difference, Proof } from './outcome.js';

@@ -5,8 +5,8 @@ import {
   selectRaceFaults,
   selectSimilarFaults,
   applyVocabulary,
-} from '@corral/witness';
-import type { EtcdRequestRecord, RequestFault, RequestFaultKind } from '@corral/witness';
+} from '@corral/fault-proxy';
+import type { EtcdRequestRecord, RequestFault, RequestFaultKind } from '@corral/fault-proxy';
 import { formatFaultId } from '../runs/fault-id.js';
 import type { Protocol } from '../state/protocol.js';
 import { faultEffects, isReadOrWrite } from './analysis/fault-trace.js';

@@ -1,6 +1,6 @@
 // Describes the faults of etcd, and gives advice that fits the faulted request.
-import { conditionUnmet } from '@corral/witness';
-import type { RequestFaultKind, RecordedRequest } from '@corral/witness';
+import { conditionUnmet } from '@corral/fault-proxy';
+import type { RequestFaultKind, RecordedRequest } from '@corral/fault-proxy';
 import type { FaultWording, ProtocolWording } from '../runs/protocol-wording.js';
 import { findFaultedRequest, findRetry } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';

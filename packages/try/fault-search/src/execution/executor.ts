@@ -1,6 +1,6 @@
 // Executes one run in a test environment.
 import { systemClock } from '@corral/kit';
-import type { ProtocolName } from '@corral/witness';
+import type { ProtocolName } from '@corral/fault-proxy';
 import type { Exit, PreparedRun, TestResult } from '../runners/runner.js';
 import type { RunResult, TestEnvironment } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';

@@ -1,6 +1,6 @@
 // Checks that the text given with `--kill` matches a process of a baseline run.
 import { ClusterError } from '@corral/kit';
-import type { RecordedRequest } from '@corral/witness';
+import type { RecordedRequest } from '@corral/fault-proxy';
 
 /** Whether the request is a write from a process that `--kill` may kill. */
 export function isKillableWrite({ sort: type, isKillable }: RecordedRequest): boolean {

@@ -1,5 +1,5 @@
 // The options of `runSearch`.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { Runner, RunnerContext } from '../runners/runner.js';
 import type { TestEnvironment } from '../runs/test-environment.js';
 import type { Protocol } from '../state/protocol.js';

@@ -1,5 +1,5 @@
 // Matches outcomes against the entries of corral-try.json, the file that lists the accepted findings.
-import { getRequestClass } from '@corral/witness';
+import { getRequestClass } from '@corral/fault-proxy';
 import type { Outcome } from '../classifier/outcome.js';
 import { findFailedTests } from '../runners/output.js';
 import { summarizeFailure } from '../runs/failure-summary.js';

@@ -1,5 +1,5 @@
 // The result of a search: its outcomes by category, with findings grouped by their cause.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import { isSilent } from '../classifier/outcome.js';
 import type {
   Category,

@@ -1,6 +1,6 @@
 // Decides which faults a search injects into which clients of an API server, and in which order.
 import { ClusterError, shellQuote } from '@corral/kit';
-import type { RequestFault, RequestFaultKind } from '@corral/witness';
+import type { RequestFault, RequestFaultKind } from '@corral/fault-proxy';
 import {
   bypassHelp,
   inferRoles,
@@ -10,8 +10,8 @@ import {
   isInformerRequest,
   isTestRequest,
   selectFaults,
-} from '@corral/witness/kubernetes';
-import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
+} from '@corral/fault-proxy/kubernetes';
+import type { KubernetesRequestRecord, Roles } from '@corral/fault-proxy/kubernetes';
 import type { TestRun } from '../runs/test-run.js';
 import type { Protocol } from '../state/protocol.js';
 import { createRules } from './rules/index.js';

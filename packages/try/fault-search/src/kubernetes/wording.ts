@@ -1,5 +1,5 @@
 // Describes the faults of a Kubernetes API server, and gives advice that fits the faulted request.
-import type { RequestFaultKind } from '@corral/witness';
+import type { RequestFaultKind } from '@corral/fault-proxy';
 import type { FaultWording, ProtocolWording } from '../runs/protocol-wording.js';
 import type { TestRun } from '../runs/test-run.js';
 import { findFaultedCall } from './analysis/timeline.js';

@@ -1,7 +1,7 @@
 // Generates the code that injects a finding's fault from a test, in the language of the test command.
 import { basename } from 'node:path';
 import { shellQuote } from '@corral/kit';
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { TestRun } from '../runs/test-run.js';
 import { getProtocolWording } from './wording.js';
 

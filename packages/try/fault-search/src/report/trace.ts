@@ -1,6 +1,6 @@
 // Selects and formats the requests that show how a fault led to a problem.
-import { haveCommonKeys } from '@corral/witness';
-import type { RecordedRequest } from '@corral/witness';
+import { haveCommonKeys } from '@corral/fault-proxy';
+import type { RecordedRequest } from '@corral/fault-proxy';
 import type { Proof } from '../classifier/outcome.js';
 import type { TraceEvent } from '../runs/protocol-wording.js';
 import { findCompetingWrite, findFaultedRequest, findRetry } from '../runs/test-run.js';

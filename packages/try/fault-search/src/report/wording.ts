@@ -1,6 +1,11 @@
 // The phrases that the reports and the progress lines share.
 import { pluralize } from '@corral/kit';
-import type { ProtocolName, RecordedRequest, RequestCaller, RequestFault } from '@corral/witness';
+import type {
+  ProtocolName,
+  RecordedRequest,
+  RequestCaller,
+  RequestFault,
+} from '@corral/fault-proxy';
 import { isSilent } from '../classifier/outcome.js';
 import type { Category, Outcome } from '../classifier/outcome.js';
 import { findCallerFrames } from '../etcd/analysis/callers.js';

@@ -1,6 +1,6 @@
 // The interface that Corral uses to drive a test runner: list the tests, start one, and read its
 // result.
-import type { RecordedRequest, RequestCaller } from '@corral/witness';
+import type { RecordedRequest, RequestCaller } from '@corral/fault-proxy';
 
 /**
  * The environment variable that holds the path of the "hold file". While that file exists, the

@@ -1,5 +1,5 @@
 // Fault IDs, which users copy from a report to `--only`.
-import type { RequestFault, RequestFaultKind } from '@corral/witness';
+import type { RequestFault, RequestFaultKind } from '@corral/fault-proxy';
 
 /** The suffix of a fault that also hits the next matching request, as in `refused-twice`. */
 const twiceSuffix = '-twice';

@@ -1,5 +1,5 @@
 // What the reports need to know to describe a protocol and its faults.
-import type { RecordedRequest, RequestFaultKind } from '@corral/witness';
+import type { RecordedRequest, RequestFaultKind } from '@corral/fault-proxy';
 import type { TestRun } from './test-run.js';
 
 export type FaultWording = {

@@ -1,6 +1,6 @@
 // Generalizes request names step by step, to find the requests that are alike across tests.
-import { learnVocabulary } from '@corral/witness';
-import type { KeyVocabulary, RecordedRequest } from '@corral/witness';
+import { learnVocabulary } from '@corral/fault-proxy';
+import type { KeyVocabulary, RecordedRequest } from '@corral/fault-proxy';
 
 const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 const longIdPattern = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;

@@ -1,6 +1,6 @@
 // The interface through which a search runs commands. The CLI implements it for each protocol.
-import type { RequestFault, KeyVocabulary, RecordedRequest } from '@corral/witness';
-import type { Pause } from '@corral/witness/kubernetes';
+import type { RequestFault, KeyVocabulary, RecordedRequest } from '@corral/fault-proxy';
+import type { Pause } from '@corral/fault-proxy/kubernetes';
 import type { Inspector, Invocation, PreparedRun, RunnerContext } from '../runners/runner.js';
 import type { TestRun } from './test-run.js';
 

@@ -1,7 +1,7 @@
 // One run of a test or command, with its output and its requests.
-import { haveCommonKeys } from '@corral/witness';
-import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/witness';
-import type { ObjectChange, Pause } from '@corral/witness/kubernetes';
+import { haveCommonKeys } from '@corral/fault-proxy';
+import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/fault-proxy';
+import type { ObjectChange, Pause } from '@corral/fault-proxy/kubernetes';
 import type { TestResult } from '../runners/runner.js';
 
 /** One line of a run's output, without color codes. `at` is its wall-clock time in milliseconds. */

@@ -1,5 +1,5 @@
 // Collects the pending faults of all tests, and removes those that would only repeat a known result.
-import type { RecordedRequest } from '@corral/witness';
+import type { RecordedRequest } from '@corral/fault-proxy';
 import { countBy } from '../runs/collections.js';
 import { createCache } from './cache.js';
 import type { PlannedFault } from './run-log.js';

@@ -1,9 +1,9 @@
 // Combines the runs that a test had in its batch with those in a process of its own. A batch is only trusted to
 // show that a fault is harmless. Any other result is a suspect, which must be reproduced in isolation, because earlier
 // runs in the same process may be its real cause.
-import { applyVocabulary } from '@corral/witness';
-import type { RecordedRequest } from '@corral/witness';
-import { isInformerRequest } from '@corral/witness/kubernetes';
+import { applyVocabulary } from '@corral/fault-proxy';
+import type { RecordedRequest } from '@corral/fault-proxy';
+import { isInformerRequest } from '@corral/fault-proxy/kubernetes';
 import { isReportable } from '../classifier/classify.js';
 import { getRequests } from '../kubernetes/analysis/timeline.js';
 import { formatFaultId } from '../runs/fault-id.js';

@@ -1,6 +1,6 @@
 // Plans the faults of one test from its baseline runs.
-import { applyVocabulary } from '@corral/witness';
-import type { KeyVocabulary, RequestFault } from '@corral/witness';
+import { applyVocabulary } from '@corral/fault-proxy';
+import type { KeyVocabulary, RequestFault } from '@corral/fault-proxy';
 import type { Test } from '../runners/runner.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import {

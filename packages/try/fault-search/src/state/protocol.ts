@@ -1,6 +1,11 @@
 // What a search needs to know about a protocol, such as etcd's or that of the Kubernetes API.
 import type { Remedy } from '@corral/kit';
-import type { KeyVocabulary, ProtocolName, RecordedRequest, RequestFault } from '@corral/witness';
+import type {
+  KeyVocabulary,
+  ProtocolName,
+  RecordedRequest,
+  RequestFault,
+} from '@corral/fault-proxy';
 import type { Rule } from '../classifier/rule.js';
 import type { TestRequestFilter } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';

@@ -1,6 +1,6 @@
 // The append-only log of runs. It is the only state of a search: everything else is derived from it.
-import type { KeyVocabulary, RecordedRequest, RequestFault } from '@corral/witness';
-import type { Pause } from '@corral/witness/kubernetes';
+import type { KeyVocabulary, RecordedRequest, RequestFault } from '@corral/fault-proxy';
+import type { Pause } from '@corral/fault-proxy/kubernetes';
 import type { FollowUp } from '../classifier/rule.js';
 import type { Test } from '../runners/runner.js';
 import type { Hold, TestRequestFilter } from '../runs/test-environment.js';

@@ -1,5 +1,5 @@
 // The inputs of a search that stay the same while it runs.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { Protocol } from './protocol.js';
 import type { Workload } from './shard.js';
 

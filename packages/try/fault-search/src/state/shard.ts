@@ -1,6 +1,6 @@
 // Splits a search across machines. Each machine computes its own part, without communicating with the others.
 import { createHash } from 'node:crypto';
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { Test } from '../runners/runner.js';
 import { maskIds } from '../runs/request-shapes.js';
 

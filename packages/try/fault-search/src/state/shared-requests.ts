@@ -1,5 +1,5 @@
 // Finds the setup and cleanup requests that nearly all tests of a suite share.
-import type { RecordedRequest } from '@corral/witness';
+import type { RecordedRequest } from '@corral/fault-proxy';
 import { countBy } from '../runs/collections.js';
 
 const sharingTestsMin = 3;

@@ -1,6 +1,6 @@
 // Uses the past runs of one test to decide what the test needs next: more runs without a fault, runs with faults,
 // or nothing.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { Exclusion } from '../findings/findings.js';
 import type { Test } from '../runners/runner.js';
 import { formatFaultId, formatRequestId } from '../runs/fault-id.js';

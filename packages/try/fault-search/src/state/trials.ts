@@ -1,5 +1,5 @@
 // Groups a test's runs by the fault that they are for, and classifies each group.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import { classify } from '../classifier/classify.js';
 import type { Assessment } from '../classifier/classify.js';
 import type { FollowUp, Rule } from '../classifier/rule.js';

@@ -1,5 +1,5 @@
-import { learnVocabulary } from '@corral/witness';
-import type { RequestFault, RequestFaultKind } from '@corral/witness';
+import { learnVocabulary } from '@corral/fault-proxy';
+import type { RequestFault, RequestFaultKind } from '@corral/fault-proxy';
 import { describe, expect, it } from 'vitest';
 import { etcdProtocol } from '../../src/etcd/protocol.js';
 import type { FaultSelection } from '../../src/state/protocol.js';

@@ -13,7 +13,7 @@
 //
 // These lines are not requests: `fail` (the test fails now), `cleanup` (its cleanup starts),
 // `cancel` (the client closes its watches), `expire` (all leases run out) and `exit`.
-import { conditionUnmet, digestValue, haveCommonKeys, singleKeyRange } from '@corral/witness';
+import { conditionUnmet, digestValue, haveCommonKeys, singleKeyRange } from '@corral/fault-proxy';
 import type {
   EtcdRequestRecord,
   KeyRange,
@@ -21,7 +21,7 @@ import type {
   RequestCaller,
   RequestFaultKind,
   RequestType,
-} from '@corral/witness';
+} from '@corral/fault-proxy';
 import type { TestFailure } from '../../src/runners/runner.js';
 import type { StoredKey, TestRun } from '../../src/runs/test-run.js';
 

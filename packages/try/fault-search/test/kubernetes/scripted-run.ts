@@ -1,7 +1,7 @@
 // Simulates one run of a Kubernetes operator's test. A script decides which requests are sent, and
 // can react to the injected fault and to a pause of the test.
-import { applyVocabulary } from '@corral/witness';
-import type { KubernetesRequestRecord, ObjectChange } from '@corral/witness/kubernetes';
+import { applyVocabulary } from '@corral/fault-proxy';
+import type { KubernetesRequestRecord, ObjectChange } from '@corral/fault-proxy/kubernetes';
 import type { Phase, TestFailure, TestResult } from '../../src/runners/runner.js';
 import type { RunOptions } from '../../src/runs/test-environment.js';
 import type { TestRun } from '../../src/runs/test-run.js';

@@ -11,12 +11,12 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { reportNotTested } from '@corral/kit/testing';
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createTestSnippet } from '../../src/report/test-snippet.js';
 import { parseRun } from '../support/runs.js';
 
-const root = join(import.meta.dirname, '../../../..');
+const root = join(import.meta.dirname, '../../../../..');
 const name = `Txn: if "a\\b" is 'c': put \\x07/$HOME/\${d}/%s%d/\`e\`/ü/日本/😀/\ufeff!`;
 const fault: RequestFault = { name, count: 2, kind: 'answer-lost' };
 

@@ -1,6 +1,6 @@
 // Tests the code snippet that a report suggests for injecting a fault from the user's own test.
 import { describe, expect, it } from 'vitest';
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import { createTestSnippet } from '../../src/report/test-snippet.js';
 import { parseRun } from '../support/runs.js';
 

@@ -1,5 +1,5 @@
 // Tests how the code that sent a request is found in a goroutine dump.
-import type { RequestCaller, RequestType } from '@corral/witness';
+import type { RequestCaller, RequestType } from '@corral/fault-proxy';
 import { describe, expect, it } from 'vitest';
 import { identifyCaller } from '../../src/runners/go/callers.js';
 import { createRunnerContext } from './runner-context.js';

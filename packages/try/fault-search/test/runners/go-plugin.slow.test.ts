@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
-import type { RecordedRequest } from '@corral/witness';
+import type { RecordedRequest } from '@corral/fault-proxy';
 import { describe, expect, it, vi } from 'vitest';
 import { goRunner } from '../../src/runners/go-commands/go-test.js';
 import { holdFileVariable } from '../../src/runners/runner.js';

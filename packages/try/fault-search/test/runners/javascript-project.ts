@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import type { Runner, Test, TestResult, RunnerContext } from '../../src/runners/runner.js';
 import { runAlone, createRunnerContext } from './runner-context.js';
 
-const modulesDir = join(import.meta.dirname, '../../../../node_modules');
+const modulesDir = join(import.meta.dirname, '../../../../../node_modules');
 
 export const passedResult = {
   status: 'passed',

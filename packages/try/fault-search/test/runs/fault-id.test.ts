@@ -1,5 +1,5 @@
-import { requestFaultKinds } from '@corral/witness';
-import type { RequestFault } from '@corral/witness';
+import { requestFaultKinds } from '@corral/fault-proxy';
+import type { RequestFault } from '@corral/fault-proxy';
 import { expect, it } from 'vitest';
 import { formatFaultId, parseFaultId } from '../../src/runs/fault-id.js';
 

@@ -1,5 +1,5 @@
-import { applyVocabulary } from '@corral/witness';
-import type { RecordedRequest } from '@corral/witness';
+import { applyVocabulary } from '@corral/fault-proxy';
+import type { RecordedRequest } from '@corral/fault-proxy';
 import { expect, it } from 'vitest';
 import { generalizeName, getRequestShape, inferVocabulary } from '../../src/runs/request-shapes.js';
 

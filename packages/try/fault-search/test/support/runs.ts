@@ -2,13 +2,13 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { applyVocabulary } from '@corral/witness';
+import { applyVocabulary } from '@corral/fault-proxy';
 import type {
   KeyVocabulary,
   RecordedRequest,
   RequestFaultKind,
   RequestType,
-} from '@corral/witness';
+} from '@corral/fault-proxy';
 import type {
   Category,
   Classification,

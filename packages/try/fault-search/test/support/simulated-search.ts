@@ -2,7 +2,7 @@
 // receives the injected fault and returns its requests and its result.
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { SearchOptions } from '../../src/execution/options.js';
 import { etcdProtocol, formatFaultId, runSearch } from '../../src/index.js';
 import type { Findings, Protocol, RunOptions, TestRun } from '../../src/index.js';

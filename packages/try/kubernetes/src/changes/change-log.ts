@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { Recording } from './recording.js';
 
 /**

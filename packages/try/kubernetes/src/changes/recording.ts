@@ -1,7 +1,7 @@
 // Collects the object changes of one run. Decides what counts as a change, and limits how many are
 // kept.
 import type { WatchEvent } from '@corral/etcd-client/v3';
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import {
   crdKeyPrefix,
   isAutoRegistered,

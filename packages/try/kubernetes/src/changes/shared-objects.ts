@@ -1,6 +1,6 @@
 // Tracks the objects that the first of several tests has set up for the others, as in Ginkgo's BeforeAll. Without
 // them, a later test's recording would only have such an object if it happened to change during that test.
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 
 export class SharedObjects {
   /** The latest state of each object. Undefined until the first test has finished. */

@@ -1,6 +1,6 @@
 // Parses objects as an API server stores them in JSON, and recognizes those that the server manages
 // itself.
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 
 export type StoredObject = ObjectChange['object'] & {
   readonly metadata: {

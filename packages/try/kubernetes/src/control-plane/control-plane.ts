@@ -12,7 +12,7 @@ import {
   systemClock,
   spawnGuarded,
 } from '@corral/kit';
-import { findFreePort } from '@corral/witness/kubernetes';
+import { findFreePort } from '@corral/fault-proxy/kubernetes';
 import { KubernetesApi } from './api.js';
 import { areControllersReady } from './controllers-ready.js';
 import type { ListedObject } from './controllers-ready.js';

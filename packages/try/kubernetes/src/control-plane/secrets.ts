@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issueCertificates, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
-import { frontProxyFlags } from '@corral/witness/kubernetes';
+import { frontProxyFlags } from '@corral/fault-proxy/kubernetes';
 
 /** All users are administrators. Their names serve only to show who sent a request in the audit log. */
 const users = ['admin', 'operator', 'test'] as const;

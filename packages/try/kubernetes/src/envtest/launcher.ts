@@ -3,8 +3,8 @@
 // the port and certificate that envtest chose.
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
-import { findFreePort } from '@corral/witness/kubernetes';
-import type { KubernetesFaultProxy } from '@corral/witness/kubernetes';
+import { findFreePort } from '@corral/fault-proxy/kubernetes';
+import type { KubernetesFaultProxy } from '@corral/fault-proxy/kubernetes';
 import type { ChangeLog } from '../changes/change-log.js';
 import { jsonStorageFlags } from '../changes/stored-objects.js';
 import { formatFlags } from '../control-plane/control-plane.js';

@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, systemClock, spawnGuarded } from '@corral/kit';
-import { findFreePort } from '@corral/witness/kubernetes';
+import { findFreePort } from '@corral/fault-proxy/kubernetes';
 import { crdKeyPrefix, isManagedByServer, jsonStorageFlags } from '../changes/stored-objects.js';
 import { KubernetesApi } from '../control-plane/api.js';
 import { Baseline } from '../control-plane/baseline.js';

@@ -1,6 +1,6 @@
 // Selects the protocol, etcd or Kubernetes, from the flags and loads its code on demand. This is
 // the only place that makes this choice.
-import type { ProtocolName } from '@corral/witness';
+import type { ProtocolName } from '@corral/fault-proxy';
 import type { BootFlags } from '../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../temporary-cluster/protocol.js';
 

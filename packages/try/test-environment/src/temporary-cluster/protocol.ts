@@ -1,7 +1,7 @@
 // The interface that each protocol, etcd or Kubernetes, implements for `corral run` and `corral try`.
 import type { Cluster } from '@corral/cluster';
-import type { Protocol } from '@corral/search';
-import type { RequestFault } from '@corral/witness';
+import type { Protocol } from '@corral/fault-search';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { Context } from '../context/context.js';
 import type { ForeignServer } from '../foreign-servers/foreign-servers.js';
 import type { BootFlags } from './boot.js';

@@ -10,9 +10,9 @@ import {
   TooLargeError,
 } from '@corral/kit';
 import type { Timer } from '@corral/kit';
-import { outputBytesMax } from '@corral/search';
+import { outputBytesMax } from '@corral/fault-search';
 import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
-import type { CommandResult, Inspector } from '@corral/search';
+import type { CommandResult, Inspector } from '@corral/fault-search';
 import { RecordedOutput } from './recorded-output.js';
 
 type CommandOptions = {

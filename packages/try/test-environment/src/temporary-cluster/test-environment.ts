@@ -10,7 +10,7 @@ import type {
   Invocation,
   RunOptions,
   TestEnvironment as SearchEnvironment,
-} from '@corral/search';
+} from '@corral/fault-search';
 import type { Context } from '../context/context.js';
 import type { ForeignServerGuard } from '../foreign-servers/guard.js';
 import { emptyDirectory, withoutOutputs } from './output-variables.js';

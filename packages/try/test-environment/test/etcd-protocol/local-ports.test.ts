@@ -1,8 +1,8 @@
 // Tests the localhost ports that `corral try` binds, and releases when a test suite starts its own
 // etcd.
 import { Listener, localhostAddresses } from '@corral/kit';
-import { findFreePort } from '@corral/witness';
-import type { FaultProxy } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
+import type { FaultProxy } from '@corral/fault-proxy';
 import { expect, it, onTestFinished } from 'vitest';
 import { chooseAddresses } from '../../src/protocols/etcd/addresses.js';
 import { LocalPorts } from '../../src/protocols/etcd/local-ports.js';

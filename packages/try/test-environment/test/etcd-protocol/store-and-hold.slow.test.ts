@@ -2,10 +2,10 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { holdFileVariable } from '@corral/search';
-import type { Hold } from '@corral/search';
-import { digestValue, findFreePort } from '@corral/witness';
-import type { EtcdRequestRecord } from '@corral/witness';
+import { holdFileVariable } from '@corral/fault-search';
+import type { Hold } from '@corral/fault-search';
+import { digestValue, findFreePort } from '@corral/fault-proxy';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
 import { createTempHome } from '../temp-home.js';

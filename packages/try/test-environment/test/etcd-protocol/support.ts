@@ -1,5 +1,5 @@
 // Helpers that open a test environment for etcd clients, and run commands in it.
-import type { RunOptions } from '@corral/search';
+import type { RunOptions } from '@corral/fault-search';
 import type { Context } from '../../src/context/context.js';
 import { ForeignServerGuard } from '../../src/foreign-servers/guard.js';
 import { etcd } from '../../src/protocols/etcd/protocol.js';

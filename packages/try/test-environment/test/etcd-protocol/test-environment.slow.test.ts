@@ -1,7 +1,7 @@
 // Tests what `EtcdTestEnvironment` reports to `corral try` about each test run.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
 import { createTempHome } from '../temp-home.js';

@@ -2,7 +2,7 @@
 // here.
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
-import { parseFault } from '@corral/trials';
+import { parseFault } from '@corral/check';
 import type { FastifyInstance } from 'fastify';
 import type { FaultRequest } from './api-types.js';
 import { readStatus } from './status.js';

@@ -23,7 +23,7 @@
 // ends with a message of type `refusal`, whose data is an `ErrorResponse`.
 import type { Remedy } from '@corral/kit';
 import type { ClusterStatus } from '@corral/cluster';
-import type { FaultRecord, FaultSpec } from '@corral/trials';
+import type { FaultRecord, FaultSpec } from '@corral/check';
 
 /** The cluster's status and its active faults. The OpenAPI schema is named `Standing`. */
 export type StatusResponse = {

@@ -1,9 +1,9 @@
 // JSON Schemas for the HTTP API, mirroring the types in api-types.ts. They allow additional fields,
 // which later versions may add.
 import { supportedRequestFaultKinds } from '@corral/cluster';
-import { linkFaultKinds, nodeFaultKinds, clusterFaultKinds } from '@corral/trials/faults';
-import { listParameters, toParameterSchema } from '@corral/trials/internal/faults';
-import type { LinkFaultKind, NodeFaultKind } from '@corral/trials/faults';
+import { linkFaultKinds, nodeFaultKinds, clusterFaultKinds } from '@corral/check/faults';
+import { listParameters, toParameterSchema } from '@corral/check/internal/faults';
+import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 
 type Schema = Readonly<Record<string, unknown>>;
 

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { linksBetween } from '@corral/trials';
+import { linksBetween } from '@corral/check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { formatCommand } from '../../src/page/actions/command.js';
 import type { UserAction } from '../../src/page/actions/user-action.js';

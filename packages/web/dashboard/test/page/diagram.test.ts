@@ -1,5 +1,5 @@
-import { linksBetween } from '@corral/trials';
-import type { Fault, FaultRecord } from '@corral/trials';
+import { linksBetween } from '@corral/check';
+import type { Fault, FaultRecord } from '@corral/check';
 import { describe, expect, it } from 'vitest';
 import { computeLayout } from '../../src/page/diagram/layout.js';
 import { findFaultyLinks } from '../../src/page/diagram/faulty-links.js';

@@ -1,7 +1,7 @@
 // Tests the dashboard's descriptions of faults, elections and cluster health.
 import type { ClusterEvent, ElectionStep, ClusterEventData } from '@corral/cluster';
-import { linksBetween } from '@corral/trials';
-import type { Fault, FaultRecord } from '@corral/trials';
+import { linksBetween } from '@corral/check';
+import type { Fault, FaultRecord } from '@corral/check';
 import { describe, expect, it } from 'vitest';
 import { buildHeadline } from '../../src/page/format/condition.js';
 import { formatFaultLabel, formatEventTitle } from '@corral/cluster/words';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { linksBetween } from '@corral/trials';
+import { linksBetween } from '@corral/check';
 import { expect, it, onTestFinished } from 'vitest';
 import type { StepContext, Step } from '../../src/page/actions/steps.js';
 import { testFileName, generateTestFile } from '../../src/page/recorder/test-file.js';

@@ -1,5 +1,5 @@
 // Tests the source code that is generated from recorded actions.
-import { linksBetween } from '@corral/trials';
+import { linksBetween } from '@corral/check';
 import { expect, it } from 'vitest';
 import type { UserAction } from '../../src/page/actions/user-action.js';
 import type { StepContext, Step } from '../../src/page/actions/steps.js';

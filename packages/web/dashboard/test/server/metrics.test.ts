@@ -8,7 +8,7 @@ import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 import { addStore } from '../support/fake-store.js';
 
-const root = join(import.meta.dirname, '../../../..');
+const root = join(import.meta.dirname, '../../../../..');
 
 it('groups the samples of all nodes under one header per metric', () => {
   const first = [

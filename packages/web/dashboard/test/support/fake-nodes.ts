@@ -1,7 +1,7 @@
 // Computes the effect of faults on a fake cluster: which nodes are up, which can reach each other,
 // and which one leads. Does no I/O.
 import type { ClusterStatus, Fault, FaultRecord, NodeStatus } from '@corral/cluster';
-import { blockedLinks } from '@corral/trials/faults';
+import { blockedLinks } from '@corral/check/faults';
 
 type ClusterHealth = Pick<ClusterStatus, 'nodes' | 'leader' | 'state' | 'tolerates'>;
 

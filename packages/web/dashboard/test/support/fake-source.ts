@@ -22,7 +22,7 @@ import type {
 } from '@corral/cluster';
 import { EtcdClient } from '@corral/etcd-client';
 import { ClusterError } from '@corral/kit';
-import { getAffectedNodes } from '@corral/trials/faults';
+import { getAffectedNodes } from '@corral/check/faults';
 import type { ClusterSource } from '../../src/index.js';
 import { fakeNode, applyFaults } from './fake-nodes.js';
 

@@ -1,7 +1,7 @@
 // Serves the dashboard with a fake cluster until Ctrl-C. Run `npm run build` first. The default
 // port is 8099. With `large`, the cluster has 60 nodes and 10,000 events.
 //
-//   node packages/dashboard/test/support/serve-fake.js [PORT] [large]
+//   node packages/web/dashboard/test/support/serve-fake.js [PORT] [large]
 import { join } from 'node:path';
 import { defaultServerConditions, runnerImport } from 'vite';
 

@@ -1,6 +1,6 @@
 // The output formats of the v3 etcdctl. Each command provides a renderer for every format that it
 // supports.
-import type { MessageType, ResponseHeader, Sparse, keyValue, MessageOf } from '@corral/etcd3';
+import type { MessageType, ResponseHeader, Sparse, keyValue, MessageOf } from '@corral/v3-protocol';
 import { ExitError } from './exit-error.js';
 import { goJson } from '../go-format/go-json.js';
 import { formatHex, quote } from '../go-format/go-text.js';

@@ -1,5 +1,5 @@
 // The `downgrade` commands, which validate, enable or cancel a downgrade to an older version.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import type { CommandContext } from '../cli/context.js';
 import { messageRenderers } from '../cli/printer.js';
 import { badArguments } from '../cli/exit-error.js';

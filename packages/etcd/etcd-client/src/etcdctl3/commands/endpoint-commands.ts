@@ -1,6 +1,6 @@
 // Commands that query each endpoint separately (health, status, hashkv and defrag), plus the alarm
 // commands and move-leader.
-import { failures, rpcs } from '@corral/etcd3';
+import { failures, rpcs } from '@corral/v3-protocol';
 import { isEtcd3Failure } from '../../v3/errors.js';
 import type { ResponseOf } from '../../v3/caller.js';
 import { parseEndpoint } from '../cli/connection-settings.js';

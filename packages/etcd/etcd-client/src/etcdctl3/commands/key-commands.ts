@@ -1,6 +1,6 @@
 // The put, get, del and compaction commands. `txn` reuses the request builders for the lines of a
 // transaction.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import { endOfPrefix } from '../../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { toByteString } from '../../command-line/bytes.js';

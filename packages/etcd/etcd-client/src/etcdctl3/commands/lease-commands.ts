@@ -1,7 +1,7 @@
 // The `lease` commands: grant, revoke, timetolive, list and keep-alive.
-import { failures, rpcs } from '@corral/etcd3';
-import type { MessageType, ResponseHeader } from '@corral/etcd3';
-import { responseHeader } from '@corral/etcd3';
+import { failures, rpcs } from '@corral/v3-protocol';
+import type { MessageType, ResponseHeader } from '@corral/v3-protocol';
+import { responseHeader } from '@corral/v3-protocol';
 import { errorText } from '../../command-line/error-text.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';

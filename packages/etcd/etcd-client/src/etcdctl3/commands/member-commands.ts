@@ -1,6 +1,6 @@
 // The `member` commands: add, remove, update, promote and list.
-import { rpcs } from '@corral/etcd3';
-import type { Member, ResponseHeader } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { Member, ResponseHeader } from '@corral/v3-protocol';
 import { toByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from '../cli/exit-error.js';
 import type { CommandContext } from '../cli/context.js';

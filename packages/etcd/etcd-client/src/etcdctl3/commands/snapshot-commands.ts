@@ -1,7 +1,7 @@
 // The `snapshot` commands: save, restore and status. A snapshot file is an etcd database followed
 // by its SHA-256 hash.
 import { open, rename, rm } from 'node:fs/promises';
-import { DatabaseReader, failures, summarizeDatabase } from '@corral/etcd3';
+import { DatabaseReader, failures, summarizeDatabase } from '@corral/v3-protocol';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { formatStartError, etcd2Program } from '../../command-line/etcd2-executable.js';
 import { isEtcd3Failure } from '../../v3/errors.js';

@@ -1,7 +1,7 @@
 // The `txn` command. It reads the comparisons, the success requests and the failure requests from
 // standard input. An empty line ends each section.
-import { rpcs } from '@corral/etcd3';
-import type { MessageOf, responseOp } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { MessageOf, responseOp } from '@corral/v3-protocol';
 import { describeLimit } from '@corral/kit';
 import type { RequestOf, ResponseOf } from '../../v3/caller.js';
 import { fromByteString } from '../../command-line/bytes.js';

@@ -1,6 +1,6 @@
 // The v3 `user`, `role` and `auth` commands.
-import { rpcs } from '@corral/etcd3';
-import type { RpcName } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { RpcName } from '@corral/v3-protocol';
 import type { Permissions } from '../../auth.js';
 import type { AccountChange } from '../../both-apis/accounts.js';
 import type { DualApiAccounts } from '../../both-apis/dual-api-accounts.js';

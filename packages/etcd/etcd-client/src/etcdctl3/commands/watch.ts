@@ -1,7 +1,7 @@
 // The v3 `watch` command. It prints changes until it is interrupted, and optionally runs a program
 // for each event.
-import { event as eventType, responseHeader, rpcs } from '@corral/etcd3';
-import type { WatchResponse } from '@corral/etcd3';
+import { event as eventType, responseHeader, rpcs } from '@corral/v3-protocol';
+import type { WatchResponse } from '@corral/v3-protocol';
 import { endOfPrefix } from '../../v3/bytes.js';
 import { Etcd3ApiError } from '../../v3/errors.js';
 import { watchResponses } from '../../v3/watch.js';

@@ -1,8 +1,8 @@
 // Formats messages as etcdctl does with `-w json`, using the field names of the .proto files and
 // plain JSON numbers. The gateway's JSON differs in that it encodes 64-bit integers and enums as
 // strings.
-import { protoNameOf } from '@corral/etcd3';
-import type { Field, MessageTable, MessageType, Sparse } from '@corral/etcd3';
+import { protoNameOf } from '@corral/v3-protocol';
+import type { Field, MessageTable, MessageType, Sparse } from '@corral/v3-protocol';
 
 export function goJson<T extends object>(type: MessageType<T>, message: Sparse<T>): string {
   return encodeObject(type, message);

@@ -87,6 +87,6 @@ async function currentNodeImageHash(): Promise<string> {
  * command from one build may check a cluster that the other one started.
  */
 function listInstallations(tree: string, current: Installation): readonly Installation[] {
-  const buildDirs = ['dist', 'packages/cluster/dist/model/installation'];
+  const buildDirs = ['dist', 'packages/harness/cluster/dist/model/installation'];
   return [current, ...buildDirs.map((dir) => findInstallation(join(tree, dir)))];
 }

@@ -1,10 +1,10 @@
 // Fits the default check to a Corral cluster: finds the APIs, workers and faults that it can use, and
 // lists the rest as not covered.
-import { apiNames, storeApis } from '@corral/trials';
-import type { ApiName } from '@corral/trials';
-import { runDefaultCheck as runGenericDefaultCheck } from '@corral/trials/internal/check';
-import type { DefaultCheckRun } from '@corral/trials/internal/check';
-import type { CheckFaultKind, CheckOptions } from '@corral/trials/check';
+import { apiNames, storeApis } from '@corral/check';
+import type { ApiName } from '@corral/check';
+import { runDefaultCheck as runGenericDefaultCheck } from '@corral/check/internal/check';
+import type { DefaultCheckRun } from '@corral/check/internal/check';
+import type { CheckFaultKind, CheckOptions } from '@corral/check/check';
 import type { Cluster } from '../cluster.js';
 import { isCentral, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';

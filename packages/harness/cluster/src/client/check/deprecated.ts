@@ -48,4 +48,4 @@ export {
   type CheckFaultKind as StrikeKind,
   /** @deprecated Use `FaultOutcome`. */
   type FaultOutcome as Struck,
-} from '@corral/trials/check';
+} from '@corral/check/check';

@@ -19,7 +19,7 @@ export {
   workloadNames,
   writeResults,
   writeReport,
-} from '@corral/trials/check';
+} from '@corral/check/check';
 export type {
   CheckOptions,
   CheckRun,
@@ -33,5 +33,5 @@ export type {
   CheckFaultKind,
   FaultOutcome,
   WorkloadName,
-} from '@corral/trials/check';
+} from '@corral/check/check';
 export * from './deprecated.js';

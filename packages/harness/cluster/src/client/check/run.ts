@@ -7,13 +7,13 @@ import {
   runCheck as runGenericCheck,
   validateCheckOptions,
   checkLinkFaultKinds,
-} from '@corral/trials/check';
-import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/trials/check';
-import { parseFault } from '@corral/trials';
-import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/trials/faults';
+} from '@corral/check/check';
+import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/check/check';
+import { parseFault } from '@corral/check';
+import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/check/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { needsMachineControl } from '@corral/trials/internal/faults';
+import { needsMachineControl } from '@corral/check/internal/faults';
 import type { Cluster } from '../cluster.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';
 import { requireApi } from '../../model/store-adapters/require-api.js';

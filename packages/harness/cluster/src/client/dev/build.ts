@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { createRequire } from 'node:module';
 import { ClusterError, errorMessage, readLimitedSync, shellQuote } from '@corral/kit';
+import { findPackages } from '@corral/kit/internal';
 import type * as Rolldown from 'rolldown';
 import { stampCode } from '../../model/installation/code-files.js';
 import type { Component } from '../../daemon/dev/components.js';
@@ -100,6 +101,16 @@ export async function buildComponent(component: Component, tree: string): Promis
   return { component, ...stamped, modules: modules.length, ms };
 }
 
+/**
+ * Returns the absolute path in `tree` of a component's `entry` or `library`. The tree may be of
+ * another release, which has the package in another directory.
+ */
+export function locateSource(tree: string, path: string): string {
+  const [, name = '', file = ''] = /([^/]+)\/(src\/.*)$/.exec(path) ?? [];
+  const dir = findPackages(tree).get(name);
+  return dir === undefined ? join(tree, path) : join(tree, dir, file);
+}
+
 type Plugin = {
   readonly name: string;
   resolveId(id: string): string | null;
@@ -111,17 +122,18 @@ type Plugin = {
  * `tree` instead of the installed packages.
  */
 function sourcesPlugin({ entry, library }: Component, tree: string): Plugin {
+  const packages = findPackages(tree);
   const virtualEntryId = `\0${entryName}`;
   return {
     name: 'corral-sources',
     resolveId(id) {
       if (id === entryName) return virtualEntryId;
-      const match = /^@corral\/([^/]+)(\/.+)?$/.exec(id);
-      return match?.[1] === undefined
-        ? null
-        : resolvePackageSource(tree, match[1], `.${match[2] ?? ''}`);
+      const [, name = '', subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
+      const dir = packages.get(name);
+      return dir === undefined ? null : resolvePackageSource(join(tree, dir), `.${subpath}`);
     },
-    load: (id) => (id === virtualEntryId ? generateEntry(join(tree, entry), library, tree) : null),
+    load: (id) =>
+      id === virtualEntryId ? generateEntry(locateSource(tree, entry), library, tree) : null,
   };
 }
 
@@ -133,7 +145,7 @@ function generateEntry(main: string, library: string | undefined, tree: string):
   const quoted = JSON.stringify(main);
   if (library === undefined) return `import ${quoted};\n`;
   return [
-    `export * from ${JSON.stringify(join(tree, library))};`,
+    `export * from ${JSON.stringify(locateSource(tree, library))};`,
     `import { realpathSync } from 'node:fs';`,
     `import { pathToFileURL } from 'node:url';`,
     `const [, started] = process.argv;`,
@@ -143,10 +155,8 @@ function generateEntry(main: string, library: string | undefined, tree: string):
   ].join('\n');
 }
 
-function resolvePackageSource(tree: string, name: string, subpath: string): string | null {
-  const dir = join(tree, 'packages', name);
+function resolvePackageSource(dir: string, subpath: string): string | null {
   const manifest = join(dir, 'package.json');
-  if (!existsSync(manifest)) return null;
   const { exports = {} } = JSON.parse(readManifest(manifest)) as {
     readonly exports?: Readonly<Record<string, { readonly '@corral/source'?: string }>>;
   };
@@ -200,7 +210,7 @@ function buildError(
   );
 }
 
-/** Formats a problem like `packages/raft/src/core.ts:275:11: Unexpected token`. */
+/** Formats a problem like `packages/etcd/raft/src/core.ts:275:11: Unexpected token`. */
 export function formatBuildProblem({ file, line, column, message }: BuildProblem): string {
   return file === '' ? message : `${file}:${line}:${column}: ${message}`;
 }

@@ -6,8 +6,9 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
+import { findPackages } from '@corral/kit/internal';
 import { makeTempDir } from '@corral/kit/temporary';
-import { resolveDevTool } from './build.js';
+import { locateSource, resolveDevTool } from './build.js';
 import type { BuildProblem } from './build.js';
 import type { Component } from '../../daemon/dev/components.js';
 
@@ -87,6 +88,9 @@ export class TypeChecker {
   }
 
   #createTsconfig(typeRoot: string): unknown {
+    const packagePaths = [...findPackages(this.#tree)].map(
+      ([name, dir]) => [`@corral/${name}`, [join(this.#tree, dir, 'src/index.ts')]] as const,
+    );
     return {
       extends: join(this.#tree, 'tsconfig.base.json'),
       compilerOptions: {
@@ -102,10 +106,10 @@ export class TypeChecker {
         typeRoots: [typeRoot],
         paths: {
           '@corral/kit/testing': [join(this.#tree, 'packages/kit/src/testing/index.ts')],
-          '@corral/*': [join(this.#tree, 'packages/*/src/index.ts')],
+          ...Object.fromEntries(packagePaths),
         },
       },
-      files: [join(this.#tree, this.#component.entry)],
+      files: [locateSource(this.#tree, this.#component.entry)],
     };
   }
 }

@@ -3,12 +3,12 @@
 import { existsSync, readdirSync, watch } from 'node:fs';
 import type { FSWatcher } from 'node:fs';
 import { join } from 'node:path';
-import { packageNames } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
+import { findPackages } from '@corral/kit/internal';
 
 export function listSourceDirs(tree: string): readonly string[] {
-  return packageNames(tree)
-    .map((name) => join(tree, 'packages', name, 'src'))
+  return [...findPackages(tree).values()]
+    .map((dir) => join(tree, dir, 'src'))
     .filter((dir) => existsSync(dir));
 }
 

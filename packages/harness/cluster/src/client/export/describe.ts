@@ -9,8 +9,8 @@ import type {
   TlsFiles,
 } from '@corral/export';
 import { imageReference } from '@corral/images';
-import { describeFault } from '@corral/trials';
-import type { FaultRecord } from '@corral/trials';
+import { describeFault } from '@corral/check';
+import type { FaultRecord } from '@corral/check';
 import type { ClusterPlan, NodePlan, StoreKind } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import { storeVariables } from '../../model/store-settings/store-settings.js';

@@ -19,7 +19,7 @@ import {
   systemClock,
 } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import { suggestQuickFailover } from '@corral/trials';
+import { suggestQuickFailover } from '@corral/check';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { canUseQuickFailover } from '../../model/store-settings/failover-setting.js';

@@ -4,9 +4,9 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import type { FaultRecord, FaultSpec } from '@corral/trials';
-import { getAffectedNodes } from '@corral/trials/faults';
-import { takesDown } from '@corral/trials/internal/faults';
+import type { FaultRecord, FaultSpec } from '@corral/check';
+import { getAffectedNodes } from '@corral/check/faults';
+import { takesDown } from '@corral/check/internal/faults';
 import {
   explainTimeout,
   adjustRemediesAfterRollback,

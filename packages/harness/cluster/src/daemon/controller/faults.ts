@@ -4,23 +4,23 @@
 import { ClusterError } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { parseFault } from '@corral/trials';
-import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
+import { parseFault } from '@corral/check';
+import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import {
   blockedLinks,
   getAffectedNodes,
   getUnsupportedReason,
   linkFaults,
   nodeFaults,
-} from '@corral/trials/faults';
+} from '@corral/check/faults';
 import {
   getLinkEffect,
   getMachineEffect,
   getParameterValues,
   needsMachineControl,
   takesDown,
-} from '@corral/trials/internal/faults';
-import type { NodeFault } from '@corral/trials/internal/faults';
+} from '@corral/check/internal/faults';
+import type { NodeFault } from '@corral/check/internal/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';

@@ -3,9 +3,9 @@
 import { seededPrng } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
-import { getAffectedNodes } from '@corral/trials/faults';
-import { getMachineEffect } from '@corral/trials/internal/faults';
-import type { FaultRecord } from '@corral/trials/faults';
+import { getAffectedNodes } from '@corral/check/faults';
+import { getMachineEffect } from '@corral/check/internal/faults';
+import type { FaultRecord } from '@corral/check/faults';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type { MachineRule } from '../../model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';

@@ -1,8 +1,8 @@
 // Lists the links that the `no-leader` fault cuts. All members keep running, but none can reach
 // another, so no leader can be elected.
 import { ClusterError } from '@corral/kit';
-import { linksAmong } from '@corral/trials';
-import type { DirectedLink } from '@corral/trials';
+import { linksAmong } from '@corral/check';
+import type { DirectedLink } from '@corral/check';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Membership } from '../../model/status/membership.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';

@@ -2,7 +2,7 @@
 // an error that names the disk.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Remedy } from '@corral/kit';
-import type { FaultRecord } from '@corral/trials';
+import type { FaultRecord } from '@corral/check';
 import { resolveInRoot } from '@corral/units';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';

@@ -2,8 +2,8 @@
 // The daemon reports faults and node actions to it as they happen.
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
-import type { FaultRecord } from '@corral/trials';
-import { takesDown } from '@corral/trials/internal/faults';
+import type { FaultRecord } from '@corral/check';
+import { takesDown } from '@corral/check/internal/faults';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';

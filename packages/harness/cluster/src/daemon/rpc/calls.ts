@@ -2,8 +2,8 @@
 // Parameters arrive as JSON, possibly from another version of Corral, so the daemon validates them.
 import { CallParams, ClusterError, componentNames } from '@corral/kit';
 import type { CallContext } from '@corral/kit';
-import { parseFault } from '@corral/trials';
-import type { FaultRecord, FaultSpec } from '@corral/trials';
+import { parseFault } from '@corral/check';
+import type { FaultRecord, FaultSpec } from '@corral/check';
 import { supportedRequestFaultKinds } from '../../model/runtime/request-faults.js';
 import type { RequestFaultSpec, RequestFaultStatus } from '../../model/runtime/request-faults.js';
 import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';

@@ -32,7 +32,7 @@ export {
   formatPercent as percentOf,
   /** @deprecated Use `describeSlowLink`. */
   listAmounts as slownessOf,
-} from '@corral/trials/internal/faults';
+} from '@corral/check/internal/faults';
 export {
   /** @deprecated Use `getAffectedNodes`. */
   getAffectedNodes as nodesOf,
@@ -40,4 +40,4 @@ export {
   getPartitionSides as sidesOf,
   /** @deprecated Use `PartitionSides`. */
   type PartitionSides as Sides,
-} from '@corral/trials/faults';
+} from '@corral/check/faults';

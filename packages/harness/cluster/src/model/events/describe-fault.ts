@@ -5,9 +5,9 @@ import {
   nodeFaults,
   getPartitionSides,
   getClusterFaultTexts,
-} from '@corral/trials/faults';
-import { describeEffect, getParameterValues } from '@corral/trials/internal/faults';
-import type { Fault, LinkFault } from '@corral/trials/faults';
+} from '@corral/check/faults';
+import { describeEffect, getParameterValues } from '@corral/check/internal/faults';
+import type { Fault, LinkFault } from '@corral/check/faults';
 
 /** Joins names as in "n1, n2 and n3". A list of more than `max` names is shortened, as in "n1, n2 and 5 others". */
 export function formatList(names: readonly string[], max = 6): string {

@@ -8,11 +8,11 @@ export {
   describeHealing,
   formatList,
 } from './describe-fault.js';
-export { getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
+export { getAffectedNodes, getPartitionSides } from '@corral/check/faults';
 export {
   describeEffect as describeLinkEffect,
   formatPercent,
   listAmounts as describeSlowLink,
-} from '@corral/trials/internal/faults';
-export type { PartitionSides } from '@corral/trials/faults';
+} from '@corral/check/internal/faults';
+export type { PartitionSides } from '@corral/check/faults';
 export * from './deprecated.js';

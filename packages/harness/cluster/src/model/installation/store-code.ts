@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { builtinPrograms } from '@corral/kit';
+import { findPackagesWithDependencies } from '@corral/kit/internal';
 import type { Installation } from './installation.js';
 
 const storeProgram = builtinPrograms[0];
@@ -23,7 +24,7 @@ export function hashStoreCode(installation: Installation): string | undefined {
 
 /** Returns undefined if the installation has no sources. */
 export function findWorkingTreeDir({ folder: installDir }: Installation): string | undefined {
-  const main = join(packageSourceDir(storeProgram.package), `${storeProgram.main}.ts`);
+  const main = join('packages', storeProgram.package, 'src', `${storeProgram.main}.ts`);
   return installDir !== undefined && existsSync(join(installDir, main)) ? installDir : undefined;
 }
 
@@ -35,12 +36,11 @@ export function findChangedSource(installation: Installation): string | undefine
   const tree = findWorkingTreeDir(installation);
   if (tree === undefined) return undefined;
   const buildFiles = listBuildFiles(installation);
-  const belongsToPackage = (file: string, name: string): boolean =>
-    file.startsWith(join(tree, 'packages', name, 'dist'));
-  for (const name of listStorePackages(tree)) {
-    const buildFile = buildFiles.find((file) => belongsToPackage(file, name)) ?? buildFiles[0];
+  for (const dir of listStorePackageDirs(tree)) {
+    const buildFile =
+      buildFiles.find((file) => file.startsWith(join(tree, dir, 'dist'))) ?? buildFiles[0];
     const builtAt = buildFile === undefined ? 0 : statSync(buildFile).mtimeMs;
-    const sourceDir = join(tree, packageSourceDir(name));
+    const sourceDir = join(tree, dir, 'src');
     const changed = readdirSync(sourceDir, { recursive: true, encoding: 'utf8' })
       .filter((file) => /\.tsx?$/.test(file))
       .map((file) => join(sourceDir, file))
@@ -61,26 +61,11 @@ function listBuildFiles({ folder: installDir, programs }: Installation): readonl
     const bundle = program.replace(/\.mjs$/, '/main.cjs');
     return [existsSync(bundle) ? bundle : program];
   }
-  return listStorePackages(installDir)
-    .map((name) => join(installDir, 'packages', name, 'dist', '.tsbuildinfo'))
+  return listStorePackageDirs(installDir)
+    .map((dir) => join(installDir, dir, 'dist', '.tsbuildinfo'))
     .filter((file) => existsSync(file));
 }
 
-/** Returns the store's package and its transitive Corral dependencies. */
-function listStorePackages(tree: string): readonly string[] {
-  const names = new Set<string>([storeProgram.package]);
-  for (const name of names) {
-    const manifest = readFileSync(join(tree, 'packages', name, 'package.json'), 'utf8');
-    const { dependencies = {} } = JSON.parse(manifest) as {
-      readonly dependencies?: Readonly<Record<string, string>>;
-    };
-    for (const dependency of Object.keys(dependencies)) {
-      if (dependency.startsWith('@corral/')) names.add(dependency.slice('@corral/'.length));
-    }
-  }
-  return [...names];
-}
-
-function packageSourceDir(name: string): string {
-  return join('packages', name, 'src');
+function listStorePackageDirs(tree: string): readonly string[] {
+  return findPackagesWithDependencies(tree, [storeProgram.package]);
 }

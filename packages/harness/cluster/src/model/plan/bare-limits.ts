@@ -1,8 +1,8 @@
 // Rejects what a bare cluster cannot offer, and names the alternatives. Does no I/O.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { FaultSpec } from '@corral/trials';
-import { clientEndpoint } from '@corral/trials/faults';
+import type { FaultSpec } from '@corral/check';
+import { clientEndpoint } from '@corral/check/faults';
 import { bareMembersMax } from './bare-ports.js';
 import type { ClusterPlan, ClusterSpec } from './cluster-plan.js';
 

@@ -1,6 +1,6 @@
 // Types for request faults, which fail single requests that applications on the host send through
 // the client proxies. See nodes/client-proxy/.
-import type { RequestFaultKind } from '@corral/witness';
+import type { RequestFaultKind } from '@corral/fault-proxy';
 
 /**
  * The request faults that a cluster supports. `late-start` is excluded because it does not target a

@@ -2,7 +2,7 @@
 // daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
 import type { Readable, Writable } from 'node:stream';
-import type { DirectedLink } from '@corral/trials';
+import type { DirectedLink } from '@corral/check';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
 import type { ClusterPlan, NodePlan, RuntimeKind } from '../plan/cluster-plan.js';

@@ -3,9 +3,9 @@
 // browser.
 import { joinRemedies, shellQuote } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
-import { blockedLinks } from '@corral/trials/faults';
-import { takesDown } from '@corral/trials/internal/faults';
-import type { FaultRecord } from '@corral/trials/faults';
+import { blockedLinks } from '@corral/check/faults';
+import { takesDown } from '@corral/check/internal/faults';
+import type { FaultRecord } from '@corral/check/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
 import { explainDamage } from './damage.js';
 import { unreachableRemedy } from './problems.js';

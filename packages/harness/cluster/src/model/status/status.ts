@@ -1,8 +1,8 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
 import type { Remedy } from '@corral/kit/page';
-import { membersOf, votersOf } from '@corral/trials/cluster-view';
-import { currentRole, isCentral } from '@corral/trials/internal/cluster-view';
-import { blockingKinds } from '@corral/trials/faults';
+import { membersOf, votersOf } from '@corral/check/cluster-view';
+import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
+import { blockingKinds } from '@corral/check/faults';
 import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
 

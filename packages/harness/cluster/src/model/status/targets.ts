@@ -1,8 +1,8 @@
 // Resolves the ways in which a user can refer to a node: by its name, a unique prefix of its name,
 // or its role.
 import { ClusterError } from '@corral/kit';
-import type { StoreAddress } from '@corral/trials';
-import { clientEndpoint } from '@corral/trials/faults';
+import type { StoreAddress } from '@corral/check';
+import { clientEndpoint } from '@corral/check/faults';
 import { isCentral, leaderOf, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 

@@ -1,6 +1,6 @@
 // Describes a cluster's health for the headline of `corral status` and of the dashboard. Pure, so
 // it also runs in a browser.
-import type { FaultRecord } from '@corral/trials';
+import type { FaultRecord } from '@corral/check';
 import { describeWriteProblems } from './disks.js';
 import { countReachable, countVoters } from './missing-nodes.js';
 import { summarizeProblems } from './problems.js';

@@ -1,7 +1,7 @@
 // Checks that a store serves the API that clients want to use. Corral's etcd may have v3 disabled,
 // and etcd 3.6 and later has no v2 API.
 import { ClusterError } from '@corral/kit';
-import type { ApiName } from '@corral/trials';
+import type { ApiName } from '@corral/check';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { httpProbe } from './http-probe.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';

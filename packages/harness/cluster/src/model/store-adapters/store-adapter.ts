@@ -1,7 +1,7 @@
 // The interface to the etcd implementation on the central nodes: its Raft status, its members and
 // test writes. Code outside this directory should not know the HTTP paths of its API.
 import type { Clock } from '@corral/kit';
-import type { ApiName } from '@corral/trials';
+import type { ApiName } from '@corral/check';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { NoResponse } from './http-probe.js';
 

@@ -7,7 +7,7 @@ import {
   toLocalEtcdVariables,
 } from '@corral/kit/internal';
 import type { LocalEtcd } from '@corral/kit/internal';
-import { isCentral } from '@corral/trials/internal/cluster-view';
+import { isCentral } from '@corral/check/internal/cluster-view';
 import type { Remedy } from '@corral/kit';
 import { clusterNetwork, linkHostname } from '../plan/addresses.js';
 import { publicPortUrl } from '../plan/client-proxy-addresses.js';

@@ -1,6 +1,6 @@
 // Determines whether a cluster serves the v3 API, and enables that API in Corral's etcd. Does no I/O.
 import type { Remedy } from '@corral/kit';
-import type { ApiName } from '@corral/trials';
+import type { ApiName } from '@corral/check';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { storeSettings, storeVariables } from './store-settings.js';
 

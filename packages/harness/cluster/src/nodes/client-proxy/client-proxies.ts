@@ -3,8 +3,8 @@
 import { Worker } from 'node:worker_threads';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import type { DirectedLink } from '@corral/trials';
-import { clientEndpoint } from '@corral/trials/faults';
+import type { DirectedLink } from '@corral/check';
+import { clientEndpoint } from '@corral/check/faults';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { findInstallation } from '../../model/installation/installation.js';
 import type {

@@ -2,7 +2,7 @@
 // watching requests.
 import type { Socket } from 'node:net';
 import { systemClock } from '@corral/kit';
-import type { InlineFaultProxy, InMemorySocket } from '@corral/witness';
+import type { InlineFaultProxy, InMemorySocket } from '@corral/fault-proxy';
 import type {
   RequestFaultSpec,
   RequestFaultOutcome,
@@ -22,7 +22,7 @@ export class LazyFaultProxy {
   }
 
   async load(): Promise<void> {
-    const { InlineFaultProxy } = await import('@corral/witness');
+    const { InlineFaultProxy } = await import('@corral/fault-proxy');
     this.#faultProxy ??= new InlineFaultProxy({
       clock: systemClock,
       members: this.#memberUrls,

@@ -1,5 +1,5 @@
 // Tracks injected request faults until a matching request arrives or they are canceled.
-import type { InlineFaultProxy, RecordedRequest } from '@corral/witness';
+import type { InlineFaultProxy, RecordedRequest } from '@corral/fault-proxy';
 import type { RequestFaultSpec, RequestFaultOutcome } from '../../model/runtime/request-faults.js';
 
 export type FaultInjector = Pick<InlineFaultProxy, 'failNext'>;

@@ -6,7 +6,7 @@ import { findNodeImage } from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import type { DirectedLink } from '@corral/trials';
+import type { DirectedLink } from '@corral/check';
 import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {

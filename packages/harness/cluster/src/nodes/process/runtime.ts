@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import { removeTree } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import type { DirectedLink } from '@corral/trials';
+import type { DirectedLink } from '@corral/check';
 import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {

@@ -2,7 +2,7 @@
 // and rejecting invalid faults.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { linksBetween } from '@corral/trials';
+import { linksBetween } from '@corral/check';
 import { FaultManager } from '../../../src/daemon/controller/faults.js';
 import { listMemberLinks } from '../../../src/daemon/controller/member-links.js';
 import { cleanStop } from '../../../src/model/runtime/runtime.js';

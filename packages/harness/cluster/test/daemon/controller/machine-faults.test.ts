@@ -1,7 +1,7 @@
 // Tests disk, power and clock faults through the controller, on the in-memory runtime.
 import { seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import type { Fault } from '@corral/trials';
+import type { Fault } from '@corral/check';
 import { describe, expect, it, vi } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
 import type { ClusterEventData } from '../../../src/model/events/events.js';

@@ -14,7 +14,7 @@ import { makePlan, planAddedNode } from '../../../src/model/planner/plan.js';
 import { planToSpec, formatUpCommand } from '../../../src/model/planner/up-command.js';
 import { catchClusterError } from '../../support/cluster-error.js';
 
-const examplesDir = join(import.meta.dirname, '../../../../../examples/architectures');
+const examplesDir = join(import.meta.dirname, '../../../../../../examples/architectures');
 const discoveryUrl = 'https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37';
 const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
 const defaults = { central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };

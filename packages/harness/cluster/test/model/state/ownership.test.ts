@@ -8,7 +8,7 @@ import { ClusterState, listClusters } from '../../../src/model/state/cluster-sta
 import { testPlan } from '../../support/plan.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
-const corpusDir = join(import.meta.dirname, '../../../../../e2e/corpus/released');
+const corpusDir = join(import.meta.dirname, '../../../../../../e2e/corpus/released');
 const archives = readdirSync(corpusDir).filter((name) => name.endsWith('.tar.gz'));
 
 it.each(archives)('recognizes the cluster in %s while it loses its files', (archive) => {

@@ -1,8 +1,8 @@
 // Tests the explanation for a lost quorum: which nodes are missing, why, and which command restores
 // each one.
 import { describe, expect, it } from 'vitest';
-import type { Fault, FaultRecord } from '@corral/trials';
-import { linksBetween } from '@corral/trials';
+import type { Fault, FaultRecord } from '@corral/check';
+import { linksBetween } from '@corral/check';
 import { formatAge, explainMissing } from '../../../src/model/status/missing-nodes.js';
 import { noQuorumError } from '../../../src/daemon/controller/membership.js';
 import type { QuorumView } from '../../../src/model/status/missing-nodes.js';

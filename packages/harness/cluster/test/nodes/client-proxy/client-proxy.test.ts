@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { seededPrng, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
-import { InlineFaultProxy } from '@corral/witness';
+import { InlineFaultProxy } from '@corral/fault-proxy';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { healthyLinkRule } from '../../../src/model/runtime/runtime.js';
 import { ClientProxy } from '../../../src/nodes/client-proxy/client-proxy.js';

@@ -17,7 +17,7 @@ import { testPlan } from '../../support/plan.js';
 
 const readArticleConfig = (file: string): { file: string; text: string } => ({
   file,
-  text: readFileSync(join(import.meta.dirname, '../../../../../examples/article', file), 'utf8'),
+  text: readFileSync(join(import.meta.dirname, '../../../../../../examples/article', file), 'utf8'),
 });
 
 function planNodes(file: string | undefined, central = 1): readonly NodePlan[] {

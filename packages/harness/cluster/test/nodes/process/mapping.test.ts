@@ -85,7 +85,7 @@ describe('a path in the node environment', () => {
   it('cannot escape the node root through `..` or symlinks', () => {
     const root = createTempDir();
     symlinkSync('/', join(root, 'link'));
-    symlinkSync('../../../..', join(root, 'up'));
+    symlinkSync('../../../../..', join(root, 'up'));
     const mapDataDir = (value: string): unknown =>
       mapEnvironment({ ETCD_DATA_DIR: value }, { ...node, root })['ETCD_DATA_DIR'];
 

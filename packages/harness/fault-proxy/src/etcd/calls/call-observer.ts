@@ -1,5 +1,5 @@
 // Observes the messages of one v3 API call, whether it arrives over gRPC or through the JSON gateway.
-import type { ResponseHeader, RpcName } from '@corral/etcd3';
+import type { ResponseHeader, RpcName } from '@corral/v3-protocol';
 import { getLeaderRequirement } from '../requests/leader-requirement.js';
 import { getChanges, getRequestKeys } from '../requests/v3-keys.js';
 import { summarizeResponse, summarizeError } from '../requests/v3-responses.js';

@@ -1,5 +1,5 @@
 // The interface for observing one HTTP/1.1 request and its response.
-import type { Failure } from '@corral/etcd3';
+import type { Failure } from '@corral/v3-protocol';
 import type { FaultAction } from '../../injection/run.js';
 import type { EtcdRequestSource } from '../injection/request-source.js';
 import { BoundedBody } from './bounded-body.js';

@@ -1,13 +1,13 @@
 // Observes a v3 API call made through the JSON gateway.
 import { tryOrUndefined } from '@corral/kit';
-import { readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
+import { readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/v3-protocol';
 import {
   rpcsByGatewayPath,
   writeJson,
   writeJsonFailure,
   writeJsonStreamFailure,
-} from '@corral/etcd3';
-import type { Member, MessageType, RpcName } from '@corral/etcd3';
+} from '@corral/v3-protocol';
+import type { Member, MessageType, RpcName } from '@corral/v3-protocol';
 import type { FaultAction } from '../../injection/run.js';
 import type { EtcdRun } from '../injection/etcd-run.js';
 import { BoundedBody, BoundedStream } from './bounded-body.js';

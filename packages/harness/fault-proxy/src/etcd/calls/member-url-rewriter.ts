@@ -1,6 +1,6 @@
 // Rewrites the members' client URLs in responses, so that clients that discover members keep using
 // the proxy.
-import type { Member, RpcName } from '@corral/etcd3';
+import type { Member, RpcName } from '@corral/v3-protocol';
 
 const rpcsWithMemberList: ReadonlySet<RpcName> = new Set<RpcName>([
   'memberList',

@@ -1,7 +1,7 @@
 // The proxy's state for one gRPC call: what it has forwarded so far, and what it must drop.
 import { tryOrUndefined } from '@corral/kit';
-import { rpcs } from '@corral/etcd3';
-import type { RpcName } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { RpcName } from '@corral/v3-protocol';
 import { MessageSplitter } from '@corral/grpc/messages';
 import { BoundedStream } from '../calls/bounded-body.js';
 import type { CallObserver } from '../calls/call-observer.js';

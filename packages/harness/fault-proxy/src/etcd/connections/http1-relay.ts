@@ -1,6 +1,6 @@
 // Relays an HTTP/1.1 connection. Bytes are forwarded unchanged, but the last part of each message
 // waits until the proxy has decided whether to inject a fault.
-import type { Failure } from '@corral/etcd3';
+import type { Failure } from '@corral/v3-protocol';
 import type { MemberUrlRewriter } from '../calls/member-url-rewriter.js';
 import type { Exchange, RequestHead } from '../calls/exchange.js';
 import { GatewayExchange } from '../calls/gateway-exchange.js';

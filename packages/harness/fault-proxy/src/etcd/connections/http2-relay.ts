@@ -1,8 +1,8 @@
 // Relays an HTTP/2 connection. Frames are forwarded unchanged, so deadlines, cancellation, flow
 // control and pings work end to end. Only the last frame of each message waits until the proxy has
 // decided whether to inject a fault.
-import { failures, rpcs } from '@corral/etcd3';
-import type { Failure, RpcName } from '@corral/etcd3';
+import { failures, rpcs } from '@corral/v3-protocol';
+import type { Failure, RpcName } from '@corral/v3-protocol';
 import {
   FrameReader,
   clientPreface,

@@ -1,7 +1,7 @@
 // Replaces the members' client URLs with the proxy's URLs in an HTTP/2 DATA frame that contains the
 // member list.
-import { rpcs } from '@corral/etcd3';
-import type { Member, MessageType, RpcName } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { Member, MessageType, RpcName } from '@corral/v3-protocol';
 import { frameFlag, buildFrame, frameType } from '@corral/grpc/http2';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { returnsMemberList } from '../calls/member-url-rewriter.js';

@@ -1,6 +1,6 @@
 // Simulates the leaderless period of the `no-leader` fault, and how etcd treats requests during it
 // (etcd 3.5, v3rpc/interceptor.go and v3_server.go).
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import type { Clock } from '@corral/kit';
 import { outageMs } from '../../injection/run.js';
 import type { FaultAction } from '../../injection/run.js';

@@ -1,8 +1,8 @@
 // The actions that the proxy itself performs on the store: revoking leases, compacting, and having
 // the leader killed.
 import { request as httpRequest } from 'node:http';
-import type { Rpc, RpcName, Sparse } from '@corral/etcd3';
-import { failures, readJson, rpcs, writeJson } from '@corral/etcd3';
+import type { Rpc, RpcName, Sparse } from '@corral/v3-protocol';
+import { failures, readJson, rpcs, writeJson } from '@corral/v3-protocol';
 import { errorMessage } from '@corral/kit';
 import type { RequestOf } from '../requests/v3-requests.js';
 import type { ResponseOf } from '../requests/v3-responses.js';

@@ -1,5 +1,5 @@
 // Classifies requests by how they depend on the leader.
-import type { RpcName } from '@corral/etcd3';
+import type { RpcName } from '@corral/v3-protocol';
 import type { RequestOf } from './v3-requests.js';
 
 /**

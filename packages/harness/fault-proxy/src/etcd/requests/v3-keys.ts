@@ -1,5 +1,5 @@
 // Extracts the keys that a v3 request refers to, and the keys that it changed.
-import type { MessageOf, RpcName, requestOp, responseOp } from '@corral/etcd3';
+import type { MessageOf, RpcName, requestOp, responseOp } from '@corral/v3-protocol';
 import { singleKeyRange } from '../../requests/key-ranges.js';
 import type { KeyRange } from '../../requests/key-ranges.js';
 import { digestValue } from './digest.js';

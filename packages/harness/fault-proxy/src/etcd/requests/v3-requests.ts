@@ -1,7 +1,7 @@
 // Builds readable labels for v3 requests from the call, its condition and its keys. Values and
 // revisions are omitted.
-import type { MessageOf, RpcName, requestOp, txnRequest, compare } from '@corral/etcd3';
-import { rpcs } from '@corral/etcd3';
+import type { MessageOf, RpcName, requestOp, txnRequest, compare } from '@corral/v3-protocol';
+import { rpcs } from '@corral/v3-protocol';
 import { RequestLabel } from '../../requests/request-label.js';
 
 export type RequestOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['request']>;

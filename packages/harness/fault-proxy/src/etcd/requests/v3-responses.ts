@@ -1,5 +1,5 @@
 // Summarizes v3 API responses in a few words.
-import type { MessageOf, RpcName, rpcs } from '@corral/etcd3';
+import type { MessageOf, RpcName, rpcs } from '@corral/v3-protocol';
 import type { RequestOf } from './v3-requests.js';
 import { conditionUnmet } from './request-record.js';
 import { isRead } from './v3-requests.js';

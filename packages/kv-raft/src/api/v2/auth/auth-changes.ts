@@ -1,7 +1,7 @@
 // Changes users and roles, and enables or disables v2 auth. Auth data is replicated through the
 // Raft log like any key. Updates use compare-and-swap, so that concurrent changes cannot overwrite
 // each other as they can in etcd.
-import type { Command } from '@corral/store';
+import type { Command } from '@corral/v2-store';
 import type { Backend, RequestFailure } from '../../../member/common/backend.js';
 import {
   authPrefix,

@@ -1,6 +1,6 @@
 // Renders events as v2 API JSON, with etcd's field order and spacing. The store's internal prefix
 // is removed from keys. See api.md in the etcd 2.3 documentation.
-import type { Event, Listing, ListingPart, NodeView } from '@corral/store';
+import type { Event, Listing, ListingPart, NodeView } from '@corral/v2-store';
 import { keysPrefix } from '../../../member/common/backend.js';
 import { toGoJsonString } from './json.js';
 

@@ -7,7 +7,7 @@ import {
   collectProcessMetrics,
   renderMetricFamily,
 } from '@corral/kit';
-import type { StoreStats } from '@corral/store';
+import type { StoreStats } from '@corral/v2-store';
 import type { Backend } from '../../../member/common/backend.js';
 import type { MemberMetrics } from '../../../member/common/member-metrics.js';
 

@@ -1,7 +1,7 @@
 // Builds and sends v2 HTTP responses, and maps error codes to messages and statuses.
 import type { ServerResponse } from 'node:http';
-import type { StoreError } from '@corral/store';
-import { storeErrorMessages } from '@corral/store';
+import type { StoreError } from '@corral/v2-store';
+import { storeErrorMessages } from '@corral/v2-store';
 import type { Backend, RequestFailure } from '../../../member/common/backend.js';
 import { toGoJsonString } from '../encoding/json.js';
 import { toClientKey } from '../encoding/render.js';

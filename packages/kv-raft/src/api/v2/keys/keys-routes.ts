@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
-import type { Command, Event } from '@corral/store';
+import type { Command, Event } from '@corral/v2-store';
 import type { Authorizer } from '../../../auth/authorizer.js';
 import type { KeyAccess } from '../../../auth/permissions.js';
 import { keysPrefix } from '../../../member/common/backend.js';

@@ -2,7 +2,7 @@
 // one response by a few chunks, and only if its client has consumed the previous ones. This keeps
 // the member responsive and bounds the memory per response.
 import type { Clock } from '@corral/kit';
-import type { Listing } from '@corral/store';
+import type { Listing } from '@corral/v2-store';
 import type { ListingRenderer } from '../encoding/render.js';
 import type { ResponseSink } from '../http/response-stream.js';
 

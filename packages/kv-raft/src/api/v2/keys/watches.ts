@@ -3,7 +3,7 @@
 // not delay Raft heartbeats. To lower the cost, each event is rendered once for all watchers, and a
 // watch's queued events are batched into one write.
 import type { Clock } from '@corral/kit';
-import type { Event, Watcher } from '@corral/store';
+import type { Event, Watcher } from '@corral/v2-store';
 import type { Backend } from '../../../member/common/backend.js';
 import type { KeyParams } from './keys-params.js';
 import { renderEvent } from '../encoding/render.js';

@@ -1,7 +1,7 @@
 // Admission checks that run before every gRPC or JSON call (etcd 3.5, v3rpc/interceptor.go). A
 // learner rejects most calls, and a member without a leader rejects calls that require one. A call
 // whose auth token has not been replicated yet waits for it.
-import type { RpcName } from '@corral/etcd3';
+import type { RpcName } from '@corral/v3-protocol';
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/common/backend.js';
 import type { Caller, CallerAuthenticator } from './callers.js';

@@ -1,7 +1,7 @@
 // The Auth service. The member that receives a password hashes it off the event loop, and only the
 // hash is replicated.
 import { randomInt } from 'node:crypto';
-import { internalAuthenticateRequest, rpcs } from '@corral/etcd3';
+import { internalAuthenticateRequest, rpcs } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import { rootName } from '@corral/mvcc';
 import type { HeaderResponse } from '@corral/mvcc';

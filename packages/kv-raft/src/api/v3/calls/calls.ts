@@ -1,6 +1,6 @@
 // The protocol-independent interfaces of v3 call handlers, which take decoded requests and return
 // responses.
-import type { Rpc, RpcName, Sparse, rpcs } from '@corral/etcd3';
+import type { Rpc, RpcName, Sparse, rpcs } from '@corral/v3-protocol';
 import type { Caller } from './callers.js';
 
 /**

@@ -1,5 +1,5 @@
 // The Cluster service. It manages the same members as the v2 API, where IDs are hex strings.
-import type { FailureName, Member as V3MemberEntry } from '@corral/etcd3';
+import type { FailureName, Member as V3MemberEntry } from '@corral/v3-protocol';
 import type { GrpcError } from '@corral/grpc';
 import type {
   LearnerProblem,

@@ -1,6 +1,6 @@
 // Creates the gRPC errors of the v3 API, with etcd's code and message for each failure.
-import { failures } from '@corral/etcd3';
-import type { FailureName } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
+import type { FailureName } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { RequestFailure } from '../../../member/common/backend.js';
 

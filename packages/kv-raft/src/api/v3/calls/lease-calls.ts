@@ -1,10 +1,10 @@
 // The Lease service.
-import { leaseGrantRequest } from '@corral/etcd3';
+import { leaseGrantRequest } from '@corral/v3-protocol';
 import type {
   LeaseGrantRequest,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
-} from '@corral/etcd3';
+} from '@corral/v3-protocol';
 import type { Prng } from '@corral/kit';
 import { checkLeaseGrant } from '@corral/mvcc';
 import type { HeaderResponse, LeaseGrantResponse } from '@corral/mvcc';

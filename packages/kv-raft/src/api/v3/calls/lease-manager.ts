@@ -1,5 +1,5 @@
 // Expires leases on the leader, and batches the clients' lease renewals into few log entries.
-import type { FailureName } from '@corral/etcd3';
+import type { FailureName } from '@corral/v3-protocol';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { RequestFailure } from '../../../member/common/backend.js';

@@ -1,5 +1,5 @@
 // The Maintenance service. Most of its calls require root.
-import type { AlarmMember } from '@corral/etcd3';
+import type { AlarmMember } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import { storageVersion, v3ServerVersion } from '../../../config/version.js';
 import { alarmAction, alarmKind } from '../machine/alarms.js';

@@ -1,6 +1,6 @@
 // Enforces the storage quota before a request is proposed, so that a rejected write is never
 // stored. The NOSPACE alarm stays active until it is disarmed.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import type { PutRequest, RequestOp, TxnRequest } from '@corral/mvcc';
 import { alarmAction, alarmKind } from '../machine/alarms.js';
 import { commandType } from '../machine/commands.js';

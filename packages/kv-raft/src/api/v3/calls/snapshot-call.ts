@@ -1,5 +1,5 @@
 // Streams the store as an etcd database file, which `etcdctl snapshot restore` accepts.
-import type { SnapshotResponse } from '@corral/etcd3';
+import type { SnapshotResponse } from '@corral/v3-protocol';
 import { storageVersion } from '../../../config/version.js';
 import type { StreamClient, StreamHandler } from './calls.js';
 import { buildDatabaseFile } from '../machine/snapshot-file.js';

@@ -1,5 +1,5 @@
 // The member as v3 calls use it: its state machine, proposals, read barriers and response headers.
-import type { FailureName, ResponseHeader } from '@corral/etcd3';
+import type { FailureName, ResponseHeader } from '@corral/v3-protocol';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { Backend, ProposalOutcome } from '../../../member/common/backend.js';

@@ -1,7 +1,7 @@
 // One Watch stream, which multiplexes many watches. Under backpressure its watchers are paused, and
 // they later catch up from the history. This keeps new events from piling up in memory for a slow
 // client.
-import type { WatchCreateRequest, WatchRequest, WatchResponse } from '@corral/etcd3';
+import type { WatchCreateRequest, WatchRequest, WatchResponse } from '@corral/v3-protocol';
 import { GrpcError } from '@corral/grpc';
 import { checkWatch } from '@corral/mvcc';
 import type { Event, WatchReadResult, Watcher } from '@corral/mvcc';

@@ -1,7 +1,7 @@
 // Tracks a member's Watch streams and other calls that wait for events, and ends them when the
 // member stops. In the 'quick' failover mode, it also ends them after a long time without a leader,
 // so that clients move to another member.
-import type { WatchResponse } from '@corral/etcd3';
+import type { WatchResponse } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Clock } from '@corral/kit';
 import type { Caller } from './callers.js';

@@ -1,6 +1,6 @@
 // The Observe call, which streams an election's current leader and each change of leader. A slow
 // client may miss intermediate leaders, but always gets the latest.
-import type { LeaderResponse } from '@corral/etcd3';
+import type { LeaderResponse } from '@corral/v3-protocol';
 import type { Watcher } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
 import type { StreamClient, StreamHandler } from '../calls/calls.js';

@@ -1,6 +1,6 @@
 // The Lock and Election services. The first client in a queue holds the lock or is the leader.
-import { rpcs } from '@corral/etcd3';
-import type { LeaderKey } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
+import type { LeaderKey } from '@corral/v3-protocol';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Caller } from '../calls/callers.js';
 import type { UnaryCall, UnaryCalls } from '../calls/calls.js';

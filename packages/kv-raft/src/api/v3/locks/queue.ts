@@ -1,7 +1,7 @@
 // The wait queue for locks and elections. Each client creates a key under the queue's name, and the
 // oldest key is first in line. The key layout matches etcd's client library, so clients that use
 // the library share the same queue.
-import { rpcs } from '@corral/etcd3';
+import { rpcs } from '@corral/v3-protocol';
 import type { KeyValue, TxnRequest } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
 import type { kvCalls } from '../calls/kv-calls.js';

@@ -1,6 +1,6 @@
 // The alarms of the cluster's members, which are replicated through the log.
-import type { AlarmMember, AlarmRequest } from '@corral/etcd3';
-import { rpcs } from '@corral/etcd3';
+import type { AlarmMember, AlarmRequest } from '@corral/v3-protocol';
+import { rpcs } from '@corral/v3-protocol';
 
 const { response: alarmResponse } = rpcs.alarm;
 

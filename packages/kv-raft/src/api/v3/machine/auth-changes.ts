@@ -1,7 +1,7 @@
 // Applies user, role and login commands from the Raft log. The log holds the client's original
 // request, except that passwords are replaced by their hashes.
-import { internalAuthenticateRequest, rpcs } from '@corral/etcd3';
-import type { RpcName } from '@corral/etcd3';
+import { internalAuthenticateRequest, rpcs } from '@corral/v3-protocol';
+import type { RpcName } from '@corral/v3-protocol';
 import type { AuthError, AuthStore } from '@corral/mvcc';
 import { commandType } from './commands.js';
 import type { SimpleTokenStore } from './tokens.js';

@@ -10,7 +10,7 @@ import {
   putRequest,
   rpcs,
   txnRequest,
-} from '@corral/etcd3';
+} from '@corral/v3-protocol';
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from '@corral/mvcc';
 import type { V3Command } from '../../../disk/request-codec.js';
 import { decodeAuthChange } from './auth-changes.js';

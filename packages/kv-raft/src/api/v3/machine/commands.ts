@@ -1,7 +1,7 @@
 // The encoding of v3 commands in the log. A client's command is its protobuf request, unchanged.
 // The member's internal commands are lists of 64-bit integers. With auth enabled, a command is
 // prefixed with its sender.
-import { WireError, requestHeader } from '@corral/etcd3';
+import { WireError, requestHeader } from '@corral/v3-protocol';
 import { anonymous } from '@corral/mvcc';
 import type { Requester } from '@corral/mvcc';
 import type { V3Command } from '../../../disk/request-codec.js';

@@ -1,6 +1,6 @@
 // Interleaves long-running work, one step per event-loop iteration. However many large ranges are
 // being read, other requests wait for at most one step.
-import { failures } from '@corral/etcd3';
+import { failures } from '@corral/v3-protocol';
 import { GrpcError } from '@corral/grpc';
 
 type Cancelable = { onCancel: (() => void) | undefined };

@@ -1,6 +1,6 @@
 // Exports the v3 store as an etcd database file.
-import { DatabaseFile } from '@corral/etcd3';
-import type { DatabaseContent, StoredRevision } from '@corral/etcd3';
+import { DatabaseFile } from '@corral/v3-protocol';
+import type { DatabaseContent, StoredRevision } from '@corral/v3-protocol';
 import type { V3Machine } from './v3-machine.js';
 
 /** The number of pages to process before yielding to the event loop. */

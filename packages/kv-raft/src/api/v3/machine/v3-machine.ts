@@ -12,12 +12,12 @@ import {
   txnRequest,
   decodeAuthData,
   encodeAuthData,
-} from '@corral/etcd3';
+} from '@corral/v3-protocol';
 import type { Clock } from '@corral/kit';
 import { PermissionChecker, AuthStore, MvccStore, errorResult } from '@corral/mvcc';
 import type { AuthData, AuthError, LeaseGrantRequest, Result } from '@corral/mvcc';
 import type { Entry } from '@corral/raft';
-import type { SnapshotInProgress } from '@corral/store';
+import type { SnapshotInProgress } from '@corral/v2-store';
 import { LongCommand } from '../../../member/state/machine.js';
 import type { StateMachine } from '../../../member/state/machine.js';
 import { decodeV3Command, isValidRequest } from '../../../disk/request-codec.js';

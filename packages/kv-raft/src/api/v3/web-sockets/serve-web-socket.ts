@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { createServer, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { JsonValueScanner } from '@corral/etcd3';
+import { JsonValueScanner } from '@corral/v3-protocol';
 import { LineSplitter, createMemoryConnection, hijackConnection } from '@corral/kit';
 import { sendPlainError } from '../../v2/http/responses.js';
 import { FrameError, FrameReader, encodeFrame } from './frames.js';

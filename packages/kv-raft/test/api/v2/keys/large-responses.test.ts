@@ -2,7 +2,7 @@
 // receives.
 import { Writable } from 'node:stream';
 import { ManualClock } from '@corral/kit/testing';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import { describe, expect, it } from 'vitest';
 import { LargeResponses } from '../../../../src/api/v2/keys/large-responses.js';
 import type { LargeResponse } from '../../../../src/api/v2/keys/large-responses.js';

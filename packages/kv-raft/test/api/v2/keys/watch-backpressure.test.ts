@@ -1,7 +1,7 @@
 // Watches whose events arrive faster than they are sent, and watches that the server ends.
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { Store } from '@corral/store';
+import { Store } from '@corral/v2-store';
 import {
   readResponse,
   get,

@@ -1,5 +1,5 @@
 // How v3 commands are proposed.
-import { putRequest } from '@corral/etcd3';
+import { putRequest } from '@corral/v3-protocol';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';

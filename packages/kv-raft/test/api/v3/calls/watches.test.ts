@@ -1,6 +1,6 @@
 // Tests the timers of watch streams: progress notifications for idle watches, and closing streams
 // when the member has no leader.
-import type { Sparse, WatchCreateRequest, WatchResponse } from '@corral/etcd3';
+import type { Sparse, WatchCreateRequest, WatchResponse } from '@corral/v3-protocol';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { StreamClient } from '../../../../src/api/v3/calls/calls.js';

@@ -1,6 +1,6 @@
 // Tests the database file for `etcdctl snapshot save`, which is built while other clients write.
 import { ManualClock } from '@corral/kit/testing';
-import { deleteRangeRequest, putRequest } from '@corral/etcd3';
+import { deleteRangeRequest, putRequest } from '@corral/v3-protocol';
 import { expect, it } from 'vitest';
 import { buildDatabaseFile } from '../../../../src/api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';

@@ -1,5 +1,5 @@
 // Tests the v3 state machine's snapshots, alarms, lease expiry and compaction.
-import { deleteRangeRequest, putRequest, rpcs } from '@corral/etcd3';
+import { deleteRangeRequest, putRequest, rpcs } from '@corral/v3-protocol';
 import { ManualClock } from '@corral/kit/testing';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

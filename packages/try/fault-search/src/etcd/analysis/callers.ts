@@ -1,5 +1,5 @@
 // Relates requests to the code that sent them, as far as the test runner has identified it.
-import type { EtcdRequestRecord, RequestCaller } from '@corral/witness';
+import type { EtcdRequestRecord, RequestCaller } from '@corral/fault-proxy';
 import type { TestRun } from '../../runs/test-run.js';
 
 /** Returns the request that created an event's watch or a request's lease, or else the request itself. */

@@ -1,7 +1,7 @@
 // Describes the requests of a run in relation to the injected fault. All times are in milliseconds since the start
 // of the run.
-import { haveCommonKeys, outageMs } from '@corral/witness';
-import type { EtcdRequestRecord, KeyRange, RequestFaultKind } from '@corral/witness';
+import { haveCommonKeys, outageMs } from '@corral/fault-proxy';
+import type { EtcdRequestRecord, KeyRange, RequestFaultKind } from '@corral/fault-proxy';
 import { getCallSite } from '../../runs/request-shapes.js';
 import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';

@@ -1,5 +1,5 @@
 // Recognizes the requests that acquire and release a lock.
-import type { EtcdRequestRecord, KeyWrite } from '@corral/witness';
+import type { EtcdRequestRecord, KeyWrite } from '@corral/fault-proxy';
 import { hasSucceeded } from './fault-trace.js';
 
 const lockKeyPattern = /(?<![bc])lock|mutex|claim|owner|leader|semaphore/i;

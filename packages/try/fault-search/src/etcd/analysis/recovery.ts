@@ -1,5 +1,5 @@
 // Decides whether an application that has not recovered from a fault would recover if it had more time.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Diagnosis, Evidence, FollowUp } from '../../classifier/rule.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { findCleanupTime, findInBaseline, isReadOrWrite, readTrace } from './fault-trace.js';

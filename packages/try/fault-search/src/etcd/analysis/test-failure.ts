@@ -1,6 +1,6 @@
 // Decides why a test failed: because it received the injected error, or because it checked a result that was wrong.
 import { basename } from 'node:path';
-import { injectedMark } from '@corral/witness';
+import { injectedMark } from '@corral/fault-proxy';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';

@@ -1,6 +1,6 @@
 // Analyzes a watch that a fault has closed. Finds the watch that replaced it, and the changes that it missed.
-import { singleKeyRange } from '@corral/witness';
-import type { EtcdRequestRecord, KeyRange } from '@corral/witness';
+import { singleKeyRange } from '@corral/fault-proxy';
+import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
 import { countNamed, coversKey, findInBaseline } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';
 

@@ -1,5 +1,5 @@
 // The application retried a write whose response was lost, and the write was not idempotent.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Rule } from '../../classifier/rule.js';
 import type { StoredKey } from '../../runs/test-run.js';
 import {

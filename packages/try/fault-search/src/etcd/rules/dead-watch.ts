@@ -1,5 +1,5 @@
 // A watch was closed and never reopened.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
 import { coversKey, findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';

@@ -1,6 +1,6 @@
 // Detects a leaked lock: an application call acquired a lock, failed at a later request, and did not try to release
 // the lock.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { getCallSite } from '../../runs/request-shapes.js';

@@ -1,6 +1,6 @@
 // The application ignored that it had lost a lease.
-import { conditionUnmet } from '@corral/witness';
-import type { EtcdRequestRecord } from '@corral/witness';
+import { conditionUnmet } from '@corral/fault-proxy';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Category } from '../../classifier/outcome.js';
 import type { Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';

@@ -1,5 +1,5 @@
 // The application kept a key alive with a lease, lost the lease, and never wrote the key again.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import { findOrigin } from '../analysis/callers.js';

@@ -1,6 +1,6 @@
 // Detects missed watch events: the application reopened a watch at a later revision than where it had stopped, and
 // did not read the keys to catch up.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
 import { coversKey, findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';

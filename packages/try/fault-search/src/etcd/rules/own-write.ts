@@ -1,6 +1,6 @@
 // Detects a false conflict: the application retried a write that had already been applied, and mistook its own
 // first write for that of another client.
-import { conditionUnmet } from '@corral/witness';
+import { conditionUnmet } from '@corral/fault-proxy';
 import type { Rule } from '../../classifier/rule.js';
 import { findRetry } from '../../runs/test-run.js';
 import { findSuccessfulRetry, identifyHandler, readTrace } from '../analysis/fault-trace.js';

@@ -1,5 +1,5 @@
 // The application crashed or hung, or the test ran into its own timeout.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Rule } from '../../classifier/rule.js';
 import { hasCrashedOutsideTest } from '../../runners/output.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';

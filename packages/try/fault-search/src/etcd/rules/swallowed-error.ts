@@ -1,6 +1,6 @@
 // Detects a swallowed error: a request failed and was not retried, but the application returned a wrong result
 // instead of an error.
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { isSentInBackground } from '../analysis/callers.js';

@@ -1,5 +1,5 @@
 // Detects that an operator has crashed or stopped in a failed run.
-import { findWatchesEnd } from '@corral/witness/kubernetes';
+import { findWatchesEnd } from '@corral/fault-proxy/kubernetes';
 import { hasCrashedOutsideTest } from '../../runners/output.js';
 import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';

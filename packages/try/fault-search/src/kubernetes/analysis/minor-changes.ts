@@ -1,6 +1,6 @@
 // Recognizes harmless field changes. A correct operator may record that it had to retry, for example in a counter
 // or a status message.
-import { injectedMark } from '@corral/witness';
+import { injectedMark } from '@corral/fault-proxy';
 import { unset } from './objects.js';
 import { lostResponsePattern } from './sender.js';
 

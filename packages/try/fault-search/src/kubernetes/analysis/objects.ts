@@ -1,5 +1,5 @@
 // Takes snapshots of a run's objects, normalized so that they can be compared between runs.
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { generatedSuffixPattern } from '../../runs/request-shapes.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { memoize } from './memoize.js';

@@ -1,6 +1,6 @@
 // The analysis that the rules for a passed test share. A passed test does not prove the operator
 // correct: the objects may have ended up in a wrong state that no assertion checks.
-import { settledMs } from '@corral/witness/kubernetes';
+import { settledMs } from '@corral/fault-proxy/kubernetes';
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { findFaultedRequest } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';

@@ -1,6 +1,6 @@
 // Decides how long an operator gets to recover from a fault. To give it that time, a run pauses the
 // test before its final checks.
-import type { Pause } from '@corral/witness/kubernetes';
+import type { Pause } from '@corral/fault-proxy/kubernetes';
 import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { countTestSteps, findFaultedCall, hasOnlyDirectCalls, measureQuietMs } from './timeline.js';

@@ -1,10 +1,10 @@
 // Identifies who sent the faulted request when the test and the operator share one client. The sender is whoever
 // reports the injected error. A retry does not identify the operator, because tests also retry in `Eventually`,
 // and some clients retry by themselves.
-import { injectedMark } from '@corral/witness';
-import type { RequestFault } from '@corral/witness';
-import { isFromDirectCall, isSenderAmbiguous } from '@corral/witness/kubernetes';
-import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
+import { injectedMark } from '@corral/fault-proxy';
+import type { RequestFault } from '@corral/fault-proxy';
+import { isFromDirectCall, isSenderAmbiguous } from '@corral/fault-proxy/kubernetes';
+import type { KubernetesRequestRecord, Roles } from '@corral/fault-proxy/kubernetes';
 import type { Evidence, FollowUp } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';

@@ -5,8 +5,8 @@ import {
   findTestWrites,
   findWatchesEnd,
   isBackgroundResource,
-} from '@corral/witness/kubernetes';
-import type { KubernetesRequestRecord } from '@corral/witness/kubernetes';
+} from '@corral/fault-proxy/kubernetes';
+import type { KubernetesRequestRecord } from '@corral/fault-proxy/kubernetes';
 import { findFaultedRequest } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { listChangeTimes } from './objects.js';

@@ -1,6 +1,6 @@
 // The rules for operators, in order of precedence.
-import { isTestRequest } from '@corral/witness/kubernetes';
-import type { Roles } from '@corral/witness/kubernetes';
+import { isTestRequest } from '@corral/fault-proxy/kubernetes';
+import type { Roles } from '@corral/fault-proxy/kubernetes';
 import type { Evidence, Rule } from '../../classifier/rule.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { memoize } from '../analysis/memoize.js';

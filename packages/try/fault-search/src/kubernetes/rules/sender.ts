@@ -1,5 +1,5 @@
 // Rules for faults that hit, or may have hit, a request from the test code instead of the operator.
-import type { Roles } from '@corral/witness/kubernetes';
+import type { Roles } from '@corral/fault-proxy/kubernetes';
 import { applyRules } from '../../classifier/rule.js';
 import type { Rule } from '../../classifier/rule.js';
 import { identifySender } from '../analysis/sender.js';

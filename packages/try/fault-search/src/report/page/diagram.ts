@@ -1,6 +1,6 @@
 // Renders a faulted run and its baseline as sequence diagrams, with a lane for each client and one
 // for the store. All information is text in reading order, so screen readers can skip the arrows.
-import { escapeHtml } from '@corral/checker';
+import { escapeHtml } from '@corral/history-checker';
 import { pluralize } from '@corral/kit';
 import type { Proof } from '../../classifier/outcome.js';
 import { groupBy } from '../../runs/collections.js';

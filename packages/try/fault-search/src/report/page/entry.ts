@@ -1,5 +1,5 @@
 // Renders one line of a sequence diagram: a request, its response, and the output at that time.
-import { escapeHtml } from '@corral/checker';
+import { escapeHtml } from '@corral/history-checker';
 import type { OutputLine } from '../../runs/test-run.js';
 import { renderArrow } from './arrows.js';
 import type { Entry } from './timeline.js';

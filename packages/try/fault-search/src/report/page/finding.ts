@@ -1,6 +1,6 @@
 // Renders a finding or a suspicious run as HTML: the rule, the test's failure, the requests, and the command that
 // reproduces it.
-import { escapeHtml } from '@corral/checker';
+import { escapeHtml } from '@corral/history-checker';
 import type { Outcome } from '../../classifier/outcome.js';
 import type { Finding } from '../../findings/findings.js';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';

@@ -1,6 +1,6 @@
 // The report as a single HTML file.
 import { writeFileSync } from 'node:fs';
-import { escapeHtml, htmlPage } from '@corral/checker';
+import { escapeHtml, htmlPage } from '@corral/history-checker';
 import { pluralize } from '@corral/kit';
 import { isNew } from '../../findings/findings.js';
 import type { Findings } from '../../findings/findings.js';

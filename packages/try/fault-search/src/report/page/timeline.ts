@@ -1,5 +1,5 @@
 // Converts a run into the entries of its sequence diagram, from top to bottom.
-import type { RecordedRequest } from '@corral/witness';
+import type { RecordedRequest } from '@corral/fault-proxy';
 import type { Proof } from '../../classifier/outcome.js';
 import type { Arrows } from '../../runs/protocol-wording.js';
 import { findFaultedRequest } from '../../runs/test-run.js';

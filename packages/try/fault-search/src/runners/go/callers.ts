@@ -1,6 +1,6 @@
 // Finds the code that sent a request in a dump of all goroutines, and whether the test would notice its error.
 import { tryOrUndefined } from '@corral/kit';
-import type { RecordedRequest, RequestCaller } from '@corral/witness';
+import type { RecordedRequest, RequestCaller } from '@corral/fault-proxy';
 import { readProjectFile } from '../files.js';
 import { isProjectFrame, isTestFrame, parseGoroutines } from '../go-panic.js';
 import type { Frame, Goroutine } from '../go-panic.js';

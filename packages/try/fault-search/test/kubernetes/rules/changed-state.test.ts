@@ -1,4 +1,4 @@
-import { settledMs } from '@corral/witness/kubernetes';
+import { settledMs } from '@corral/fault-proxy/kubernetes';
 import { describe, expect, it } from 'vitest';
 import { changedState, minorChange } from '../../../src/kubernetes/rules/changed-state.js';
 import { createEvidence, recordBaseline, recordFaulted, statusOperator } from './evidence.js';

@@ -1,5 +1,5 @@
 // Builds the input of a classification rule (its `Evidence`) from scripted test runs.
-import type { RequestFault } from '@corral/witness';
+import type { RequestFault } from '@corral/fault-proxy';
 import type { Evidence } from '../../../src/classifier/rule.js';
 import type { RunOptions } from '../../../src/runs/test-environment.js';
 import type { TestRun } from '../../../src/runs/test-run.js';

@@ -1,4 +1,4 @@
-import { inferRoles } from '@corral/witness/kubernetes';
+import { inferRoles } from '@corral/fault-proxy/kubernetes';
 import { describe, expect, it } from 'vitest';
 import type { Evidence, FollowUp, Rule } from '../../../src/classifier/rule.js';
 import {

@@ -1,7 +1,7 @@
 // Determines from `--port` and `--env` the addresses at which the test command expects etcd.
 import type { Environment } from '@corral/cluster/internal';
 import { readPorts, UsageError } from '@corral/kit/internal';
-import { findFreePort } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
 import {
   fillTemplates,
   lacksPort,

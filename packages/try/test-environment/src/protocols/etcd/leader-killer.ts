@@ -1,7 +1,7 @@
 // Kills the leader during a test run, and restores it before the next run.
 import { killAsLeader } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import type { PassThroughProxy } from '@corral/witness';
+import type { PassThroughProxy } from '@corral/fault-proxy';
 
 const electionTimeoutMs = 30_000;
 const recoveryTimeoutMs = 60_000;

@@ -2,7 +2,7 @@
 import { localPortError, bindLocalPort } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Listener } from '@corral/kit';
-import type { FaultProxy } from '@corral/witness';
+import type { FaultProxy } from '@corral/fault-proxy';
 
 /**
  * Rethrows the error with only the advice to use `--port`. The default advice also says how to move

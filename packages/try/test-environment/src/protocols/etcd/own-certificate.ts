@@ -12,7 +12,7 @@ import {
   systemClock,
 } from '@corral/kit';
 import { UsageError } from '@corral/kit/internal';
-import type { ProxyTlsOptions } from '@corral/witness';
+import type { ProxyTlsOptions } from '@corral/fault-proxy';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /** The extended key usages that allow a server: serverAuth and anyExtendedKeyUsage (RFC 5280). */

@@ -40,7 +40,7 @@ export const etcd: CommandProtocol = {
     }
     const ownCertificate = readOwnCertificate(flags, options.context.folder);
     const [{ etcdProtocol }, { EtcdTestEnvironment }] = await Promise.all([
-      import('@corral/search'),
+      import('@corral/fault-search'),
       import('./test-environment.js'),
     ]);
     const boot = () => bootTemporaryCluster('try', flags, options.context);

@@ -2,8 +2,8 @@
 import { requireLocalPorts } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import { FaultProxy, findFreePort } from '@corral/witness';
-import type { ProxyTlsOptions } from '@corral/witness';
+import { FaultProxy, findFreePort } from '@corral/fault-proxy';
+import type { ProxyTlsOptions } from '@corral/fault-proxy';
 import type { Context } from '../../context/context.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetup } from '../../temporary-cluster/protocol.js';

@@ -1,8 +1,8 @@
 // Reads the contents of the store after a test run. The reads are local to each member, so they need
 // no leader and create no revisions.
-import type { StoredKey } from '@corral/search';
-import { digestValue } from '@corral/witness';
-import type { EtcdRequestRecord } from '@corral/witness';
+import type { StoredKey } from '@corral/fault-search';
+import { digestValue } from '@corral/fault-proxy';
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
 
 const keysMax = 10_000;
 const responseBytesMax = 8 * 1024 * 1024;

@@ -2,9 +2,9 @@
 // etcd client has had time to recover.
 import { rmSync, writeFileSync } from 'node:fs';
 import { systemClock } from '@corral/kit';
-import { holdFileVariable } from '@corral/search';
-import type { Hold } from '@corral/search';
-import type { FaultProxy, HoldOptions, PassThroughProxy } from '@corral/witness';
+import { holdFileVariable } from '@corral/fault-search';
+import type { Hold } from '@corral/fault-search';
+import type { FaultProxy, HoldOptions, PassThroughProxy } from '@corral/fault-proxy';
 
 const pollIntervalMs = 50;
 

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issueCertificates, systemClock, withMarkerVariables } from '@corral/kit';
-import type { ProxyTlsOptions } from '@corral/witness';
+import type { ProxyTlsOptions } from '@corral/fault-proxy';
 
 export type ClusterCertificates = {
   readonly tls: ProxyTlsOptions;

@@ -16,7 +16,7 @@ export const kubernetes: CommandProtocol = {
   async prepareSearch(flags, options) {
     const programs = findControlPlaneBinaries(flags, options.context);
     const [{ kubernetesProtocol }, { KubernetesTestEnvironment }] = await Promise.all([
-      import('@corral/search/kubernetes'),
+      import('@corral/fault-search/kubernetes'),
       import('./test-environment.js'),
     ]);
     // One member is enough, because Kubernetes faults never target the etcd members.

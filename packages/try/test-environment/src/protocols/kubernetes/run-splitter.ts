@@ -1,7 +1,7 @@
 // Records each test of a batch process as a run of its own.
 import { systemClock } from '@corral/kit';
 import type { Testbed } from '@corral/kubernetes';
-import type { RunSplitter } from '@corral/search';
+import type { RunSplitter } from '@corral/fault-search';
 import type { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 
 export function createRunSplitter(testbed: Testbed, output: RecordedOutput): RunSplitter {

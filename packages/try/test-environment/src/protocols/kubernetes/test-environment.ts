@@ -2,7 +2,7 @@
 // tests run against it repeatedly, and its objects are cleared between runs.
 import type { Cluster } from '@corral/cluster';
 import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
-import type { TestRun, RunOptions } from '@corral/search';
+import type { TestRun, RunOptions } from '@corral/fault-search';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 import { outputLinesMax } from '../../temporary-cluster/run-command.js';

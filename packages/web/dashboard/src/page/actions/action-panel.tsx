@@ -2,7 +2,7 @@
 // diagram, or on the leader if nothing is selected.
 import type { NodeAction, NodeStatus } from '@corral/cluster';
 import { formatFaultLabel } from '@corral/cluster/words';
-import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/trials/faults';
+import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/check/faults';
 import { select, selection } from '../diagram/selection.js';
 import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';

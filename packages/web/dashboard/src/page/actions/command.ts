@@ -1,10 +1,10 @@
 // Formats the `corral` command that is equivalent to an action on the dashboard. Does no I/O.
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
-import { getPartitionSides, clusterFaults } from '@corral/trials/faults';
-import { getParameterValues, listParameters, parameterTypes } from '@corral/trials/internal/faults';
-import type { NodeFault } from '@corral/trials/internal/faults';
-import type { Fault, LinkFault } from '@corral/trials/faults';
+import { getPartitionSides, clusterFaults } from '@corral/check/faults';
+import { getParameterValues, listParameters, parameterTypes } from '@corral/check/internal/faults';
+import type { NodeFault } from '@corral/check/internal/faults';
+import type { Fault, LinkFault } from '@corral/check/faults';
 import type { UserAction } from './user-action.js';
 
 /** If the action takes several commands, they are joined with `&&`. */

@@ -1,5 +1,5 @@
 // Sends a user's action to the cluster, and appends it to the history in `steps`.
-import type { FaultRecord } from '@corral/trials';
+import type { FaultRecord } from '@corral/check';
 import { signal } from '@preact/signals';
 import { callApi } from '../common/api.js';
 import { browserClock } from '../common/clock.js';

@@ -1,7 +1,7 @@
 // The actions that a user can perform on the cluster, and the API request for each.
 import type { HealTarget, NodeAction } from '@corral/cluster';
-import type { Fault } from '@corral/trials';
-import { linksBetween } from '@corral/trials/faults';
+import type { Fault } from '@corral/check';
+import { linksBetween } from '@corral/check/faults';
 
 export type UserAction =
   | { readonly kind: 'fault'; readonly spec: Fault; readonly forMs?: number | undefined }

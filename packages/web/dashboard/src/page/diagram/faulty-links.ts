@@ -1,7 +1,7 @@
 // Converts the active faults into the faulty links that the diagram draws. Does no I/O.
-import { linksAmong } from '@corral/trials/faults';
-import { describeEffect, getLinkEffect, listAmounts } from '@corral/trials/internal/faults';
-import type { Fault, FaultRecord } from '@corral/trials/faults';
+import { linksAmong } from '@corral/check/faults';
+import { describeEffect, getLinkEffect, listAmounts } from '@corral/check/internal/faults';
+import type { Fault, FaultRecord } from '@corral/check/faults';
 
 export type FaultyLink = {
   readonly from: string;

@@ -1,7 +1,7 @@
 // Tracks what is selected in the diagram: a node, or the link between two nodes. The `client` box
 // counts as a node.
 import type { ClusterStatus } from '@corral/cluster';
-import { clientEndpoint } from '@corral/trials/faults';
+import { clientEndpoint } from '@corral/check/faults';
 import { computed, signal } from '@preact/signals';
 import { clusterState } from '../common/state.js';
 

@@ -8,8 +8,8 @@ import {
   toSentenceCase,
   formatEventTitle,
 } from '@corral/cluster/words';
-import { impairsNode } from '@corral/trials/internal/faults';
-import { getAffectedNodes } from '@corral/trials/faults';
+import { impairsNode } from '@corral/check/internal/faults';
+import { getAffectedNodes } from '@corral/check/faults';
 import { formatDuration } from './time.js';
 
 export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;

@@ -3,8 +3,8 @@
 import { isLinuxHost } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { DirectedLink } from '@corral/trials';
-import { clientEndpoint } from '@corral/trials/faults';
+import type { DirectedLink } from '@corral/check';
+import { clientEndpoint } from '@corral/check/faults';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { nameFlag } from '../../../model/status/missing-nodes.js';
 import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';

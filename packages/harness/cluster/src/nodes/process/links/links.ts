@@ -1,7 +1,7 @@
 // Manages the links between the nodes of a process cluster. Keeps one relay per source node, target
 // node and service, and the link rules for each direction.
 import type { Clock, Prng } from '@corral/kit';
-import type { DirectedLink } from '@corral/trials';
+import type { DirectedLink } from '@corral/check';
 import { linkAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import { listPorts } from '../../../model/store-settings/store-urls.js';

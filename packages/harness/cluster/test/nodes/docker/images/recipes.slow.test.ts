@@ -10,7 +10,7 @@ import { startStandaloneNode } from './standalone-node.js';
 import type { StandaloneNode } from './standalone-node.js';
 
 const containers = await detectContainerSupport();
-const recipesDir = join(import.meta.dirname, '../../../../../../examples/recipes');
+const recipesDir = join(import.meta.dirname, '../../../../../../../examples/recipes');
 
 type Recipe = {
   /** The units to include in the unit list that `verify` receives. */

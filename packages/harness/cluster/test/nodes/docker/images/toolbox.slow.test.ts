@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createTempDir } from '../../../support/temp-dir.js';
 
-const toolbox = join(import.meta.dirname, '../../../../../../docker/node/usr/bin/toolbox');
+const toolbox = join(import.meta.dirname, '../../../../../../../docker/node/usr/bin/toolbox');
 const fakeDocker = `#!/bin/sh
 [ "$1" = exec ] || exit 0
 until [ "\${1#toolbox-}" != "$1" ]; do shift; done

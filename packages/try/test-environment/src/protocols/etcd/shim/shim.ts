@@ -19,8 +19,8 @@ import {
   prependToSearchPath,
 } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
-import { findFreePort } from '@corral/witness';
-import type { FaultProxy } from '@corral/witness';
+import { findFreePort } from '@corral/fault-proxy';
+import type { FaultProxy } from '@corral/fault-proxy';
 import type { Context } from '../../../context/context.js';
 import { hasAddress } from '../../../options/env-templates.js';
 import type { EnvTemplate } from '../../../options/env-templates.js';
