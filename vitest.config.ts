@@ -185,7 +185,7 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
     clusterTestOptions,
   ),
   project('packaging', 'e2e/tests', 'packaging/**/*.test.ts', {
-    globalSetup: ['./e2e/tests/packaging/support/build-package.ts'],
+    globalSetup: ['./e2e/tests/install/support/build-package.ts'],
   }),
   // These tests must not run concurrently with any other test. An imitated Mac cannot see which ports
   // other tests use on the host, where Docker publishes its ports. The newcomer's `npm test` loads the

@@ -1,8 +1,8 @@
 // Tests the cluster commands with container nodes on an imitated Mac. One script uses one cluster,
 // and prints a `NAME=VALUE` line for each observation.
 import { describe, expect, it } from 'vitest';
-import { baseImageSkipReason, useBaseImage } from '../../support/base-image.js';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
+import { baseImageSkipReason, useBaseImage } from '../../../support/base-image.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
 
 const script = String.raw`
 exec 3>&1 >&2

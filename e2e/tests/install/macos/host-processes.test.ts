@@ -1,7 +1,7 @@
 // Tests the features that need the process and socket tables, on the imitation of a Mac. Each case has a network of
 // its own, so it cannot reach a real etcd.
 import { describe, expect, it } from 'vitest';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
 
 const besideServer =
   'FOREIGN_HOST=127.0.0.1 OTHER_CLIENT=long node packages/cli/test/try/with-foreign-server.mjs';

@@ -1,8 +1,12 @@
 // Builds images on the imitated Mac, from a local base image, and runs them.
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { baseImageSkipReason, provideBaseImage, useBaseImage } from '../../support/base-image.js';
-import { docker } from '../../support/docker.js';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
+import {
+  baseImageSkipReason,
+  provideBaseImage,
+  useBaseImage,
+} from '../../../support/base-image.js';
+import { docker } from '../../../support/docker.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
 
 describe.skipIf(imitationSkipReason ?? baseImageSkipReason)(
   'images that are built on macOS',

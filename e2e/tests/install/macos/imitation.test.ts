@@ -3,9 +3,9 @@
 import { nodeImageReference } from '@corral/images';
 import { shellQuote } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { docker } from '../../support/docker.js';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
-import { findRuntimeSkipReason } from '../../support/runtimes.js';
+import { docker } from '../../../support/docker.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
+import { findRuntimeSkipReason } from '../../../support/runtimes.js';
 
 /** Evaluates an expression in Node, and returns its value or the code of its error. */
 async function evaluate(expression: string): Promise<string> {

@@ -2,9 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { baseImageSkipReason, useBaseImage } from '../../support/base-image.js';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
-import { testReadmeCommands } from '../../support/readme.js';
+import { baseImageSkipReason, useBaseImage } from '../../../support/base-image.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
+import { testReadmeCommands } from '../../../support/readme.js';
 
 const allE2eCommand = 'npx nx e2e';
 const runsAllE2e = process.env['CORRAL_TEST_MACOS'] === 'all';

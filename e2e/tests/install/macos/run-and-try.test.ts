@@ -1,6 +1,6 @@
 // Runs `corral run` and `corral try` on an imitation of a Mac, where their cluster has bare nodes.
 import { describe, expect, it } from 'vitest';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
 
 /** Fails unless the members advertise exactly the endpoints that the command was given. */
 const checkMemberList = `[ "$(etcdctl member list | cut -d, -f5 | tr -d " " | sort)" = "$(echo $ETCD_ENDPOINTS | tr , "\\n" | sort)" ]`;

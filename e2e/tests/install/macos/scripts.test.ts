@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { imitationSkipReason, runOnMacOs } from '../../support/macos/index.js';
+import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
 
-const launcher = join(import.meta.dirname, '../../../packages/cli/bin/corral');
+const launcher = join(import.meta.dirname, '../../../../packages/cli/bin/corral');
 
 describe.skipIf(imitationSkipReason !== undefined)('on macOS', () => {
   it('the packaged commands start through symlinks', async () => {

@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { Cluster, findInstallation } from '@corral/cluster';
 import { Testbed } from '@corral/kubernetes';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FakeEnvtest, crdsPath, waitUntil } from '../../tools/kubernetes/fake-envtest.js';
-import type { Flags } from '../../tools/kubernetes/fake-envtest.js';
+import { FakeEnvtest, crdsPath, waitUntil } from '../../../tools/kubernetes/fake-envtest.js';
+import type { Flags } from '../../../tools/kubernetes/fake-envtest.js';
 import {
   startConversionWebhook,
   makeCrd,
   startDenyingWebhook,
-} from '../../tools/kubernetes/extensions.js';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+} from '../../../tools/kubernetes/extensions.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 
 const binaries = findKubernetesOrReport({ hasControllers: false });
 const configMaps = '/api/v1/namespaces/default/configmaps';

@@ -5,8 +5,8 @@ import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/run-corral.js';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+import { runCorral, createTempDir, repoRoot } from '../../../support/kubernetes/run-corral.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 
 type WatchResult = { readonly messages: readonly string[] };
 

@@ -9,8 +9,8 @@ import {
   createTempDir,
   listProcessesInDir,
   repoRoot,
-} from '../../support/kubernetes/run-corral.js';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+} from '../../../support/kubernetes/run-corral.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 
 const hasKubernetes = findKubernetesOrReport({ hasControllers: true }) !== undefined;
 

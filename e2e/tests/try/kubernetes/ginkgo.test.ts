@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { findGinkgo } from '@corral/kit/testing';
 import { findFreePort } from '@corral/fault-proxy';
 import { expect, it, vi } from 'vitest';
-import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/run-corral.js';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+import { runCorral, createTempDir, repoRoot } from '../../../support/kubernetes/run-corral.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 
 const ginkgo = findKubernetesOrReport({ hasControllers: false }) && findGinkgo();
 

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { findNewerGo, reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/run-corral.js';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+import { runCorral, createTempDir, repoRoot } from '../../../support/kubernetes/run-corral.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 
 const examplePath = 'examples/operator/go';
 const goEnv = findNewerGo(examplePath);

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { findNewerGo } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 import {
   createTempDir,
   listProcessesInDir,
   repoRoot,
   runCorral,
-} from '../../support/kubernetes/run-corral.js';
+} from '../../../support/kubernetes/run-corral.js';
 
 const corpus = join(repoRoot, 'e2e/corpus/kubernetes');
 const binaries = findKubernetesOrReport({ hasControllers: false });

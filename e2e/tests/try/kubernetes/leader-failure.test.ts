@@ -1,7 +1,7 @@
 // Tests that a Kubernetes control plane loses no data when its etcd leader is killed.
 import { it } from 'vitest';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
-import { runTrial } from '../../tools/kubernetes/trial.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
+import { runTrial } from '../../../tools/kubernetes/trial.js';
 
 const binaries = findKubernetesOrReport({ hasControllers: true });
 

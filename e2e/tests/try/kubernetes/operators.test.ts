@@ -10,8 +10,8 @@ import {
   createTempDir,
   listProcessesInDir,
   repoRoot,
-} from '../../support/kubernetes/run-corral.js';
-import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
+} from '../../../support/kubernetes/run-corral.js';
+import { findKubernetesOrReport } from '../../../support/kubernetes/find-binaries.js';
 
 const hasKubernetes = findKubernetesOrReport({ hasControllers: false }) !== undefined;
 const runArgs = ['run', '--kubernetes', '--central', '1'];
