@@ -9,20 +9,25 @@ const linuxOnlyTests = [
       'packages/coreos/**',
       'packages/harness/cluster/test/nodes/process/**',
       'packages/harness/cluster/test/client/preflight.test.ts',
-      'e2e/tests/{etcd,faults,long}/**',
-      'e2e/tests/scenarios/{outages,released-data}.test.ts',
+      'e2e/tests/faults/**',
+      'e2e/tests/harness/dev.test.ts',
+      'e2e/tests/store/!(imported-data|runbooks).test.ts',
     ],
   },
   {
     reason: 'only Linux builds archives, and images without a base image',
-    globs: ['packages/harness/images/test/needs-registry.test.ts', 'e2e/tests/packaging/**'],
+    globs: [
+      'packages/harness/images/test/needs-registry.test.ts',
+      'e2e/tests/install/{archive,corral,dev-container,etcd2,npm-package,old-node,single-container}.test.ts',
+    ],
   },
   {
     reason: "most slow tests use process nodes or Linux's tools",
     globs: [
       '{packages/!(kit),bench,tools}/**/*.slow.test.ts',
       'examples/**',
-      'e2e/tests/{kubernetes,newcomer,serial}/**',
+      'e2e/tests/try/kubernetes/**',
+      'e2e/tests/{install/newcomer,harness/docker-restart}.test.ts',
     ],
   },
 ];

@@ -1,0 +1,152 @@
+// Says for every test file what it costs and how much of the machine it needs. Directories say only
+// what a test is about. vitest.config.ts creates one project for each group.
+
+/**
+ * @typedef {object} TestGroup
+ * @property {string} name the name of its vitest project
+ * @property {'quick' | 'slow' | 'matrix'} tier `npm test` runs the quick tier, `npm run test:all` also the slow one, and `npm run matrix` the last
+ * @property {readonly string[]} files globs
+ * @property {readonly string[]} [except] globs
+ * @property {number} [phase] phases run one after another, and the groups of one phase side by side
+ * @property {number} [workers] how many files run at once, by default two more than there are cores
+ * @property {import('vitest/config').TestProjectInlineConfiguration['test']} [options]
+ */
+
+const unitTestDirs = '{packages/*/test,packages/*/*/test,bench/test,tools}';
+/** Tests that start programs, need programs on the host, or take longer than a few seconds. */
+const slow = '**/*.slow.test.ts';
+/** Tests that change the state of their process or mock modules. */
+const isolated = '**/*.isolated.test.ts';
+const slowIsolated = '**/*.isolated.slow.test.ts';
+
+/** @param {readonly string[]} globs */
+const e2e = (...globs) => globs.map((glob) => `e2e/tests/${glob}.test.ts`);
+const smoke = e2e('harness/smoke');
+/** Their process clusters are small and mostly idle, and they do not depend on timing. */
+const light = e2e(
+  'store/{authentication,conformance,etcdctl,grpc-proxy,membership,quorum,replication}',
+  'store/etcd-bugs/*',
+  'harness/dev',
+  'try/**/*',
+);
+const packaging = e2e(
+  'install/{archive,corral,dev-container,etcd2,npm-package,old-node,single-container}',
+);
+/**
+ * An imitated Mac cannot see which ports other tests use on the host, where Docker publishes its ports.
+ * The newcomer's `npm test` loads the machine enough to cause elections in other clusters.
+ */
+const exclusive = e2e('install/macos/*', 'install/newcomer', 'harness/docker-restart');
+const long = e2e('faults/{million,overload,repeated-kills,soak}');
+const faultOptions = { testTimeout: 600_000 };
+/** Makes a quick test fail if it starts Node or one of Corral's programs. */
+const quickOptions = { setupFiles: ['./tools/testing/quick-tests.ts'] };
+const clusterOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };
+
+/** @type {readonly TestGroup[]} */
+export const testGroups = [
+  // One group for all packages, so that each worker loads a shared module only once.
+  {
+    name: 'quick',
+    tier: 'quick',
+    files: [`${unitTestDirs}/**/*.test.ts`],
+    except: [slow, isolated],
+    options: quickOptions,
+  },
+  {
+    name: 'quick-isolated',
+    tier: 'quick',
+    files: [`packages/${isolated}`],
+    options: { ...quickOptions, isolate: true },
+  },
+  { name: 'smoke', tier: 'quick', files: smoke },
+  { name: 'slow', tier: 'slow', files: [`${unitTestDirs}/${slow}`], except: [slowIsolated] },
+  {
+    name: 'slow-isolated',
+    tier: 'slow',
+    files: [`packages/${slowIsolated}`],
+    options: { isolate: true },
+  },
+  // Isolated, as for users. Otherwise `test.override` would leak into the worker's next file.
+  { name: 'examples', tier: 'slow', files: ['examples/**/*.test.ts'], options: { isolate: true } },
+  { name: 'e2e-light', tier: 'slow', files: light, options: clusterOptions },
+  {
+    name: 'packaging',
+    tier: 'slow',
+    files: packaging,
+    options: { globalSetup: ['./e2e/tests/install/support/build-package.ts'] },
+  },
+  // Every other end-to-end test. They may boot containers or depend on timeouts, so few run at once.
+  {
+    name: 'e2e',
+    tier: 'slow',
+    files: e2e('**/*'),
+    except: [...smoke, ...light, ...packaging, ...exclusive, ...e2e('{failover,faults}/**/*')],
+    phase: 1,
+    workers: 3,
+    options: clusterOptions,
+  },
+  {
+    name: 'exclusive',
+    tier: 'slow',
+    files: exclusive,
+    phase: 2,
+    workers: 1,
+    options: clusterOptions,
+  },
+  // These mostly wait for elections. In containers on a busy machine, compacting a log takes minutes.
+  {
+    name: 'failover',
+    tier: 'slow',
+    files: e2e('failover/**/*'),
+    phase: 3,
+    workers: 2,
+    options: { maxConcurrency: 2, testTimeout: 400_000 },
+  },
+  // These judge durations, so they run only beside the failover tests.
+  {
+    name: 'fault-sample',
+    tier: 'slow',
+    files: e2e('faults/{disk-errors,quorum-loss,support/measurements}'),
+    phase: 3,
+    workers: 2,
+    options: faultOptions,
+  },
+  {
+    name: 'faults',
+    tier: 'matrix',
+    files: e2e('faults/**/*'),
+    except: long,
+    // Container clusters are idle less often than process clusters.
+    workers: process.env['CORRAL_RUNTIME'] === 'docker' ? 2 : 3,
+    options: faultOptions,
+  },
+  // CORRAL_MINUTES sets their duration, and each wait has its own timeout.
+  { name: 'long', tier: 'matrix', files: long, phase: 1, workers: 1, options: { testTimeout: 0 } },
+];
+
+/**
+ * The part of the slow tier that the gate, `.ci/run`, runs after `npm test`. Each entry is the start of
+ * a path. The gate must stay below 25 minutes on two cores: see durations.json before you add a test.
+ * If it needs a program, add that to `gate_packages` in .ci/run.
+ */
+export const gateTests = [
+  'e2e/tests/failover/',
+  'tools/released/',
+  'e2e/tests/store/released-data',
+];
+
+/**
+ * @param {string | undefined} selection CORRAL_TESTS: a tier, `e2e`, or `all` for the quick and slow tiers
+ * @param {readonly string[]} args vitest's command line
+ */
+export function selectGroups(selection, args) {
+  // A failed test prints a plain vitest command with its path, which must find the test.
+  const namesMatrixFile = args.some((arg) => /e2e\/tests\/faults\b/.test(arg));
+  const wanted = selection ?? (namesMatrixFile ? 'matrix' : 'all');
+  return testGroups.filter(({ tier, files }) => {
+    if (wanted === 'all') return tier !== 'matrix';
+    if (wanted === 'e2e') return tier !== 'matrix' && files[0]?.startsWith('e2e/');
+    return tier === wanted;
+  });
+}
