@@ -25,4 +25,4 @@ jobs:
         run: npm run test -- --project quick --project quick-isolated
       - name: Contract tests with Apple's ps, lsof and netstat
         if: ${{ !cancelled() }}
-        run: node tools/testing/test.js others packages/kit/test/system packages/kit/test/processes
+        run: node tools/testing/test.js slow packages/kit/test/system packages/kit/test/processes

@@ -9,23 +9,22 @@ permissions:
 jobs:
   matrix:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { api: v2, failover: etcd }
-          - { api: v3, failover: etcd }
-          - { api: v3, failover: quick }
+          - { runtime: process, api: v2, failover: etcd }
+          - { runtime: process, api: v3, failover: etcd }
+          - { runtime: process, api: v3, failover: quick }
+          - { runtime: docker, api: v3, failover: etcd }
     steps:
       - uses: actions/checkout@v5
-      - run: tools/ci/in-debian.sh npm ci
-      - run: tools/ci/in-debian.sh npm run matrix
-        env:
-          CORRAL_FAILOVER: ${{ matrix.failover }}
-          CORRAL_API: ${{ matrix.api }}
+      # Ubuntu's AppArmor denies user namespaces to ordinary users, even in a privileged container.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: tools/ci/in-debian.sh .ci/run matrix --runtime ${{ matrix.runtime }} --api ${{ matrix.api }} --failover ${{ matrix.failover }}
       - uses: actions/upload-artifact@v4
         if: ${{ failure() }}
         with:
-          name: test-results-${{ matrix.api }}-${{ matrix.failover }}
+          name: test-results-${{ matrix.runtime }}-${{ matrix.api }}-${{ matrix.failover }}
           path: test-results

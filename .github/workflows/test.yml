@@ -12,17 +12,17 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v5
-        with:
-          # The base can be any number of commits back.
-          fetch-depth: 0
-      # .ci/run installs Kubernetes with micromamba.
+      # .ci/run installs Kubernetes and actionlint with micromamba.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: tools/ci/in-debian.sh .ci/run
-        env:
-          # Scheduled runs, manual runs and releases have no base, and test everything.
-          CORRAL_CI_BASE: ${{ github.event.pull_request.base.sha || (github.ref_type == 'branch' && github.event.before) || 'none' }}
+      # Ubuntu's AppArmor denies user namespaces to ordinary users, even in a privileged container.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: tools/ci/in-debian.sh .ci/run all --shard ${{ matrix.shard }}

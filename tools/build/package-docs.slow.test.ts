@@ -1,6 +1,4 @@
 // Checks that the Markdown files in the npm package link only to files that the package contains.
-// This test is in tools/ instead of e2e/tests/packaging, so that CI runs it after a change to any
-// Markdown file.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

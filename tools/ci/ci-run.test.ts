@@ -13,7 +13,10 @@ const firstStepExitCode = 42;
  * Runs the script with only fake programs on PATH. The fake `mktemp` fails, which stops the script
  * at its first step.
  */
-function runOnFakeMachine(machine: { readonly uid: number; readonly osRelease: string }): {
+function runOnFakeMachine(
+  machine: { readonly uid: number; readonly osRelease: string },
+  ...args: string[]
+): {
   readonly status: number | null;
   readonly stderr: string;
 } {
@@ -28,15 +31,31 @@ function runOnFakeMachine(machine: { readonly uid: number; readonly osRelease: s
   for (const [name, body] of Object.entries(fakes)) {
     writeFileSync(join(bin, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
   }
-  return spawnSync('/bin/bash', [script], { env: { PATH: bin }, encoding: 'utf8' });
+  return spawnSync('/bin/bash', [script, ...args], { env: { PATH: bin }, encoding: 'utf8' });
 }
 
 describe('.ci/run', () => {
   const debian = 'NAME="Debian GNU/Linux"\nID=debian\nVERSION_ID="12"';
 
-  it('runs its first step when started as root on Debian', () => {
-    expect(runOnFakeMachine({ uid: 0, osRelease: debian }).status).toBe(firstStepExitCode);
-  });
+  const runAsRoot = (line: string): ReturnType<typeof runOnFakeMachine> =>
+    runOnFakeMachine({ uid: 0, osRelease: debian }, ...(line.match(/\S+/g) ?? []));
+
+  it.each(['', 'all', 'all --shard 2/4', 'all --shard=4/4', 'matrix --runtime docker'])(
+    'runs its first step with the arguments "%s" as root on Debian',
+    (line) => {
+      expect(runAsRoot(line).status).toBe(firstStepExitCode);
+    },
+  );
+
+  it.each(['everything', '--shard 1/2', 'all --shard', 'all --shard 0/4', 'all --shard 5/4'])(
+    'rejects the arguments "%s"',
+    (line) => {
+      const { status, stderr } = runAsRoot(line);
+
+      expect(status).toBe(1);
+      expect(stderr).toContain(`invalid arguments: ${line}\nusage: `);
+    },
+  );
 
   it.each([
     ['a user other than root', { uid: 1000, osRelease: debian }, 'you are not root'],

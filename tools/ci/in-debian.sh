@@ -5,12 +5,11 @@
 #   in-debian.sh COMMAND...
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-# .ci/run uses micromamba to install Kubernetes.
+# `.ci/run all` uses micromamba to install Kubernetes and actionlint.
 micromamba=$(command -v micromamba || true)
 # Set safe.directory, because git rejects a clone that belongs to another user, here the host's.
 exec docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker \
   --volume "$PWD:$PWD" --workdir "$PWD" \
-  ${micromamba:+--volume "$micromamba:/usr/local/bin/micromamba:ro"} --env CORRAL_CI_BASE --env GITHUB_ACTIONS \
-  --env CORRAL_API --env CORRAL_FAILOVER \
+  ${micromamba:+--volume "$micromamba:/usr/local/bin/micromamba:ro"} --env GITHUB_ACTIONS \
   --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env "GIT_CONFIG_VALUE_0=$PWD" \
   node:24.24.0-bookworm "$@"

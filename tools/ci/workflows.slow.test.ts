@@ -5,11 +5,14 @@ import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as Parser from '@actions/workflow-parser';
+import { reportNotTested } from '@corral/kit/testing';
 import { build } from 'rolldown';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
 
 const root = join(import.meta.dirname, '../..');
 const workflowsDir = join(root, '.github/workflows');
+const allowUserNamespaces = 'sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0';
 const { version, scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly version: string;
   readonly scripts: Readonly<Record<string, string>>;
@@ -54,7 +57,8 @@ describe.each(readdirSync(workflowsDir))('the workflow %s', (name) => {
       ([, command = '']) => command,
     );
     const invalidCommands = commands.filter((command) => {
-      const args = command.split(' ');
+      if (command === allowUserNamespaces) return false;
+      const args = command.replaceAll(/\$\{\{ matrix\.\w+ \}\}/g, 'value').split(' ');
       if (!args.every((arg) => /^[\w./-]+$/.test(arg))) return true;
       if (args[0] !== 'npm') return !args.some((arg) => existsSync(join(root, arg)));
       return args[1] !== 'ci' && scripts[args[2] ?? ''] === undefined;
@@ -62,6 +66,52 @@ describe.each(readdirSync(workflowsDir))('the workflow %s', (name) => {
 
     expect(commands).not.toEqual([]);
     expect(invalidCommands).toEqual([]);
+  });
+});
+
+const actionlint = process.env['CORRAL_TEST_ACTIONLINT'];
+if (actionlint === undefined)
+  reportNotTested('the workflows are not checked with actionlint: set CORRAL_TEST_ACTIONLINT');
+
+it.runIf(actionlint)('the workflows pass actionlint', () => {
+  const files = readdirSync(workflowsDir).map((name) => join(workflowsDir, name));
+
+  const result = spawnSync(actionlint ?? '', files, { cwd: root, encoding: 'utf8' });
+
+  expect(result).toMatchObject({ status: 0, stdout: '' });
+});
+
+describe('the workflows that run .ci/run', () => {
+  type Job = {
+    readonly strategy: { readonly matrix: { shard?: string[]; include?: { runtime: string }[] } };
+    readonly steps: readonly { readonly run?: string }[];
+  };
+  const readJob = (name: string): Job => {
+    const text = readFileSync(join(workflowsDir, `${name}.yml`), 'utf8');
+    return (parse(text) as { jobs: Record<string, Job> }).jobs[name]!;
+  };
+  const listCommands = ({ steps }: Job): readonly string[] => steps.flatMap(({ run }) => run ?? []);
+
+  it('run every shard of all tests, with user namespaces', () => {
+    const job = readJob('test');
+    const { shard: shards = [] } = job.strategy.matrix;
+
+    expect(shards).toEqual(shards.map((_, i) => `${i + 1}/${shards.length}`));
+    expect(listCommands(job)).toEqual([
+      allowUserNamespaces,
+      'tools/ci/in-debian.sh .ci/run all --shard ${{ matrix.shard }}',
+    ]);
+  });
+
+  it('run the fault matrix on both runtimes, with user namespaces', () => {
+    const job = readJob('matrix');
+    const runtimes = job.strategy.matrix.include?.map(({ runtime }) => runtime);
+
+    expect(new Set(runtimes)).toEqual(new Set(['process', 'docker']));
+    expect(listCommands(job)).toEqual([
+      allowUserNamespaces,
+      expect.stringContaining('.ci/run matrix --runtime ${{ matrix.runtime }}'),
+    ]);
   });
 });
 

@@ -1,7 +1,7 @@
-// A vitest reporter that collects the test counts and the reasons for skipped tests. At exit it
-// prints a summary, or writes the data to the file named by CORRAL_TEST_RESULTS if that is set. A
-// test file that fails to load counts as one failed test.
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+// A vitest reporter that collects the test counts, the reasons for skipped tests and the durations
+// of the files. At exit it prints a summary, or writes the data to the file named by CORRAL_TEST_RESULTS
+// if that is set. A test file that fails to load counts as one failed test.
+import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exclusionNotes } from './linux-only-tests.js';
@@ -19,9 +19,17 @@ export default class SummaryReporter {
    * @type {Set<string>}
    */
   #skipReasons = new Set();
-  #result = { passed: 0, failed: 0, skipped: 0, proven: /** @type {string[]} */ ([]) };
+  #result = {
+    passed: 0,
+    failed: 0,
+    skipped: 0,
+    proven: /** @type {string[]} */ ([]),
+    durations: /** @type {Record<string, number>} */ ({}),
+  };
 
   constructor() {
+    // Some tests drop their privileges.
+    chmodSync(this.#notesDir, 0o1777);
     const file = process.env['CORRAL_TEST_RESULTS'];
     // Unset the variable, so that a vitest run started by a test does not write to the same file.
     delete process.env['CORRAL_TEST_RESULTS'];
@@ -40,6 +48,8 @@ export default class SummaryReporter {
     const result = this.#result;
     result.failed += unhandledErrors.length;
     for (const testModule of testModules) {
+      const { collectDuration, duration } = testModule.diagnostic();
+      result.durations[testModule.relativeModuleId] = (collectDuration + duration) / 1_000;
       result.failed += testModule.errors().length;
       for (const suite of testModule.children.allSuites()) result.failed += suite.errors().length;
       for (const test of testModule.children.allTests()) {

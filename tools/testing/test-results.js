@@ -9,6 +9,7 @@ import { dirname } from 'node:path';
  *   readonly skipped: number,
  *   readonly proven: readonly string[],
  *   readonly notTested: readonly string[],
+ *   readonly durations: import('./durations.js').Durations,
  * }} Result `proven` lists the names of the passed tests in the `smoke` vitest project
  */
 
@@ -18,7 +19,14 @@ import { dirname } from 'node:path';
  *
  * @type {Result}
  */
-const missingResult = { passed: 0, failed: 1, skipped: 0, proven: [], notTested: [] };
+const missingResult = {
+  passed: 0,
+  failed: 1,
+  skipped: 0,
+  proven: [],
+  notTested: [],
+  durations: {},
+};
 
 /** @param {string} file @param {Result} result */
 export function writeResult(file, result) {
@@ -41,6 +49,7 @@ export function mergeResults(results) {
     skipped: sum('skipped'),
     proven: results.flatMap(({ proven }) => proven),
     notTested: results.flatMap(({ notTested }) => notTested),
+    durations: Object.fromEntries(results.flatMap(({ durations }) => Object.entries(durations))),
   };
 }
 

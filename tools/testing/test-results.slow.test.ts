@@ -12,6 +12,7 @@ const passingRun = {
   skipped: 1,
   proven: ['it boots'],
   notTested: [noEngineReason],
+  durations: {},
 };
 const failingRun = {
   passed: 3,
@@ -19,6 +20,7 @@ const failingRun = {
   skipped: 0,
   proven: [],
   notTested: ['keys are not read back', noEngineReason],
+  durations: {},
 };
 
 it('sums the counts of two runs and prints each skip reason once', () => {
@@ -34,7 +36,7 @@ it('prints how to run the remaining tests after a partial run', () => {
   );
 });
 
-it('writes the counts, skip reasons and passed smoke tests to the result file', () => {
+it('writes the counts, skip reasons, durations and passed smoke tests to the result file', () => {
   const root = mkdtempSync(join(tmpdir(), 'corral-results-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const test = {
@@ -72,6 +74,9 @@ it('writes the counts, skip reasons and passed smoke tests to the result file', 
     skipped: 2,
     proven: ['it boots'],
     notTested: [noEngineReason],
+    durations: Object.fromEntries(
+      Object.keys(files).map((name) => [name, expect.any(Number) as number]),
+    ),
   });
 });
 

@@ -3,9 +3,10 @@
 //   npm test                     the quick tests, which need no build, and the smoke tests
 //   npm run test:all             all tests, but only a sample of the fault matrix
 //   npm run matrix               the fault matrix, which also accepts the flags of tools/testing/matrix-flags.js
-//   node tools/testing/test.js others    the tests that `npm test` leaves out
-//   node tools/testing/test.js affected  the same, but only in affected projects (see tools/ci/affected.js)
-//   node tools/testing/test.js total     prints the combined summary of the last `npm test` and `others` runs
+//   node tools/testing/test.js slow       the tests of `npm run test:all` that `npm test` leaves out
+//   node tools/testing/test.js gate       the part of these that .ci/run runs
+//   node tools/testing/test.js total      prints the combined summary of the last quick and slow or gate runs
+//   node tools/testing/test.js durations  writes their durations to durations.json; run it after `.ci/run all`
 //   npm test -- packages/etcd/raft    passes further arguments to vitest
 //
 // Set CORRAL_IS_BUILT=yes to skip the build.
@@ -14,8 +15,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { selectAffected } from '../ci/affected.js';
+import { writeDurations } from './durations.js';
 import { parseMatrixFlags } from './matrix-flags.js';
+import { gateTests } from './test-plan.js';
 import { formatSummary, readResult, mergeResults, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -24,7 +26,7 @@ const vitest = join(root, 'node_modules/vitest/vitest.mjs');
 const [mode = 'quick', ...modeArgs] = process.argv.slice(2);
 const { variables, vitestArgs } =
   mode === 'matrix' ? parseMatrixFlags(modeArgs) : { variables: {}, vitestArgs: modeArgs };
-const testGroup = mode === 'affected' ? 'others' : mode;
+const testGroup = mode === 'gate' ? 'slow' : mode;
 /** @param {string} name */
 const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
 
@@ -75,16 +77,19 @@ function cleanUpAndExit() {
   process.exit(receivedSignal === 'SIGINT' ? 130 : 143);
 }
 
-if (testGroup === 'total') {
-  printSummary(mergeResults(['quick', 'others'].map(resultPath).map(readResult)), false);
-} else {
+const readBothTiers = () => mergeResults(['quick', 'slow'].map(resultPath).map(readResult));
+
+if (mode === 'total') printSummary(readBothTiers(), false);
+else if (mode === 'durations') writeDurations(readBothTiers().durations);
+else {
   rmSync(resultPath(testGroup), { force: true });
   // Build first, because some tests run the built programs, which must match the current sources.
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' ||
     (await run('sh', ['tools/build/build.sh', 'package'])) === 0;
-  const { filters = [], skipNotes = [] } =
-    mode === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
+  const filters = mode === 'gate' ? gateTests : [];
+  const skipNotes =
+    mode === 'gate' ? ['the gate omits most slow tests: `.ci/run all` runs them'] : [];
   const hasPassed =
     isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...vitestArgs])) === 0;
   const result = readResult(resultPath(testGroup));

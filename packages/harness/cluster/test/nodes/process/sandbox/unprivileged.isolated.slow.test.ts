@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { accessSync, chownSync, constants, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
 import { describeUnitLifecycle } from './unit-lifecycle.contract.js';
@@ -41,7 +42,11 @@ const skipReason = isRoot ? dropPrivileges() : 'the tests already run as an ordi
 if (skipReason !== undefined && isRoot) {
   reportNotTested(`units of an ordinary user's nodes, while root runs the tests: ${skipReason}`);
 }
-describe.runIf(skipReason === undefined)('after dropping root privileges', () => {
+// Root may create namespaces where an ordinary user may not, for example under Ubuntu's AppArmor.
+const canRun =
+  skipReason === undefined && allowsUserNamespaces("the sandbox of an ordinary user's nodes");
+
+describe.runIf(canRun)('after dropping root privileges', () => {
   describeIsolation('an ordinary user', startNode);
   describeUnitLifecycle('an ordinary user', startNode);
   describeServiceTypes('an ordinary user', startNode);

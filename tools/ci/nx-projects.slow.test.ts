@@ -1,74 +1,16 @@
-// Tests how CI chooses its base commit, and the project graph that nx derives from nx.json.
+// Tests the project graph that nx derives from nx.json.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { builtinPrograms, packageNames } from '@corral/kit';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { chooseBase, listProjectDirs } from './affected.js';
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { builtinPrograms } from '@corral/kit';
+import { findPackages } from '@corral/kit/internal';
+import { beforeAll, describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../..');
+const nx = join(root, 'node_modules/.bin/nx');
 
-function git(cwd: string, ...args: string[]): string {
-  const settings = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'];
-  const options = settings.flatMap((setting) => ['-c', setting]);
-  return execFileSync('git', [...options, ...args], {
-    cwd,
-    encoding: 'utf8',
-    stdio: 'pipe',
-  }).trim();
-}
-
-function commit(repository: string): string {
-  git(repository, 'add', '--all');
-  git(repository, 'commit', '--allow-empty', '--message', 'A change');
-  return git(repository, 'rev-parse', 'HEAD');
-}
-
-/** The origin's main branch has four commits. */
-function createClone(...options: string[]): { clone: string; commits: readonly string[] } {
-  const directory = mkdtempSync(join(tmpdir(), 'corral-base-'));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const origin = join(directory, 'origin');
-  mkdirSync(origin);
-  git(origin, 'init', '--initial-branch=main');
-  const commits = [commit(origin), commit(origin), commit(origin), commit(origin)];
-  git(directory, 'clone', ...options, `file://${origin}`, 'clone');
-  return { clone: join(directory, 'clone'), commits };
-}
-
-describe('chooseBase', () => {
-  it('returns no base in a clean clone of main', () => {
-    expect(chooseBase(createClone().clone, undefined)).toBeUndefined();
-  });
-
-  it('uses the merge base with origin/main when the clone has new commits', () => {
-    const { clone, commits } = createClone();
-    commit(clone);
-    commit(clone);
-
-    expect(chooseBase(clone, undefined)).toEqual({ commit: commits[3], source: 'origin/main' });
-  });
-
-  it('uses the commit in CORRAL_CI_BASE when it is set', () => {
-    const { clone, commits } = createClone();
-
-    expect(chooseBase(clone, commits[1])).toEqual({ commit: commits[1], source: 'CORRAL_CI_BASE' });
-  });
-
-  it.each(['none', '', '0'.repeat(40), 'HEAD', '--all'])(
-    'returns no base when CORRAL_CI_BASE is "%s"',
-    (revision) => {
-      expect(chooseBase(createClone().clone, revision)).toBeUndefined();
-    },
-  );
-
-  it('returns no base if a shallow clone lacks the commit', () => {
-    const { clone, commits } = createClone('--depth=2');
-
-    expect(chooseBase(clone, commits[0])).toBeUndefined();
-  });
-});
+const listFiles = (...globs: string[]): string =>
+  execFileSync('git', ['ls-files', ...globs], { cwd: root, encoding: 'utf8' }).trim();
 
 type Graph = {
   readonly nodes: Record<
@@ -85,7 +27,7 @@ it('nx shows the tests of a successful task when its output is not a terminal', 
     Object.entries(process.env).filter(([name]) => !/^(NX_|VITEST|CORRAL_)/.test(name)),
   );
 
-  const output = execFileSync(join(root, 'node_modules/.bin/nx'), args, {
+  const output = execFileSync(nx, args, {
     cwd: root,
     env,
     encoding: 'utf8',
@@ -98,7 +40,6 @@ describe('the nx project graph', () => {
   let graph: Graph;
 
   beforeAll(() => {
-    const nx = join(root, 'node_modules/.bin/nx');
     const output = execFileSync(nx, ['graph', '--print'], { cwd: root, encoding: 'utf8' });
     ({ graph } = JSON.parse(output) as { readonly graph: Graph });
   });
@@ -120,7 +61,7 @@ describe('the nx project graph', () => {
   it('defines the expected targets for each package', () => {
     for (const target of ['build', 'lint', 'test', 'test-all', 'typecheck'])
       expect(listProjectsWithTarget(target), target).toEqual(
-        expect.arrayContaining([...packageNames(root)]),
+        expect.arrayContaining([...findPackages(root).keys()]),
       );
     expect(listProjectsWithTarget('image')).toEqual([
       'cli',
@@ -141,7 +82,7 @@ describe('the nx project graph', () => {
 
   it('assigns every test file to a project', () => {
     const roots = Object.values(graph.nodes).map(({ data }) => `${data.root}/`);
-    const tests = git(root, 'ls-files', '*.test.ts').split('\n');
+    const tests = listFiles('*.test.ts').split('\n');
 
     expect(
       tests.filter((file) => !roots.some((projectRoot) => file.startsWith(projectRoot))),
@@ -153,13 +94,7 @@ describe('the nx project graph', () => {
     const projects = Object.entries(graph.nodes).filter(([name]) => !alwaysAffected.has(name));
     const missing = projects.flatMap(([name, { data }]) => {
       const dependencies = transitiveDependencies(name);
-      const files = git(
-        root,
-        'ls-files',
-        `${data.root}/*.ts`,
-        `${data.root}/*.tsx`,
-        `${data.root}/*.js`,
-      );
+      const files = listFiles(`${data.root}/*.ts`, `${data.root}/*.tsx`, `${data.root}/*.js`);
       return files
         .split('\n')
         .filter((file) => file !== '')
@@ -180,7 +115,9 @@ describe('the nx project graph', () => {
   it('makes the e2e project depend on the package of every built-in program', () => {
     const dependencies = transitiveDependencies('e2e');
 
-    expect(builtinPrograms.filter((program) => !dependencies.has(program.package))).toEqual([]);
+    expect(
+      builtinPrograms.filter((program) => !dependencies.has(basename(program.package))),
+    ).toEqual([]);
   });
 
   it("has all of kv-raft's dependencies covered by the `store-program` input of nx.json", () => {
@@ -190,7 +127,7 @@ describe('the nx project graph', () => {
     // etcd-client and its dependencies need not be listed, because every project that uses this
     // input already depends on them.
     const coveredPackages = new Set([
-      ...listedPackages.split(','),
+      ...listedPackages.split(',').map((dir) => basename(dir)),
       ...transitiveDependencies('etcd-client'),
     ]);
 
@@ -222,7 +159,9 @@ describe('the nx project graph', () => {
     ['docs/runbooks.md', ['e2e'], ['packages/cli']],
     ['docs/store.md', ['tools'], ['e2e']],
   ])('reports which projects are affected by a change to %s', (file, affected, unaffected) => {
-    const dirs = listProjectDirs(root, '--affected', `--files=${file}`);
+    const args = ['show', 'projects', '--json', '--affected', `--files=${file}`];
+    const names = JSON.parse(execFileSync(nx, args, { cwd: root, encoding: 'utf8' })) as string[];
+    const dirs = names.map((name) => graph.nodes[name]?.data.root ?? name);
 
     expect(dirs).toEqual(expect.arrayContaining(affected));
     expect(dirs.filter((dir) => unaffected.includes(dir))).toEqual([]);

@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { divideIntoShards, sortLongestFirst } from './durations.js';
+
+const durations = { a: 90, b: 50, c: 40, x: 300, y: 200 };
+const files = [
+  ...['c', 'new', 'a', 'b'].map((path) => ({ path, phase: 0 })),
+  ...['y', 'x'].map((path) => ({ path, phase: 1 })),
+];
+const toPaths = (list: typeof files): string => list.map(({ path }) => path).join(' ');
+
+it('starts the longest files first, and unlisted ones last', () => {
+  expect(toPaths(sortLongestFirst(files, durations))).toBe('x y a b c new');
+});
+
+it('balances each phase across the shards, whatever the order of the files', () => {
+  for (const input of [files, files.toReversed()])
+    expect(divideIntoShards(input, durations, 2).map(toPaths)).toEqual(['y a new', 'x b c']);
+});
+
+it.each([1, 3, 4, 9])('puts every file into exactly one of %i shards', (count) => {
+  const shards = divideIntoShards(files, durations, count);
+
+  expect(shards).toHaveLength(count);
+  expect(toPaths(sortLongestFirst(shards.flat(), durations))).toBe('x y a b c new');
+});
