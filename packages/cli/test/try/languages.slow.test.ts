@@ -1,5 +1,5 @@
 // Tests that `corral try` finds the bug in the Python and Go versions of the example service, and
-// that the fixed versions pass. e2e/tests/smoke covers the JavaScript version with every fault.
+// that the fixed versions pass. The smoke test covers the JavaScript version with every fault.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

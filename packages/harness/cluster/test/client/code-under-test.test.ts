@@ -75,9 +75,9 @@ describe('code under test in a working tree', () => {
     writeFile('packages/cli/src/main.ts', '//', 1_002);
     expect(() => requireFreshBuild(installation)).not.toThrow();
 
-    writeFile('packages/etcd/raft/src/main.ts', '//', 1_002);
+    writeFile('packages/raft/src/main.ts', '//', 1_002);
 
-    const reason = 'packages/etcd/raft/src/main.ts has changed since the last build';
+    const reason = 'packages/raft/src/main.ts has changed since the last build';
     expect(() => requireFreshBuild(installation)).toThrow(
       expect.objectContaining({
         code: 'E_INSTALLATION',
@@ -103,7 +103,7 @@ describe('code under test in a working tree', () => {
     await expect(checkWithImageCode('ba9876543210')).rejects.toMatchObject({
       message: 'n1 runs code that differs from the sources',
     });
-    writeFile('packages/etcd/raft/src/main.ts', '//', 1_002);
+    writeFile('packages/raft/src/main.ts', '//', 1_002);
     await expect(checkWithImageCode('0123456789ab')).rejects.toThrow(
       'has changed since the last build',
     );
@@ -111,7 +111,7 @@ describe('code under test in a working tree', () => {
 
   it('rejects a node that started before the last build', async () => {
     const oldCode = installedCodeHash();
-    writeFile('packages/etcd/raft/dist/.tsbuildinfo', 'new', 1_003);
+    writeFile('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
     const code = installedCodeHash();
 
     const result = identifyCodeUnderTest(

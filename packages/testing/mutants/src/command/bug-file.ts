@@ -59,7 +59,7 @@ function parseEdit(value: unknown, location: string): Edit {
 
 /**
  * A path may start with a package's name in place of its directory. npm's links also cover the
- * released names of renamed packages, so `store/src/a.ts` becomes `etcd/v2-store/src/a.ts`.
+ * released names of renamed packages, so `store/src/` becomes `etcd/v2-store/src/`.
  */
 function resolvePackageName(file: string): string {
   const [name = '', ...segments] = file.split('/');

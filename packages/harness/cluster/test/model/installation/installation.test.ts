@@ -26,7 +26,7 @@ it('accepts a complete installation', () => {
 
 it.each([
   ['is missing', 'etcd2', `${packagesDir}/kv-raft/bin/etcd2.js`],
-  ['is not built', 'etcdctl', `${packagesDir}/etcd-client/dist/etcdctl.js`],
+  ['is not built', 'etcdctl', `${packagesDir}/etcd/etcd-client/dist/etcdctl.js`],
 ])('reports a program that %s, and suggests `npm ci`', (_label, name, removedFile) => {
   const dir = createCompleteInstallation();
   rmSync(join(dir, removedFile), { recursive: true });
