@@ -2,17 +2,14 @@
 // file. It has no links, because the published package contains no sources.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findPackageDir } from '@corral/kit/internal';
 import { expect, it } from 'vitest';
 
-const root = join(import.meta.dirname, '../../..');
 const srcDir = join(import.meta.dirname, '../src');
 const readme = readFileSync(join(srcDir, 'README.md'), 'utf8');
 
-/** Resolves a path from the README. It is relative to src/, unless it starts with the name of another package. */
+/** Resolves a path from the README. It is relative to src/, unless it starts with the directory of another package. */
 function resolvePath(file: string): string {
-  const [, name, path = ''] = /^([\w-]+)\/(src\/.+)/.exec(file) ?? [];
-  return name === undefined ? join(srcDir, file) : join(root, findPackageDir(root, name), path);
+  return join(srcDir, file.includes('/src/') ? '../..' : '.', file);
 }
 
 /** Whether `source` declares `name`, which is a function, a class, or a method written as `owner.method`. */

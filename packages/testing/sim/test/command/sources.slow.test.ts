@@ -16,8 +16,8 @@ const git = (...args: readonly string[]): string =>
   });
 
 beforeAll(() => {
-  for (const dir of ['packages', 'tools']) {
-    cpSync(join(repository, dir), join(repositoryCopy, dir), {
+  for (const entry of ['package-lock.json', 'packages', 'tools']) {
+    cpSync(join(repository, entry), join(repositoryCopy, entry), {
       recursive: true,
       filter: (path) => !/\/(node_modules|dist|dist-test|test)$/.test(path),
     });
@@ -52,6 +52,6 @@ it('runs edited sources without a build, and names the edited file in its output
 
 function run(program: string, ...args: readonly string[]): ReturnType<typeof spawnSync> {
   const packageName = program.replace('corral-', '');
-  const bin = join(repositoryCopy, 'packages', packageName, 'bin', `${program}.js`);
+  const bin = join(repositoryCopy, 'packages/testing', packageName, 'bin', `${program}.js`);
   return spawnSync(process.execPath, [bin, ...args], { encoding: 'utf8', cwd: tmpdir() });
 }
