@@ -1,7 +1,8 @@
-// Compares the current build with the recorded contracts of the releases.
+// Compares the current build with the recorded contract of the releases.
 import type { Contract } from './contract.js';
+import { toCurrentEntry } from './packages.js';
 
-/** Returns everything in a release's contract that the current build lacks. */
+/** Returns everything in the released contract that the current build lacks. */
 export function findBreakingChanges(released: Contract, current: Contract): readonly string[] {
   const exportProblems = Object.entries(released.exports).flatMap(([entry, names]) =>
     Object.entries(names).flatMap(([name, kind]) => {
@@ -20,8 +21,8 @@ export function findBreakingChanges(released: Contract, current: Contract): read
       .filter((flag) => !currentFlags.includes(flag))
       .map((flag) => `${command}: ${flag} is missing`);
   });
-  const responseProblems = Object.entries(released.answers).flatMap(([request, fields]) => {
-    const currentFields = current.answers[request] ?? [];
+  const responseProblems = Object.entries(released.responses).flatMap(([request, fields]) => {
+    const currentFields = current.responses[request] ?? [];
     return fields
       .filter((field) => !currentFields.some((currentField) => isSameField(field, currentField)))
       .map((field) => `${request}: "${field}" is missing from the JSON output`);
@@ -29,18 +30,22 @@ export function findBreakingChanges(released: Contract, current: Contract): read
   return [...exportProblems, ...flagProblems, ...responseProblems];
 }
 
-/** Returns the differences between the exports that no release has and the `intended` ones, by entry point. */
+/**
+ * Returns the differences between the exports that no release has and the `intended` ones, by entry
+ * point. Both names of a `renamed` package count as one, because they give the same modules.
+ */
 export function compareNewExports(
-  releases: readonly Contract[],
+  released: Contract,
   current: Contract,
   intended: Readonly<Record<string, readonly string[]>>,
+  renamed: ReadonlyMap<string, string>,
 ): readonly string[] {
   const flatten = ({ exports }: Contract): readonly string[] =>
     Object.entries(exports).flatMap(([entry, kinds]) =>
-      Object.keys(kinds).map((name) => `${entry}: ${name}`),
+      Object.keys(kinds).map((name) => `${toCurrentEntry(entry, renamed)}: ${name}`),
     );
-  const released = new Set(releases.flatMap(flatten));
-  const added = flatten(current).filter((id) => !released.has(id));
+  const releasedIds = new Set(flatten(released));
+  const added = [...new Set(flatten(current))].filter((id) => !releasedIds.has(id));
   const listed = Object.entries(intended).flatMap(([entry, names]) =>
     names.map((name) => `${entry}: ${name}`),
   );

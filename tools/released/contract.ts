@@ -1,39 +1,60 @@
-// The contract of a release: the exports, flags and responses that users rely on. It is recorded
-// once for each release, and all later builds are compared with it.
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { listResponseShapes } from './responses.js';
-import type { ResponseShapes } from './responses.js';
+// The contract: the exports, flags and responses that users of any release rely on. Each release is
+// merged into it once, and all later builds are compared with it.
 import { listExports } from './exports.js';
 import type { Exports } from './exports.js';
 import { listCommandFlags } from './programs.js';
 import type { FlagsByCommand } from './programs.js';
+import { listResponseShapes } from './responses.js';
+import type { ResponseShapes } from './responses.js';
 
 export type Contract = {
   readonly exports: Exports;
   readonly programs: FlagsByCommand;
-  /** The response shapes, under the name that the recorded contract files use. */
-  readonly answers: ResponseShapes;
+  readonly responses: ResponseShapes;
 };
 
-const contractsDir = join(import.meta.dirname, 'contracts');
-
-/** Records the built checkout at `root`, and returns the path of the new contract file. */
-export async function recordContract(root: string, name: string): Promise<string> {
-  const contract: Contract = {
-    exports: listExports(root),
-    programs: await listCommandFlags(root),
-    answers: await listResponseShapes(root),
-  };
-  const path = join(contractsDir, `${name}.json`);
-  writeFileSync(path, `${JSON.stringify(contract, null, 1)}\n`);
-  return path;
+/** Lists what the built checkout at `root` offers. `released` names the hidden commands to try. */
+export async function listContract(root: string, released: Contract): Promise<Contract> {
+  // The first two listings use child processes, which run while this process reads the exports.
+  const listings = Promise.all([
+    listCommandFlags(root, Object.keys(released.programs)),
+    listResponseShapes(root),
+  ]);
+  const exports = listExports(root);
+  const [programs, responses] = await listings;
+  return { exports, programs, responses };
 }
 
-/** Each entry starts with the release's name. */
-export function readContracts(): readonly (readonly [string, Contract])[] {
-  return readdirSync(contractsDir).map((file) => {
-    const text = readFileSync(join(contractsDir, file), 'utf8');
-    return [file.replace(/\.json$/, ''), JSON.parse(text) as Contract] as const;
-  });
+/** Returns the contract that a build satisfies exactly if it satisfies both `a` and `b`. */
+export function mergeContracts(a: Contract, b: Contract): Contract {
+  return {
+    exports: mergeRecords(a.exports, b.exports, (kindsA, kindsB) =>
+      mergeRecords(kindsA, kindsB, (kindA, kindB) => (kindA === 'value' ? kindA : kindB)),
+    ),
+    programs: mergeRecords(a.programs, b.programs, union),
+    responses: mergeRecords(a.responses, b.responses, mergeFields),
+  };
+}
+
+function mergeRecords<T>(
+  a: Readonly<Record<string, T>>,
+  b: Readonly<Record<string, T>>,
+  merge: (a: T, b: T) => T,
+): Record<string, T> {
+  const merged = new Map(Object.entries(a));
+  for (const [key, value] of Object.entries(b)) {
+    const existing = merged.get(key);
+    merged.set(key, existing === undefined ? value : merge(existing, value));
+  }
+  return Object.fromEntries(merged);
+}
+
+function union(a: readonly string[], b: readonly string[]): readonly string[] {
+  return [...new Set([...a, ...b])];
+}
+
+/** Drops a field without a type if the same field has one elsewhere, which is the stricter promise. */
+function mergeFields(a: readonly string[], b: readonly string[]): readonly string[] {
+  const fields = union(a, b);
+  return fields.filter((field) => !fields.some((other) => other.startsWith(`${field} `)));
 }

@@ -1,32 +1,27 @@
 // Lists the names that each package entry point exports, and whether each name is a value or a type.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageNames } from '@corral/kit';
 import { API, ModuleKind, ScriptTarget, SymbolFlags } from 'typescript/sync';
+import { listInstalledPackages } from './packages.js';
 
-type ExportKind = 'value' | 'type';
+export type ExportKind = 'value' | 'type';
 export type Exports = Readonly<Record<string, Readonly<Record<string, ExportKind>>>>;
-type Manifest = {
-  readonly name: string;
-  readonly exports?: Readonly<Record<string, string | { readonly '@corral/source'?: string }>>;
-};
 
 const isInternal = (path: string): boolean => /^\.\/internal(\/|$)/.test(path);
 
-/** Lists the exports of the sources in `root` by public entry point, such as "@corral/kit/testing". */
+/**
+ * Lists the exports of the sources in `root` by public entry point, such as "@corral/kit/testing".
+ * A renamed package appears under both of its names.
+ */
 export function listExports(root: string): Exports {
   const entries = new Map(
-    packageNames(root).flatMap((packageName): [string, string][] => {
-      const packageDir = join(root, 'packages', packageName);
-      const text = readFileSync(join(packageDir, 'package.json'), 'utf8');
-      const { name, exports = {} } = JSON.parse(text) as Manifest;
-      return Object.entries(exports).flatMap(([path, target]): [string, string][] => {
+    listInstalledPackages(root).flatMap(({ importName, dir, manifest }) =>
+      Object.entries(manifest.exports ?? {}).flatMap(([path, target]): [string, string][] => {
         const source = typeof target === 'string' ? undefined : target['@corral/source'];
         return source === undefined || isInternal(path)
           ? []
-          : [[join(name, path), join(packageDir, source)]];
-      });
-    }),
+          : [[join(importName, path), join(dir, source)]];
+      }),
+    ),
   );
   using compiler = new API({ cwd: root });
   const compilerOptions = {
@@ -37,7 +32,7 @@ export function listExports(root: string): Exports {
     noLib: true,
   };
   const snapshot = compiler.createSnapshot({
-    createPrograms: [{ rootFiles: [...entries.values()], compilerOptions }],
+    createPrograms: [{ rootFiles: [...new Set(entries.values())], compilerOptions }],
   });
   const checker = snapshot.getProject(snapshot.operation.createdPrograms[0].id)?.checker;
   if (checker === undefined) throw new Error('the compiler has no project of the packages');

@@ -4,6 +4,7 @@
 //   node tools/released/print-help.js ROOT PROGRAM '[["status"],["node","add"]]'
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { findPackageDir } from '@corral/kit/internal';
 
 /** @typedef {Record<'stdout' | 'stderr', (text: string) => void>} Streams */
 /** @typedef {(args: string[], streams: Streams) => Promise<unknown>} Run */
@@ -20,31 +21,34 @@ const color = { stdout: false, stderr: false };
  */
 const loaders = {
   async corral() {
-    const { runCommand } = await load('cli/dist/index.js');
+    const { runCommand } = await load('cli', 'index.js');
     const terminal = { live: false, screen: false, colour: color, unicode: true, width: 200 };
     return (args, streams) => runCommand(args, { streams, terminal, environment: {}, signal });
   },
   async etcdctl() {
-    const { runEtcdctl } = await load('etcd/etcd-client/dist/etcdctl/run.js');
+    const { runEtcdctl } = await load('etcd-client', 'etcdctl/run.js');
     return (args, streams) => runEtcdctl(args, { ...streams, environment: {}, signal });
   },
   async etcdutl() {
-    const { runEtcdutl } = await load('etcd/etcd-client/dist/etcdutl/run.js');
+    const { runEtcdutl } = await load('etcd-client', 'etcdutl/run.js');
     return runEtcdutl;
   },
   async fleetctl() {
-    const { runFleetctl } = await load('coreos/fleet/dist/fleetctl/run.js');
+    const { runFleetctl } = await load('fleet', 'fleetctl/run.js');
     return (args, streams) => runFleetctl(args, { ...streams, environment: {}, signal });
   },
   async locksmithctl() {
-    const { runLocksmithctl } = await load('coreos/locksmith/dist/locksmithctl/run.js');
+    const { runLocksmithctl } = await load('locksmith', 'locksmithctl/run.js');
     return (args, streams) => runLocksmithctl(args, { ...streams, environment: {}, signal });
   },
 };
 
-/** @param {string} path */
-function load(path) {
-  return import(pathToFileURL(join(root, 'packages', path)).href);
+/**
+ * @param {string} packageName
+ * @param {string} path Relative to the package's build output.
+ */
+function load(packageName, path) {
+  return import(pathToFileURL(join(root, findPackageDir(root, packageName), 'dist', path)).href);
 }
 
 const run = await loaders[program]?.();

@@ -1,8 +1,7 @@
 // Lists the commands and flags of Corral's programs by parsing their help output.
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageNames } from '@corral/kit';
+import { listInstalledPackages } from './packages.js';
 
 /** Maps a command, such as "corral check run", to its flags. */
 export type FlagsByCommand = Readonly<Record<string, readonly string[]>>;
@@ -15,12 +14,11 @@ export async function listCommandFlags(
   root: string,
   releasedCommands: readonly string[] = [],
 ): Promise<FlagsByCommand> {
-  const bins = packageNames(root).flatMap((packageName) => {
-    const packageDir = join(root, 'packages', packageName);
-    const text = readFileSync(join(packageDir, 'package.json'), 'utf8');
-    const { bin = {} } = JSON.parse(text) as { readonly bin?: Record<string, string> };
-    return Object.entries(bin).map(([name, path]) => ({ name, path: join(packageDir, path) }));
-  });
+  const bins = listInstalledPackages(root)
+    .filter(({ importName, manifest }) => importName === manifest.name)
+    .flatMap(({ dir, manifest }) =>
+      Object.entries(manifest.bin ?? {}).map(([name, path]) => ({ name, path: join(dir, path) })),
+    );
   const flagsByCommand = new Map<string, readonly string[]>();
   for (const { name, path } of bins.sort((a, b) => (a.name < b.name ? -1 : 1))) {
     let commands: readonly (readonly string[])[] = [[]];

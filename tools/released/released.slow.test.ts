@@ -1,14 +1,16 @@
-// Checks backward compatibility: every export, flag and JSON field in the recorded contract of an
-// earlier release must still exist. `node tools/released/record-release.js NAME` records a new release.
+// Checks backward compatibility: every export, flag and JSON field in contract.txt must still exist.
+// `node tools/released/record-release.js NAME` merges a new release into that file.
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { findPackages } from '@corral/kit/internal';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { listResponseShapes } from './responses.js';
 import { compareNewExports, findBreakingChanges } from './compare.js';
-import { readContracts } from './contract.js';
+import { formatContract, parseContract, readReleasedContract } from './contract-file.js';
+import { listContract, mergeContracts } from './contract.js';
 import type { Contract } from './contract.js';
-import { listExports } from './exports.js';
 import { intendedNewExports } from './new-exports.js';
-import { listCommandFlags } from './programs.js';
+import { listRenamedPackages, toCurrentEntry } from './packages.js';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -16,14 +18,14 @@ describe('findBreakingChanges', () => {
   const released: Contract = {
     exports: { '@corral/kit': { Clock: 'type', poll: 'value' } },
     programs: { 'corral up': ['--central', '-o'], 'corral ls': [] },
-    answers: { 'corral ls': ['[].name string', '[].leader'] },
+    responses: { 'corral ls': ['[].name string', '[].leader'] },
   };
 
   it('accepts added exports, flags and fields', () => {
     const current: Contract = {
       exports: { '@corral/kit': { Clock: 'value', poll: 'value', more: 'value' } },
       programs: { 'corral up': ['--central', '--more', '-o'], 'corral ls': ['-o'] },
-      answers: { 'corral ls': ['[].name string', '[].leader string', '[].more number'] },
+      responses: { 'corral ls': ['[].name string', '[].leader string', '[].more number'] },
     };
 
     expect(findBreakingChanges(released, current)).toEqual([]);
@@ -33,7 +35,7 @@ describe('findBreakingChanges', () => {
     const current: Contract = {
       exports: { '@corral/kit': { poll: 'type' } },
       programs: { 'corral up': ['-o'] },
-      answers: { 'corral ls': ['[].name number'] },
+      responses: { 'corral ls': ['[].name number'] },
     };
 
     expect(findBreakingChanges(released, current)).toEqual([
@@ -51,7 +53,7 @@ describe('compareNewExports', () => {
   const withExports = (exports: Contract['exports']): Contract => ({
     exports,
     programs: {},
-    answers: {},
+    responses: {},
   });
 
   it('reports new exports that are not listed, and listed ones that are not new', () => {
@@ -60,40 +62,95 @@ describe('compareNewExports', () => {
       kit: { old: 'value', listed: 'value', Unlisted: 'type' },
       'kit/new': { old: 'value' },
     });
+    const intended = { kit: ['old', 'listed', 'gone'] };
 
-    expect(compareNewExports([released], current, { kit: ['old', 'listed', 'gone'] })).toEqual([
+    expect(compareNewExports(released, current, intended, new Map())).toEqual([
       expect.stringMatching(/^kit: Unlisted is new/),
       expect.stringMatching(/^kit\/new: old is new/),
       expect.stringMatching(/^kit: old is released/),
       expect.stringMatching(/^kit: gone is released or no longer exported/),
     ]);
   });
+
+  it('reports only the added exports of a renamed package, under its current name', () => {
+    const released = withExports({ '@corral/old/sub': { kept: 'value' } });
+    const kinds = { kept: 'value', added: 'value' } as const;
+    const current = withExports({ '@corral/old/sub': kinds, '@corral/new/sub': kinds });
+    const renamed = new Map([['@corral/old', '@corral/new']]);
+
+    expect(compareNewExports(released, current, {}, renamed)).toEqual([
+      expect.stringMatching(/^@corral\/new\/sub: added is new/),
+    ]);
+  });
+});
+
+describe('the contract of two releases', () => {
+  const first: Contract = {
+    exports: { kit: { A: 'value', B: 'type', C: 'type' } },
+    programs: { 'corral up': ['-o'], 'corral ls': [] },
+    responses: { 'store: GET /': ['.a', '.b string', '.c', '.d number'] },
+  };
+  const second: Contract = {
+    exports: { kit: { A: 'type', B: 'value' }, raft: { D: 'value' } },
+    programs: { 'corral up': ['--central', '-o'] },
+    responses: { 'store: GET /': ['.a string', '.b', '.c.e number', '.d string'] },
+  };
+
+  it('keeps everything of both, and prefers values and typed fields', () => {
+    expect(mergeContracts(first, second)).toEqual({
+      exports: { kit: { A: 'value', B: 'value', C: 'type' }, raft: { D: 'value' } },
+      programs: { 'corral up': ['-o', '--central'], 'corral ls': [] },
+      responses: {
+        'store: GET /': ['.b string', '.c', '.d number', '.a string', '.c.e number', '.d string'],
+      },
+    });
+  });
+
+  it('is parsed as it was formatted', () => {
+    const contract = { ...first, releases: ['older', 'newer'] };
+
+    expect(parseContract(formatContract(contract))).toEqual(contract);
+  });
 });
 
 describe('the current build', () => {
-  const empty: Contract = { exports: {}, programs: {}, answers: {} };
-  let current = empty;
+  const released = readReleasedContract();
+  const renamed = listRenamedPackages(root);
 
-  beforeAll(async () => {
-    // List the flags and the JSON fields in the background. Both use child processes, which run
-    // while this process reads the exports from the sources.
-    const releasedCommands = readContracts().flatMap(([, { programs }]) => Object.keys(programs));
-    const listings = Promise.all([
-      listCommandFlags(root, releasedCommands),
-      listResponseShapes(root),
-    ]);
-    const exports = listExports(root);
-    const [programs, responses] = await listings;
-    current = { exports, programs, answers: responses };
-  }, 180_000);
+  describe('compared with the contract', () => {
+    let current: Contract;
 
-  it.each(readContracts())('is backward compatible with release %s', (_name, released) => {
-    expect(findBreakingChanges(released, current)).toEqual([]);
+    beforeAll(async () => {
+      current = await listContract(root, released);
+    }, 180_000);
+
+    it('is backward compatible with every release', () => {
+      expect(findBreakingChanges(released, current)).toEqual([]);
+    });
+
+    it('adds only the intended exports to the public entry points', () => {
+      expect(compareNewExports(released, current, intendedNewExports, renamed)).toEqual([]);
+    });
   });
 
-  it('adds only the intended exports to the public entry points', () => {
-    const releases = readContracts().map(([, contract]) => contract);
+  it('gives Node the same modules under the released and the current package names', async () => {
+    const packages = findPackages(root);
+    // The entries come from the contract, so that a missing alias fails instead of being left out.
+    const entryPairs = Object.keys(released.exports)
+      .filter((entry) => !packages.has(entry.split('/')[1] ?? ''))
+      // Fixtures for vitest are meant to load only inside a test run.
+      .filter((entry) => !entry.endsWith('/vitest'))
+      .map((entry) => [entry, toCurrentEntry(entry, renamed)]);
+    const script = `for (const [released, current] of ${JSON.stringify(entryPairs)}) {
+      if ((await import(released)) === (await import(current))) console.log(released);
+    }`;
 
-    expect(compareNewExports(releases, current, intendedNewExports)).toEqual([]);
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      ['--input-type=module', '--eval', script],
+      { cwd: root },
+    );
+
+    expect(stdout.trim().split('\n')).toEqual(entryPairs.map(([entry]) => entry));
   });
 });
