@@ -12,7 +12,15 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { startMember, startServer } from '../../support/servers.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
-const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1', 'fcbbe3ce'] as const;
+const releases = [
+  '697853d',
+  '1d3751a6',
+  'd0acffe8',
+  '745b3ee7',
+  'f94488f1',
+  'fcbbe3ce',
+  'b3d9be71',
+] as const;
 type Release = (typeof releases)[number];
 
 function extractReleasedData(release: Release, name: string): string {
@@ -129,6 +137,7 @@ describe.each([
   ['745b3ee7', '614e338d30af33ad'],
   ['f94488f1', '3a1fa5a19c41fe10'],
   ['fcbbe3ce', '07ac0ab29bbc357d'],
+  ['b3d9be71', '2a3aa27e7790fcd4'],
 ] as const)('v3 data stored by release %s', (release, lease) => {
   const parseKvs = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
   const readRecordedKvs = (name: string): unknown =>
@@ -156,6 +165,7 @@ describe.each([
   ['745b3ee7', /^201 .*\n201 .*\n201 .*$/],
   ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
   ['fcbbe3ce', /^500 .*(not enough started members|unhealthy cluster)/m],
+  ['b3d9be71', /^500 .*(not enough started members|unhealthy cluster)/m],
 ] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
   it('a member starts from it with the same v2 keys', async () => {
     const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
@@ -231,6 +241,7 @@ describe.each([
   // test.
   ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
   ['fcbbe3ce', ['--test', 'jobs.test.js > each letter is sent']],
+  ['b3d9be71', ['--test', 'jobs.test.js > each letter is sent']],
 ] as const)('corral-try.json written by release %s', (release, testFlags) => {
   it('still marks its finding as accepted', async () => {
     const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
