@@ -1,5 +1,5 @@
 // How nodes find each other through the discovery service. Corral starts real etcd members without it.
-import { expect, failoverTest } from 'corral/vitest';
+import { expect, failoverTest, getClientUrl } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 
 const test = failoverTest.extend('spec', { store: 'corral', workers: 1 });
@@ -19,13 +19,22 @@ coreos:
 const cloudConfigs = { central: memberConfig, worker: memberConfig };
 
 failoverTest
-  .extend('spec', { store: 'corral', workers: 1, cloudConfigs })
+  .extend('spec', { store: 'corral', workers: 2, cloudConfigs })
   .concurrent(
     'a node that finds its token full becomes a proxy, and stays one after a restart',
     async ({ cluster, client }) => {
-      await client.via('w1').put('color', 'red');
+      await client.via('w2').put('color', 'red');
       await cluster.act('w1', 'restart');
-      expect(await client.via('w1').get('color')).toBe('red');
+      await cluster.kill('w2');
+      await cluster.heal();
+      for (const worker of ['w1', 'w2']) {
+        expect(await client.via(worker).get('color'), worker).toBe('red');
+        const response = await fetch(
+          `${await getClientUrl(cluster, worker)}/v2/config/local/proxy`,
+        );
+        const { endpoints } = (await response.json()) as { readonly endpoints: readonly string[] };
+        expect(new Set(endpoints.map((url) => new URL(url).hostname)).size, worker).toBe(3);
+      }
 
       const v2 = await cluster.client({ node: 'n1' });
       const members = await v2.members.list().finally(() => v2.close());
@@ -40,7 +49,14 @@ failoverTest
 test.concurrent('members and proxies restart without the discovery service', async ({
   cluster,
   client,
+  startWorkload,
 }) => {
+  const listMemberIds = async (): Promise<unknown> =>
+    (await cluster.waitFor.healthy({ within: '60s' })).nodes.map(({ name, memberId }) => [
+      name,
+      memberId,
+    ]);
+  const memberIds = await listMemberIds();
   await client.via('w1').put('color', 'red');
   const service = await findService(cluster);
   await cluster.inject({ kind: 'discovery' });
@@ -48,9 +64,14 @@ test.concurrent('members and proxies restart without the discovery service', asy
     /fetch failed|timeout/,
   );
 
+  const [api] = client.histories.keys();
+  const workload = await startWorkload({ api, through: ['n1', 'n2', 'n3', 'w1'], rate: 60 });
+  await workload.progress(20, 30_000);
   await cluster.kill('all');
+  await workload.halt();
   await cluster.heal({ node: 'all' });
   expect(await client.via('w1').get('color')).toBe('red');
+  expect(await listMemberIds()).toEqual(memberIds);
 });
 
 test.concurrent('tokens and registrations survive a restart of the discovery service', async ({

@@ -5,6 +5,7 @@ import {
   listByMemberId,
   repeatSetUp,
   restartAndWaitForLeader,
+  waitForLocalValue,
   waitUntilLeaderless,
 } from 'corral/vitest';
 
@@ -145,7 +146,7 @@ test
   .extend('spec', { central: 5 })
   .concurrent(
     'five members tolerate the loss of two, but not of three',
-    async ({ cluster, client, startWorkload }) => {
+    async ({ cluster, client, monitor, startWorkload }) => {
       const { leader, followers } = await cluster.waitFor.roles();
       await client.via(leader).put('color', 'red');
       await cluster.kill([leader, followers[0]]);
@@ -162,6 +163,9 @@ test
       const isAcknowledged = await client.via(newLeader).tryPut('size', 'large');
       expect(isAcknowledged, 'two of five members acknowledged a write').toBe(false);
       await waitUntilLeaderless(cluster, [newLeader, survivor]);
+      expect((await cluster.status({ units: false })).state).toBe('no-quorum');
+      // A local read needs no quorum.
+      await waitForLocalValue(monitor, survivor, 'color', 'green');
 
       await cluster.heal({ node: leader });
       expect(await client.via(leader).get('color')).toBe('green');

@@ -93,6 +93,15 @@ describe.concurrent('a proxy', () => {
     );
   }
 
+  test('reads what any node wrote, and writes what any node reads', async ({ client, expect }) => {
+    const nodes = ['n1', 'n2', 'n3', 'w1'];
+    for (const writer of nodes) {
+      await client.via(writer).put('writer', writer);
+      for (const reader of nodes)
+        expect(await client.via(reader).get('writer'), reader).toBe(writer);
+    }
+  });
+
   v2Test('passes statuses, headers and bodies through', async ({ cluster, proxy, expect }) => {
     const member = await getClientUrl(cluster, 'n1');
     const value = `grün & 100% ${'x'.repeat(500_000)}`;
