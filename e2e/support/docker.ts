@@ -28,8 +28,8 @@ export function parseUpperDir(mountOptions: string): string | undefined {
 }
 
 /** Kills the daemon with SIGKILL, and waits until its last thread has exited, which closes its sockets. */
-export async function killDaemon(home: string): Promise<void> {
-  const daemon = identifyProcess(findDaemonPid(home) ?? NaN);
+export async function killDaemon(dir: string): Promise<void> {
+  const daemon = identifyProcess(findDaemonPid(dir) ?? NaN);
   process.kill(daemon.pid, 'SIGKILL');
   await poll(() => (isRunning(daemon) ? undefined : true), {
     clock: systemClock,
@@ -38,11 +38,12 @@ export async function killDaemon(home: string): Promise<void> {
   });
 }
 
-export function findDaemonPid(home: string): number | undefined {
+/** `dir` is the cluster's state directory, or a CORRAL_HOME with only one cluster. */
+export function findDaemonPid(dir: string): number | undefined {
   const line = execFileSync('ps', ['axww', '-o', 'pid=', '-o', 'args='], { maxBuffer: Infinity })
     .toString()
     .split('\n')
     // `keeper-main` is part of the file name of the daemon's entry point.
-    .find((text) => text.includes('keeper-main') && text.includes(home));
+    .find((text) => text.includes('keeper-main') && text.includes(dir));
   return line === undefined ? undefined : parseInt(line, 10);
 }

@@ -25,10 +25,7 @@ const unpinnedClientRate = 30;
 /** With three members, this gives each member one client, so stopping any member affects a client. */
 const unpinnedClientCount = 3;
 
-const clientsByCluster = new WeakMap<Cluster, EtcdClient[]>();
-const workloadsByCluster = new WeakMap<Cluster, Workload[]>();
-
-/** Creates a v2 client whose endpoints are the given nodes (default: all nodes). */
+/** Creates a v2 client whose endpoints are the given nodes (default: all nodes). The caller closes it. */
 export async function createClient(
   cluster: Cluster,
   nodes?: readonly string[],
@@ -36,14 +33,13 @@ export async function createClient(
 ): Promise<EtcdClient> {
   const status = await cluster.status({ units: false });
   const selected = status.nodes.filter((node) => nodes?.includes(node.name) ?? true);
-  const client = connect(selected, timeoutMs);
-  clientsByCluster.set(cluster, [...(clientsByCluster.get(cluster) ?? []), client]);
-  return client;
+  return connect(selected, timeoutMs);
 }
 
 /**
  * Starts a workload. If `pinnedNodes` is given, each listed node gets one client that uses only
- * that node. Otherwise, every client knows all central nodes.
+ * that node. Otherwise, every client knows all central nodes. The workload stops when the cluster
+ * is reset or removed.
  */
 export async function startWorkload(
   cluster: Cluster,
@@ -58,16 +54,8 @@ export async function startWorkload(
     ...(pinnedNodes === undefined ? {} : { through: pinnedNodes }),
     ...options,
   });
-  workloadsByCluster.set(cluster, [...(workloadsByCluster.get(cluster) ?? []), workload]);
   await workload.start();
   return workload;
-}
-
-/** Stops what `createClient` and `startWorkload` started. The fixtures call it after each test. */
-export async function stopClients(cluster: Cluster): Promise<void> {
-  const workloads = workloadsByCluster.get(cluster)?.splice(0) ?? [];
-  await Promise.all(workloads.map((workload) => workload.halt()));
-  for (const client of clientsByCluster.get(cluster)?.splice(0) ?? []) client.close();
 }
 
 /** Waits until every running central node has `value` at the v2 key `key`. */

@@ -24,7 +24,7 @@ const e2e = (...globs) => globs.map((glob) => `e2e/tests/${glob}.test.ts`);
 const smoke = e2e('harness/smoke');
 /** Their process clusters are small and mostly idle, and they do not depend on timing. */
 const light = e2e(
-  'store/{authentication,conformance,etcdctl,grpc-proxy,membership,quorum,replication}',
+  'store/{authentication,conformance,etcdctl,grpc-proxy,membership,quorum}',
   'store/etcd-bugs/*',
   'harness/dev',
   'try/**/*',
@@ -41,7 +41,6 @@ const long = e2e('faults/{million,overload,repeated-kills,soak}');
 const faultOptions = { testTimeout: 600_000 };
 /** Makes a quick test fail if it starts Node or one of Corral's programs. */
 const quickOptions = { setupFiles: ['./tools/testing/quick-tests.ts'] };
-const clusterOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };
 
 /** @type {readonly TestGroup[]} */
 export const testGroups = [
@@ -69,7 +68,7 @@ export const testGroups = [
   },
   // Isolated, as for users. Otherwise `test.override` would leak into the worker's next file.
   { name: 'examples', tier: 'slow', files: ['examples/**/*.test.ts'], options: { isolate: true } },
-  { name: 'e2e-light', tier: 'slow', files: light, options: clusterOptions },
+  { name: 'e2e-light', tier: 'slow', files: light },
   {
     name: 'packaging',
     tier: 'slow',
@@ -84,7 +83,6 @@ export const testGroups = [
     except: [...smoke, ...light, ...packaging, ...exclusive, ...e2e('{failover,faults}/**/*')],
     phase: 1,
     workers: 3,
-    options: clusterOptions,
   },
   {
     name: 'exclusive',
@@ -92,7 +90,6 @@ export const testGroups = [
     files: exclusive,
     phase: 2,
     workers: 1,
-    options: clusterOptions,
   },
   // These mostly wait for elections. In containers on a busy machine, compacting a log takes minutes.
   {

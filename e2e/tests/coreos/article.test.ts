@@ -2,17 +2,17 @@
 // other two configs are tested in ../failover/article.test.ts.
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
-import { it } from '../../support/fixtures.js';
+import { canBoot } from '../../support/each-runtime.js';
 
-// containers.test.ts covers the same config on the Docker runtime.
-describe("the article's core-01.yaml on the process runtime", () => {
-  it('boots a node named core-01 and skips only the Docker units', async ({ bootCluster }) => {
-    const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
+const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
+const it = test.extend('spec', { runtime: 'process', central: 1, failover: 'quick', cloudConfigs });
 
-    const cluster = await bootCluster({ central: 1, workers: 0, cloudConfigs });
-
+// ../harness/containers.test.ts covers the same config on the Docker runtime.
+describe.runIf(canBoot('process'))("the article's core-01.yaml on the process runtime", () => {
+  it('boots a node named core-01 and skips only the Docker units', async ({ cluster }) => {
     const [node] = (await cluster.status()).nodes;
     expect(node?.name).toBe('core-01');
     const nfsConfigPath = join(node?.root ?? '', 'etc/conf.d/nfs');

@@ -6,8 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, readCloudConfig } from '@corral/cluster';
 import type { CloudConfigFile } from '@corral/cluster';
+import { test, testHome } from 'corral/vitest';
+import type { TestSpec } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
-import { it, runtimes } from '../../support/fixtures.js';
+import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
 import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
 
 const urlSettings = [
@@ -27,44 +29,46 @@ function writeCloudConfig(...lines: readonly string[]): CloudConfigFile {
 }
 
 async function expectWritable(cluster: Cluster): Promise<void> {
-  const client = await createClient(cluster);
+  await using client = await createClient(cluster);
   await client.keys.set('/a', 'b');
   await expectReplicated(cluster, '/a', 'b');
 }
 
-describe('a three-node cluster', () => {
-  it.for([
+describe.runIf(canBoot('process'))('a three-node cluster', () => {
+  const testWithConfig = (...lines: readonly string[]) =>
+    test
+      .extend('central', () => writeCloudConfig(...lines))
+      .extend('spec', ({ central }): TestSpec => ({
+        runtime: 'process',
+        failover: 'quick',
+        cloudConfigs: { central },
+      }));
+
+  for (const [state, line] of [
     ['is commented out', '    #discovery: https://discovery.etcd.io/<token>'],
     ['was never filled in', '    discovery: https://discovery.etcd.io/<token>'],
-  ] as const)(
-    'boots when the discovery URL in its cloud-config %s',
-    async ([, line], { bootCluster }) => {
-      const central = writeCloudConfig('  etcd2:', line, ...urlSettings);
-
-      const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
-
+  ] as const) {
+    testWithConfig(
+      '  etcd2:',
+      line,
+      ...urlSettings,
+    )(`boots when the discovery URL in its cloud-config ${state}`, async ({ cluster, central }) => {
       await expectWritable(cluster);
       expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
-    },
-  );
+    });
+  }
 
-  it('boots when the cloud-config has no etcd2 section', async ({ bootCluster }) => {
-    const central = writeCloudConfig(
-      '  units:',
-      '    - name: etcd2.service',
-      '      command: start',
-    );
-
-    const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
-
+  testWithConfig(
+    '  units:',
+    '    - name: etcd2.service',
+    '      command: start',
+  )('boots when the cloud-config has no etcd2 section', async ({ cluster }) => {
     await expectWritable(cluster);
   });
 });
 
-describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
-  it('boots an etcd 0.4 config together with a worker config from another cluster', async ({
-    bootCluster,
-  }) => {
+describeEachRuntime('cloud-configs on the %s runtime', (runtime) => {
+  const oldConfigTest = test.extend('spec', (): TestSpec => {
     const central = writeCloudConfig(
       '  etcd:',
       '    discovery: https://discovery.etcd.io/0123456789abcdef0123456789abcdef',
@@ -90,59 +94,80 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
       '    initial-cluster: 6d8d9d92=http://127.9.9.9:2380',
       '    listen-client-urls: http://0.0.0.0:2379',
     );
-    const options = { runtime, central: 1, workers: 1, cloudConfigs: { central, worker } };
-
-    const cluster = await bootCluster(options);
-
-    const [node] = (await cluster.status()).nodes;
-    expect(node?.peerUrls[0]).toMatch(/:7001$/);
-    const unitStates = new Map(node?.units.map(({ name, state }) => [name, state]));
-    expect([unitStates.get('etcd2.service'), unitStates.get('announce.service')]).toEqual([
-      'active',
-      'active',
-    ]);
-    await expectReplicated(cluster, '/announced', 'yes');
-    await (await createClient(cluster, ['w1'])).keys.set('/through', 'w1');
-    await expectReplicated(cluster, '/through', 'w1');
+    return {
+      runtime,
+      central: 1,
+      workers: 1,
+      failover: 'quick',
+      cloudConfigs: { central, worker },
+    };
   });
 
-  it('applies an edited config on restart, unless it is invalid', async ({ bootCluster }) => {
-    const central = writeCloudConfig('  etcd2:', ...urlSettings);
-    const path = central.path ?? '';
-    const options = { runtime, central: 1, workers: 0, cloudConfigs: { central } };
-    const cluster = await bootCluster(options);
-    await expectWritable(cluster);
-    const { home, spec } = cluster;
-    const addedConfig = 'write_files: [{path: /etc/added, content: now}]\n';
+  oldConfigTest(
+    'boots an etcd 0.4 config together with a worker config from another cluster',
+    async ({ cluster }) => {
+      const [node] = (await cluster.status()).nodes;
+      expect(node?.peerUrls[0]).toMatch(/:7001$/);
+      const unitStates = new Map(node?.units.map(({ name, state }) => [name, state]));
+      expect([unitStates.get('etcd2.service'), unitStates.get('announce.service')]).toEqual([
+        'active',
+        'active',
+      ]);
+      await expectReplicated(cluster, '/announced', 'yes');
+      await using workerClient = await createClient(cluster, ['w1']);
+      await workerClient.keys.set('/through', 'w1');
+      await expectReplicated(cluster, '/through', 'w1');
+    },
+  );
 
-    writeFileSync(path, `${central.text}${addedConfig}`);
-    await cluster.act('n1', 'restart');
-    const addedFile = await execOnNode(cluster, 'n1', ['cat', 'etc/added']);
-    writeFileSync(path, `${central.text}write_files: [\n`);
-    const { nodes } = await cluster.act('n1', 'restart');
+  const singleNodeSpec = { runtime, central: 1, workers: 0, failover: 'quick' } as const;
+  const editTest = test
+    .extend('central', () => writeCloudConfig('  etcd2:', ...urlSettings))
+    .extend('spec', ({ central }): TestSpec => ({ ...singleNodeSpec, cloudConfigs: { central } }));
 
-    expect(addedFile.stdout.trim()).toBe('now');
-    expect(nodes[0]?.warnings?.join()).toMatch(
-      /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
-    );
-    await expectReplicated(cluster, '/a', 'b');
+  editTest(
+    'applies an edited config on restart, unless it is invalid',
+    async ({ cluster, central }) => {
+      const path = central.path ?? '';
+      await expectWritable(cluster);
+      const addedConfig = 'write_files: [{path: /etc/added, content: now}]\n';
 
-    const otherConfig = writeCloudConfig('  etcd2:', '    heartbeat-interval: 50', ...urlSettings);
-    const ensureOptions = { home, spec: { ...spec, cloudConfigs: { central: otherConfig } } };
-    const mismatchError = await cluster
-      .checkSame(ensureOptions.spec)
-      .catch((error: unknown) => error);
-    await cluster.stop();
-    const { was: previousState } = await Cluster.ensure(ensureOptions);
+      writeFileSync(path, `${central.text}${addedConfig}`);
+      await cluster.act('n1', 'restart');
+      const addedFile = await execOnNode(cluster, 'n1', ['cat', 'etc/added']);
+      writeFileSync(path, `${central.text}write_files: [\n`);
+      const { nodes } = await cluster.act('n1', 'restart');
 
-    expect(mismatchError).toMatchObject({
-      code: 'E_CLUSTER_EXISTS',
-      remedies: expect.arrayContaining([
-        expect.stringMatching(/^corral stop .* && corral up .* --cloud-config central=/),
-      ]) as unknown,
-    });
-    expect(previousState).toBe('stopped');
-    expect(cluster.plan.nodes[0]?.cloudConfig.text).toBe(otherConfig.text);
-    await expectReplicated(cluster, '/a', 'b');
-  });
+      expect(addedFile.stdout.trim()).toBe('now');
+      expect(nodes[0]?.warnings?.join()).toMatch(
+        /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
+      );
+      await expectReplicated(cluster, '/a', 'b');
+
+      const otherConfig = writeCloudConfig(
+        '  etcd2:',
+        '    heartbeat-interval: 50',
+        ...urlSettings,
+      );
+      const spec = {
+        ...singleNodeSpec,
+        name: cluster.name,
+        ignoreUnknown: false,
+        cloudConfigs: { central: otherConfig },
+      };
+      const mismatchError = await cluster.checkSame(spec).catch((error: unknown) => error);
+      await cluster.stop();
+      const { was: previousState } = await Cluster.ensure({ home: testHome, spec });
+
+      expect(mismatchError).toMatchObject({
+        code: 'E_CLUSTER_EXISTS',
+        remedies: expect.arrayContaining([
+          expect.stringMatching(/^corral stop .* && corral up .* --cloud-config central=/),
+        ]) as unknown,
+      });
+      expect(previousState).toBe('stopped');
+      expect(cluster.plan.nodes[0]?.cloudConfig.text).toBe(otherConfig.text);
+      await expectReplicated(cluster, '/a', 'b');
+    },
+  );
 });

@@ -5,11 +5,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
-import { afterAll, beforeAll, describe, expect } from 'vitest';
-import { it, runtimes } from '../../support/fixtures.js';
+import { sharedTest, test } from 'corral/vitest';
+import { describe, expect } from 'vitest';
+import { canBoot } from '../../support/each-runtime.js';
 import { createClient, execOnNode, pollNodes } from '../../support/helpers.js';
-import { bootTestCluster, destroyTestCluster } from '../../support/test-cluster.js';
-import type { TestCluster } from '../../support/test-cluster.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
@@ -32,8 +31,20 @@ async function waitForFlanneld(cluster: Cluster, node: string, expected: RegExp)
   await pollNodes(description, check, 30_000);
 }
 
-describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
-  let cluster: TestCluster;
+const it = sharedTest.extend(
+  'spec',
+  { scope: 'file' },
+  {
+    runtime: 'docker',
+    central: 1,
+    workers: 1,
+    failover: 'quick',
+    cloudConfigs: { central: { file, text }, worker: { file, text } },
+  },
+);
+
+describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => {
+  let cluster: Cluster;
 
   async function sh(node: string, script: string): Promise<string> {
     const { code, stdout, stderr } = await execOnNode(cluster, node, ['sh', '-c', script]);
@@ -62,18 +73,11 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     expect(await canReachEcho()).toBe(true);
   }
 
-  beforeAll(async () => {
-    const cloudConfigs = { central: { file, text }, worker: { file, text } };
-    cluster = await bootTestCluster({
-      runtime: 'docker',
-      central: 1,
-      workers: 1,
-      cloudConfigs,
-    });
+  // The `cluster` fixture would reset the store before each test, and so delete flannel's config and leases.
+  it.beforeAll(async ({ booted }) => {
+    cluster = booted;
     await Promise.all(['n1', 'w1'].map((node) => sh(node, echoServerScript)));
   }, 180_000);
-
-  afterAll(() => destroyTestCluster(cluster));
 
   it("containers see each other's real addresses, without NAT", async () => {
     await waitUntilReachable();
@@ -123,7 +127,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   });
 
   it('flanneld waits until the network config exists, then applies its subnet and backend', async () => {
-    const client = await createClient(cluster, ['n1']);
+    await using client = await createClient(cluster, ['n1']);
     const oldSubnet = (await fetchEchoAddress('w1')).split('.', 3).join('.');
     await client.keys.delete(networkConfigKey);
     await Promise.all(
@@ -167,21 +171,27 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   });
 });
 
-it("flanneld on the process runtime leases a subnet but does not change the host's routes", async ({
-  bootCluster,
-  skip,
-}) => {
-  skip(!allowsUserNamespaces('flanneld on process nodes'));
-  const central = { file, text: text.replace('host-gw', 'alloc') };
-  const options = { runtime: 'process', central: 1, workers: 0 } as const;
-  const cluster = await bootCluster({ ...options, cloudConfigs: { central } });
-  await waitForFlanneld(cluster, 'n1', /^active/);
-  const { stdout: subnet } = await execOnNode(cluster, 'n1', ['cat', '/run/flannel/subnet.env']);
-  const client = await createClient(cluster);
-  await client.keys.set(networkConfigKey, '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}');
-  const restartScript = `rm ${dropInPath} && systemctl --no-block restart flanneld.service`;
-  await execOnNode(cluster, 'n1', ['sh', '-c', restartScript]);
-
-  expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
-  await waitForFlanneld(cluster, 'n1', /^active: .*this node shares the network of the host/);
+const processTest = test.extend('spec', {
+  runtime: 'process',
+  central: 1,
+  failover: 'quick',
+  cloudConfigs: { central: { file, text: text.replace('host-gw', 'alloc') } },
 });
+
+processTest.runIf(canBoot('process') && allowsUserNamespaces('flanneld on process nodes'))(
+  "flanneld on the process runtime leases a subnet but does not change the host's routes",
+  async ({ cluster }) => {
+    await waitForFlanneld(cluster, 'n1', /^active/);
+    const { stdout: subnet } = await execOnNode(cluster, 'n1', ['cat', '/run/flannel/subnet.env']);
+    await using client = await createClient(cluster);
+    await client.keys.set(
+      networkConfigKey,
+      '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}',
+    );
+    const restartScript = `rm ${dropInPath} && systemctl --no-block restart flanneld.service`;
+    await execOnNode(cluster, 'n1', ['sh', '-c', restartScript]);
+
+    expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
+    await waitForFlanneld(cluster, 'n1', /^active: .*this node shares the network of the host/);
+  },
+);

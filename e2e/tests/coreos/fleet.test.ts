@@ -2,8 +2,9 @@
 // metadata, survive an etcd leader change, and move when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
-import { describe, expect } from 'vitest';
-import { it, runtimes } from '../../support/fixtures.js';
+import { test } from 'corral/vitest';
+import { expect } from 'vitest';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 import { execOnNode, pollNodes } from '../../support/helpers.js';
 
 const makeCloudConfig = (metadata: string): string => `#cloud-config
@@ -37,81 +38,86 @@ ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleepCommand}'
 MachineMetadata=disk=ssd
 `;
 
-describe.each(runtimes)('fleet on %s nodes', (runtime) => {
-  it('schedules a unit by metadata and moves it when its node is killed', async ({
-    bootCluster,
-    skip,
-  }) => {
-    skip(runtime === 'process' && !allowsUserNamespaces('fleet on process nodes'));
-    const cloudConfigs = {
-      central: { file: 'central.yaml', text: makeCloudConfig('disk=hdd') },
-      worker: { file: 'worker.yaml', text: workerConfig },
-    };
-    // On Docker, use one member and skip the leader change, because containers boot slowly. The
-    // process runtime already covers the leader change.
-    const central = runtime === 'docker' ? 1 : 3;
-    const cluster = await bootCluster({ runtime, central, workers: 2, cloudConfigs });
-    const { nodes, leader } = await cluster.status();
-    const clientNode = central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
-    const fleetctl = async (args: string): Promise<string> => {
-      const { code, stdout, stderr } = await execOnNode(cluster, clientNode, [
+describeEachRuntime('fleet on %s nodes', (runtime) => {
+  const cloudConfigs = {
+    central: { file: 'central.yaml', text: makeCloudConfig('disk=hdd') },
+    worker: { file: 'worker.yaml', text: workerConfig },
+  };
+  // On Docker, use one member and skip the leader change, because containers boot slowly. The
+  // process runtime already covers the leader change.
+  const central = runtime === 'docker' ? 1 : 3;
+  const it = test.extend('spec', { runtime, central, workers: 2, failover: 'quick', cloudConfigs });
+  const canRunFleet = runtime === 'docker' || allowsUserNamespaces('fleet on process nodes');
+
+  // The timeout is long because containers are slow on a host that runs other containers too.
+  it.runIf(canRunFleet)(
+    'schedules a unit by metadata and moves it when its node is killed',
+    { timeout: 300_000 },
+    async ({ cluster }) => {
+      const { nodes, leader } = await cluster.status();
+      const clientNode =
+        central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
+      const fleetctl = async (args: string): Promise<string> => {
+        const { code, stdout, stderr } = await execOnNode(cluster, clientNode, [
+          'sh',
+          '-c',
+          `fleetctl ${args}`,
+        ]);
+        return `${stdout}${stderr}${code === 0 ? '' : `exit ${code}\n`}`;
+      };
+      const waitFor = (description: string, condition: () => Promise<boolean>): Promise<true> =>
+        pollNodes(description, async () => (await condition()) || undefined);
+      const addressOf = (name: string): string =>
+        nodes.find((node) => node.name === name)?.address ?? '-';
+      await waitFor('fleet to list all machines', async () => {
+        return (await fleetctl('list-machines --no-legend')).split('\n').length === central + 3;
+      });
+
+      const metadata = await fleetctl('list-machines --no-legend --fields metadata');
+      expect(new Set(metadata.trim().split('\n'))).toEqual(
+        new Set(['disk=hdd,role=central', 'disk=ssd,role=worker']),
+      );
+
+      await execOnNode(cluster, clientNode, [
         'sh',
         '-c',
-        `fleetctl ${args}`,
+        `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`,
       ]);
-      return `${stdout}${stderr}${code === 0 ? '' : `exit ${code}\n`}`;
-    };
-    const waitFor = (description: string, condition: () => Promise<boolean>): Promise<true> =>
-      pollNodes(description, async () => (await condition()) || undefined);
-    const addressOf = (name: string): string =>
-      nodes.find((node) => node.name === name)?.address ?? '-';
-    await waitFor('fleet to list all machines', async () => {
-      return (await fleetctl('list-machines --no-legend')).split('\n').length === central + 3;
-    });
+      const startOutput = await fleetctl('start /tmp/a.service');
+      expect(startOutput).toMatch(/^Unit a.service launched on /m);
+      const firstWorker = ['w1', 'w2'].find((name) => startOutput.includes(addressOf(name))) ?? '';
+      const secondWorker = firstWorker === 'w1' ? 'w2' : 'w1';
+      const status = await fleetctl('status a');
+      expect(status).toContain('Active: active (running)');
+      expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([
+        `here is ${firstWorker}`,
+      ]);
 
-    const metadata = await fleetctl('list-machines --no-legend --fields metadata');
-    expect(new Set(metadata.trim().split('\n'))).toEqual(
-      new Set(['disk=hdd,role=central', 'disk=ssd,role=worker']),
-    );
+      if (central > 1) {
+        await cluster.kill(leader ?? '');
+        await cluster.waitFor.leader({ not: leader ?? '' });
+        await waitFor('fleet to respond under the new leader', async () => {
+          return (await fleetctl('status a')).includes('Active: active');
+        });
+        expect(parseMainPid(await fleetctl('status a'))).toBe(parseMainPid(status));
+      }
 
-    await execOnNode(cluster, clientNode, [
-      'sh',
-      '-c',
-      `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`,
-    ]);
-    const startOutput = await fleetctl('start /tmp/a.service');
-    expect(startOutput).toMatch(/^Unit a.service launched on /m);
-    const firstWorker = ['w1', 'w2'].find((name) => startOutput.includes(addressOf(name))) ?? '';
-    const secondWorker = firstWorker === 'w1' ? 'w2' : 'w1';
-    const status = await fleetctl('status a');
-    expect(status).toContain('Active: active (running)');
-    expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${firstWorker}`]);
-
-    if (central > 1) {
-      await cluster.kill(leader ?? '');
-      await cluster.waitFor.leader({ not: leader ?? '' });
-      await waitFor('fleet to respond under the new leader', async () => {
-        return (await fleetctl('status a')).includes('Active: active');
+      await cluster.kill(firstWorker);
+      await waitFor(`a.service on ${secondWorker}`, async () => {
+        const units = await fleetctl('list-units --no-legend --fields unit,machine,active');
+        return units.includes(`${addressOf(secondWorker)}\tactive`);
       });
-      expect(parseMainPid(await fleetctl('status a'))).toBe(parseMainPid(status));
-    }
+      if (runtime === 'process') expect(countHostProcesses(sleepCommand)).toBe(1);
 
-    await cluster.kill(firstWorker);
-    await waitFor(`a.service on ${secondWorker}`, async () => {
-      const units = await fleetctl('list-units --no-legend --fields unit,machine,active');
-      return units.includes(`${addressOf(secondWorker)}\tactive`);
-    });
-    if (runtime === 'process') expect(countHostProcesses(sleepCommand)).toBe(1);
-
-    await cluster.heal();
-    const statusOnFirstWorker = await execOnNode(cluster, firstWorker, [
-      'systemctl',
-      'status',
-      'a.service',
-    ]);
-    expect(statusOnFirstWorker.stderr).toContain('Unit a.service could not be found');
-    // The timeout is long because containers are slow on a host that runs other containers too.
-  }, 300_000);
+      await cluster.heal();
+      const statusOnFirstWorker = await execOnNode(cluster, firstWorker, [
+        'systemctl',
+        'status',
+        'a.service',
+      ]);
+      expect(statusOnFirstWorker.stderr).toContain('Unit a.service could not be found');
+    },
+  );
 });
 
 function parseMainPid(status: string): string | undefined {

@@ -2,9 +2,10 @@
 // service on another worker, both before and after all nodes are upgraded to a new image.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
-import { it, runtimes } from '../../support/fixtures.js';
+import { canBoot } from '../../support/each-runtime.js';
 import { execOnNode, pollNodes } from '../../support/helpers.js';
 
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
@@ -20,42 +21,45 @@ function createRelabeledImage(container: string): string {
   return image;
 }
 
-describe.runIf(runtimes.includes('docker'))(
-  'the production architecture on the Docker runtime',
-  () => {
-    it('lets containers on different workers communicate before and after an upgrade', async ({
-      bootCluster,
-    }) => {
-      const worker = { file: 'worker.yaml', text: readExample('worker.yaml') };
-      // One central node is enough, because other tests cover the loss of one of three members.
-      const options = { runtime: 'docker', preset: 'production', central: 1 } as const;
-      const cluster = await bootCluster({ ...options, cloudConfigs: { worker } });
-      const fleet = cluster.fleet();
-      const readGreeting = async (visitorNode: string): Promise<string | undefined> => {
-        const { stdout } = await execOnNode(cluster, visitorNode, [
-          'docker',
-          'logs',
-          '--tail',
-          '1',
-          'visitor',
-        ]);
-        return stdout.includes('says') ? stdout : undefined;
-      };
-      const waitForGreeting = (phase: string): Promise<string> =>
-        pollNodes(
-          `a greeting ${phase} the upgrade`,
-          async () => readGreeting((await fleet.nodeOf('visitor')) ?? '').catch(() => undefined),
-          120_000,
-        );
-      const greetingPattern = /^10\.1\.\d+\.\d+ says hello from w[12]\n$/;
+const it = test.extend('spec', {
+  runtime: 'docker',
+  preset: 'production',
+  // One central node is enough, because other tests cover the loss of one of three members.
+  central: 1,
+  workers: 2,
+  failover: 'quick',
+  cloudConfigs: { worker: { file: 'worker.yaml', text: readExample('worker.yaml') } },
+});
 
-      for (const unit of ['hello', 'visitor'])
-        await fleet.start(unit, readExample(`${unit}.service`));
-      expect(await waitForGreeting('before')).toMatch(greetingPattern);
-      const [node] = (await cluster.status()).nodes;
-      await cluster.upgrade({ to: createRelabeledImage(node?.container ?? '') });
+describe.runIf(canBoot('docker'))('the production architecture on the Docker runtime', () => {
+  it('lets containers on different workers communicate before and after an upgrade', async ({
+    cluster,
+  }) => {
+    const fleet = cluster.fleet();
+    const readGreeting = async (visitorNode: string): Promise<string | undefined> => {
+      const { stdout } = await execOnNode(cluster, visitorNode, [
+        'docker',
+        'logs',
+        '--tail',
+        '1',
+        'visitor',
+      ]);
+      return stdout.includes('says') ? stdout : undefined;
+    };
+    const waitForGreeting = (phase: string): Promise<string> =>
+      pollNodes(
+        `a greeting ${phase} the upgrade`,
+        async () => readGreeting((await fleet.nodeOf('visitor')) ?? '').catch(() => undefined),
+        120_000,
+      );
+    const greetingPattern = /^10\.1\.\d+\.\d+ says hello from w[12]\n$/;
 
-      expect(await waitForGreeting('after')).toMatch(greetingPattern);
-    }, 400_000);
-  },
-);
+    for (const unit of ['hello', 'visitor'])
+      await fleet.start(unit, readExample(`${unit}.service`));
+    expect(await waitForGreeting('before')).toMatch(greetingPattern);
+    const [node] = (await cluster.status()).nodes;
+    await cluster.upgrade({ to: createRelabeledImage(node?.container ?? '') });
+
+    expect(await waitForGreeting('after')).toMatch(greetingPattern);
+  }, 400_000);
+});

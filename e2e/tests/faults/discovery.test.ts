@@ -4,14 +4,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterError } from '@corral/cluster';
+import { Cluster, ClusterError } from '@corral/cluster';
 import { startDiscoveryService } from '@corral/discovery-service';
 import { errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
-import { expect } from 'corral/vitest';
-import type { TestSpec } from 'corral/vitest';
+import { expect, testHome } from 'corral/vitest';
 import { readMemberLog } from '../../support/helpers.js';
-import { bootTestCluster } from '../../support/test-cluster.js';
 import { centralConfig } from './support/cloud-config.js';
 import { interrupt } from './support/faults.js';
 import {
@@ -54,7 +52,7 @@ bootTest(
   async ({ port, limits }) => {
     const from = systemClock.now();
     const firstConnection = dropFirstConnection(port);
-    const booting = bootTestCluster(createSpec(port));
+    const booting = bootWithDiscovery(port);
     await Promise.race([firstConnection, booting]);
     await using _service = await serveToken(port, 3);
 
@@ -86,15 +84,28 @@ bootTest(
   },
 );
 
-function createSpec(port: number): TestSpec {
+function bootWithDiscovery(port: number): Promise<Cluster> {
   const central = centralConfig({ etcd2: { discovery: `http://127.0.0.1:${port}/matrix` } });
-  return { workers: 0, failover: 'etcd', cloudConfigs: { central } };
+  return Cluster.up({
+    home: testHome,
+    environment: process.env,
+    isTemporary: true,
+    spec: {
+      name: `discovery-${port}`,
+      runtime: 'process',
+      central: 3,
+      workers: 0,
+      failover: 'etcd',
+      cloudConfigs: { central },
+      ignoreUnknown: false,
+    },
+  });
 }
 
 /** Returns the boot's error with its details, which include the node's log lines. */
 async function describeBoot(port: number): Promise<string> {
   try {
-    await using _cluster = await bootTestCluster(createSpec(port));
+    await using _cluster = await bootWithDiscovery(port);
     return 'the cluster booted';
   } catch (error) {
     return `${errorMessage(error)}\n${error instanceof ClusterError ? JSON.stringify(error.details) : ''}`;

@@ -3,16 +3,15 @@ import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { expect } from 'corral/vitest';
 import { findMemberPid, readMemberMemoryMiB } from '../../support/member-process.js';
-import { bootTestCluster } from '../../support/test-cluster.js';
-import { findDataDir } from '../faults/support/data-dir.js';
-import { compareThirds, writeLatencyMs } from '../faults/support/latency.js';
+import { findDataDir } from './support/data-dir.js';
+import { compareThirds, writeLatencyMs } from './support/latency.js';
 import {
   failoverMode,
   listMembers,
   readDurationMs,
   test,
   usesContainers,
-} from '../faults/support/matrix-test.js';
+} from './support/matrix-test.js';
 import { planFaults, runFault } from './support/random-faults.js';
 
 const minuteMs = 60_000;
@@ -29,6 +28,7 @@ test('with a random fault every minute, memory, open files, files on disk and la
   prng,
   seed,
   limits,
+  pool,
 }) => {
   const members = await listMembers(cluster);
   const workload = await startLoad(load);
@@ -51,7 +51,7 @@ test('with a random fault every minute, memory, open files, files on disk and la
     expect(last, resource).toBeLessThanOrEqual(1.5 * first + allowedGrowth[resource]);
   }
   // A new cluster runs alongside, so that the host's load affects both latencies equally.
-  await using newCluster = await bootTestCluster({
+  await using newCluster = await pool.acquire({
     workers: 0,
     runtime: usesContainers ? 'docker' : 'process',
     ...(process.env['CORRAL_STORE'] === 'etcd' ? { store: 'etcd' } : { failover: failoverMode }),

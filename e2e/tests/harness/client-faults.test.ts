@@ -8,10 +8,11 @@ import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import type { Cluster } from '@corral/cluster';
 import { rpcs } from '@corral/v3-protocol';
 import { systemClock } from '@corral/kit';
-import { describe, expect, onTestFinished } from 'vitest';
-import { it, runtimes } from '../../support/fixtures.js';
+import { sharedTest } from 'corral/vitest';
+import { expect, onTestFinished } from 'vitest';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 import { execOnNode } from '../../support/helpers.js';
-import { fastRestartOptions } from '../../support/test-cluster.js';
+import { fastRestartSpec } from './fast-restart.js';
 
 type ConnectedClients = {
   /** The name of the leader, which both clients are connected to. */
@@ -65,11 +66,24 @@ async function connectClients(cluster: Cluster): Promise<ConnectedClients> {
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
-describe.each(runtimes)('faults between clients and a cluster on the %s runtime', (runtime) => {
-  const options = { ...fastRestartOptions(runtime), enableV3: true };
+// vitest accepts a file's fixtures only outside `describe`.
+const sharedTests = {
+  process: sharedTest.extend(
+    'spec',
+    { scope: 'file' },
+    { ...fastRestartSpec('process'), enableV3: true },
+  ),
+  docker: sharedTest.extend(
+    'spec',
+    { scope: 'file' },
+    { ...fastRestartSpec('docker'), enableV3: true },
+  ),
+};
 
-  it('a partition blocks requests, which succeed once it heals', async ({ sharedCluster }) => {
-    const cluster = await sharedCluster(options);
+describeEachRuntime('faults between clients and a cluster on the %s runtime', (runtime) => {
+  const it = sharedTests[runtime];
+
+  it('a partition blocks requests, which succeed once it heals', async ({ cluster }) => {
     const { node, url, put, get } = await connectClients(cluster);
 
     await cluster.partition('client', node);
@@ -90,10 +104,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
     expect(await pendingRequests).toEqual(['ok', 'ok']);
   });
 
-  it('a `reset` fault closes open connections, and clients can reconnect', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(options);
+  it('a `reset` fault closes open connections, and clients can reconnect', async ({ cluster }) => {
     const { node, url, put, get } = await connectClients(cluster);
     const watch = openWatch(url);
     await watch.opened;
@@ -106,10 +117,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
     await expect.poll(put, { timeout: 10_000 }).toBe('ok');
   });
 
-  it('a `refuse` fault causes "connection refused" until it is healed', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(options);
+  it('a `refuse` fault causes "connection refused" until it is healed', async ({ cluster }) => {
     const { node, get, put } = await connectClients(cluster);
 
     await cluster.refuse('client', 'leader');
@@ -120,8 +128,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
     expect(await get()).toBe('ok');
   });
 
-  it('the delays in the two directions of a link add up', async ({ sharedCluster }) => {
-    const cluster = await sharedCluster(options);
+  it('the delays in the two directions of a link add up', async ({ cluster }) => {
     const { get, put } = await connectClients(cluster);
 
     await cluster.slow('client', 'leader', { delayMs: 300 });
@@ -137,8 +144,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
 
   it.runIf(runtime === 'docker')(
     'a request whose packets were dropped succeeds after the fault is healed',
-    async ({ sharedCluster }) => {
-      const cluster = await sharedCluster(options);
+    async ({ cluster }) => {
       const { node, get } = await connectClients(cluster);
 
       await cluster.drop('client', node, { lossRatio: 1 });
@@ -156,8 +162,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
 
   it.runIf(runtime === 'process')(
     '`/v2/machines` lists the same endpoints as `cluster.endpoints()`',
-    async ({ sharedCluster }) => {
-      const cluster = await sharedCluster(options);
+    async ({ cluster }) => {
       const { url } = await connectClients(cluster);
 
       const text = await (await fetch(new URL('/v2/machines', url))).text();

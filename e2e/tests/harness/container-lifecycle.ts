@@ -1,16 +1,14 @@
 // Docker-only tests of a node's lifecycle: a reboot from inside the node, and the removal of its
 // container with `docker rm`.
+import type { sharedTest } from 'corral/vitest';
 import { expect } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
-import { it } from '../../support/fixtures.js';
 import { createClient, execOnNode, expectReplicated, pollNodes } from '../../support/helpers.js';
-import { fastRestartOptions } from '../../support/test-cluster.js';
 
-export function defineContainerLifecycleTests(): void {
-  it("keeps a node's data, member ID and addresses across a reboot", async ({ sharedCluster }) => {
-    const cluster = await sharedCluster(fastRestartOptions('docker'));
+export function defineContainerLifecycleTests(it: typeof sharedTest): void {
+  it("keeps a node's data, member ID and addresses across a reboot", async ({ cluster }) => {
     const nodeBefore = await cluster.waitFor.leader();
-    const client = await createClient(cluster);
+    await using client = await createClient(cluster);
     await client.keys.set('/kept', 'over a reboot');
     const bootTime = await execOnNode(cluster, nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
 
@@ -40,17 +38,16 @@ export function defineContainerLifecycleTests(): void {
   });
 
   it('cannot restart a node whose container was removed, but can replace it', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster(fastRestartOptions('docker'));
     const { nodes } = await cluster.status();
-    const client = await createClient(cluster, ['n1', 'n2']);
+    await using client = await createClient(cluster, ['n1', 'n2']);
     docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
 
     const startError = await cluster.act('n3', 'start').catch((error: unknown) => error);
     // Kill the daemon, so that `start` launches a new one. The new daemon adopts the running
     // containers, and must warn about the missing one.
-    await killDaemon(cluster.home);
+    await killDaemon(cluster.folder);
     const progress: unknown[] = [];
     await cluster.start((event) => progress.push(event));
     const status = await cluster.status();

@@ -1,16 +1,15 @@
 // Docker-only tests of link faults, which the kernel enforces. The effects are measured by programs
 // inside the nodes.
 import type { Cluster } from '@corral/cluster';
+import type { sharedTest } from 'corral/vitest';
 import { expect } from 'vitest';
 import { killDaemon } from '../../support/docker.js';
-import { it } from '../../support/fixtures.js';
 import {
   centralNodeNames,
   createClient,
   execOnNode,
   expectReplicated,
 } from '../../support/helpers.js';
-import { fastRestartOptions } from '../../support/test-cluster.js';
 
 /** With 50% packet loss, the chance of losing all or none of these datagrams is below one in a million. */
 const datagramCount = 100;
@@ -57,15 +56,14 @@ async function curlVersion(cluster: Cluster, from: string, to: string): Promise<
   ).code;
 }
 
-export function defineContainerLinkTests(): void {
+export function defineContainerLinkTests(it: typeof sharedTest): void {
   it('applies packet loss and a bandwidth limit to a single link until they are healed', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster(fastRestartOptions('docker'));
     const [leader = '', clientNode = '', serverNode = ''] = centralNodeNames(
       await cluster.status(),
     );
-    const client = await createClient(cluster, [leader]);
+    await using client = await createClient(cluster, [leader]);
     await client.keys.set('/large', 'x'.repeat(400_000));
     await expectReplicated(cluster, '/large', 'x'.repeat(400_000));
     const timeDownload = async (): Promise<number> => {
@@ -115,9 +113,8 @@ export function defineContainerLinkTests(): void {
   });
 
   it('enforces a partition that was injected while one of its nodes was paused', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster(fastRestartOptions('docker'));
     const [leader = '', follower = '', otherFollower = ''] = centralNodeNames(
       await cluster.status(),
     );
@@ -133,13 +130,12 @@ export function defineContainerLinkTests(): void {
     expect(await curlVersion(cluster, follower, leader)).toBe(0);
   });
 
-  it("clears a killed daemon's faults when a new daemon starts", async ({ sharedCluster }) => {
-    const cluster = await sharedCluster(fastRestartOptions('docker'));
+  it("clears a killed daemon's faults when a new daemon starts", async ({ cluster }) => {
     const [leader = '', follower = ''] = centralNodeNames(await cluster.status());
     await cluster.partition([follower], [leader]);
     const partitionedCode = await curlVersion(cluster, follower, leader);
 
-    await killDaemon(cluster.home);
+    await killDaemon(cluster.folder);
     const faults = await cluster.faults();
 
     expect(partitionedCode).toBe(28);

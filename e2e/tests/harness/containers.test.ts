@@ -8,8 +8,10 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
+import type { ClusterSpec } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
+import { sharedTest, test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import {
   docker,
@@ -19,10 +21,11 @@ import {
   parseUpperDir,
 } from '../../support/docker.js';
 import { readArticleConfig } from '../../support/article.js';
-import { it, runtimes } from '../../support/fixtures.js';
+import { canBoot } from '../../support/each-runtime.js';
 import { createClient, execOnNode, expectReplicated, pollNodes } from '../../support/helpers.js';
 
-const runtime = 'docker';
+const singleNodeSpec = { runtime: 'docker', central: 1, workers: 0, failover: 'quick' } as const;
+const it = sharedTest.extend('spec', { scope: 'file' }, singleNodeSpec);
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
 
 /** Returns the response body, or the error message if the request fails. */
@@ -39,71 +42,65 @@ function httpGet(url: string): Promise<string> {
   });
 }
 
-describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () => {
-  it("boots the article's core-01.yaml with Docker running inside the node", async ({
-    bootCluster,
-  }) => {
-    const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
-    const cluster = await bootCluster({
-      runtime,
-      central: 1,
-      workers: 0,
-      cloudConfigs,
-    });
-    const sh = (script: string) => execOnNode(cluster, 'core-01', ['sh', '-c', script]);
+/** For a cluster that must not be in the CORRAL_HOME that all other tests share. */
+function createHome(): string {
+  const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
+  onTestFinished(() => rmSync(home, { recursive: true, force: true }));
+  return home;
+}
 
-    const [node] = (await cluster.status()).nodes;
-    const hostname = await sh('hostname');
-    const file = await sh("stat -c '%a %U' /etc/conf.d/nfs; cat /etc/conf.d/nfs");
-    const listeners = await sh("ss -Hltn | awk '{print $4}'");
-    const dockerInfo = await sh('curl -s http://127.0.0.1:2375/info');
-    const journal = await sh('journalctl -o cat -u "user-cloudinit*" --no-pager');
-    const access = cluster.access(await cluster.resolve('core-01'), process.env);
-    const dockerUrl = (await access.dockerHost()).replace('tcp:', 'http:');
-    const ping = await httpGet(`${dockerUrl}/_ping`);
+function toClusterSpec(name: string): ClusterSpec {
+  return { ...singleNodeSpec, name, cloudConfigs: {}, ignoreUnknown: false };
+}
 
-    expect(node?.name).toBe('core-01');
-    expect(node?.clientUrls).toHaveLength(2);
-    expect(hostname.stdout).toBe('core-01\n');
-    expect(file.stdout).toBe('644 root\nOPTS_RPC_MOUNTD=""\n');
-    for (const port of [2375, 2379, 2380, 4001, 7001]) {
-      expect(listeners.stdout).toMatch(new RegExp(`:${port}$`, 'm'));
-    }
-    const info = JSON.parse(dockerInfo.stdout) as {
-      readonly RegistryConfig: { readonly InsecureRegistryCIDRs: readonly string[] };
-    };
-    expect(info.RegistryConfig.InsecureRegistryCIDRs).toContain('0.0.0.0/0');
-    expect(ping).toBe('OK');
-    // The article's SSH key is invalid. That is logged, but does not stop the boot.
-    expect(journal.stdout).toMatch(/SSH key of user core is not valid: "121313dqx1e123e12…"/);
-    const units = new Map(node?.units.map((unit) => [unit.name, unit]));
-    expect(units.get('etcd2.service')?.state).toBe('active');
-    expect(units.get('docker-tcp.socket')?.state).toBe('active');
-    expect(units.get('docker.service')?.state).toBe('active');
-    expect(units.get('fleet.service')?.state).toBe('active');
+describe.runIf(canBoot('docker'))('nodes on the Docker runtime', () => {
+  const articleTest = test.extend('spec', {
+    ...singleNodeSpec,
+    cloudConfigs: { central: readArticleConfig('core-01.yaml') },
   });
 
-  it("redirects a unit's etcdctl from an outside etcd, even under sudo", async ({
-    bootCluster,
-  }) => {
-    const cluster = await bootCluster({ runtime, central: 1, workers: 0 });
-    // The node takes the outside address itself, so that no packet leaves it if the redirection fails.
-    const script = `ip address add 192.0.2.10/32 dev lo && systemd-run --quiet --pipe --uid core \
-      sudo etcdctl --endpoints http://192.0.2.10:9 set /unit redirected`;
+  articleTest(
+    "boots the article's core-01.yaml with Docker running inside the node",
+    async ({ cluster }) => {
+      const sh = (script: string) => execOnNode(cluster, 'core-01', ['sh', '-c', script]);
 
-    const { code, stderr } = await execOnNode(cluster, 'n1', ['sh', '-c', script]);
+      const [node] = (await cluster.status()).nodes;
+      const hostname = await sh('hostname');
+      const file = await sh("stat -c '%a %U' /etc/conf.d/nfs; cat /etc/conf.d/nfs");
+      const listeners = await sh("ss -Hltn | awk '{print $4}'");
+      const dockerInfo = await sh('curl -s http://127.0.0.1:2375/info');
+      const journal = await sh('journalctl -o cat -u "user-cloudinit*" --no-pager');
+      const access = cluster.access(await cluster.resolve('core-01'), process.env);
+      const dockerUrl = (await access.dockerHost()).replace('tcp:', 'http:');
+      const ping = await httpGet(`${dockerUrl}/_ping`);
 
-    expect(code, stderr).toBe(0);
-    expect(stderr).toContain('the etcd at 192.0.2.10:9 is outside this cluster');
-    await expectReplicated(cluster, '/unit', 'redirected');
-  });
+      expect(node?.name).toBe('core-01');
+      expect(node?.clientUrls).toHaveLength(2);
+      expect(hostname.stdout).toBe('core-01\n');
+      expect(file.stdout).toBe('644 root\nOPTS_RPC_MOUNTD=""\n');
+      for (const port of [2375, 2379, 2380, 4001, 7001]) {
+        expect(listeners.stdout).toMatch(new RegExp(`:${port}$`, 'm'));
+      }
+      const info = JSON.parse(dockerInfo.stdout) as {
+        readonly RegistryConfig: { readonly InsecureRegistryCIDRs: readonly string[] };
+      };
+      expect(info.RegistryConfig.InsecureRegistryCIDRs).toContain('0.0.0.0/0');
+      expect(ping).toBe('OK');
+      // The article's SSH key is invalid. That is logged, but does not stop the boot.
+      expect(journal.stdout).toMatch(/SSH key of user core is not valid: "121313dqx1e123e12…"/);
+      const units = new Map(node?.units.map((unit) => [unit.name, unit]));
+      expect(units.get('etcd2.service')?.state).toBe('active');
+      expect(units.get('docker-tcp.socket')?.state).toBe('active');
+      expect(units.get('docker.service')?.state).toBe('active');
+      expect(units.get('fleet.service')?.state).toBe('active');
+    },
+  );
 
-  it("runs a cloud-config's timer, socket and oneshot units", async ({ bootCluster }) => {
-    const central = {
-      file: 'units.yaml',
-      // The custom etcd2.service uses Type=notify, as on CoreOS. The oneshot script runs from /tmp
-      // and then from /run, to check that both allow executables.
-      text: `#cloud-config
+  const unitsConfig = {
+    file: 'units.yaml',
+    // The custom etcd2.service uses Type=notify, as on CoreOS. The oneshot script runs from /tmp
+    // and then from /run, to check that both allow executables.
+    text: `#cloud-config
 write_files:
   - path: /tmp/once
     permissions: '0755'
@@ -164,20 +161,17 @@ coreos:
         RemainAfterExit=yes
         ExecStart=/tmp/once
 `,
-    };
-    const cloudConfigs = { central };
+  };
+  const unitsTest = test.extend('spec', {
+    ...singleNodeSpec,
+    cloudConfigs: { central: unitsConfig },
+  });
 
-    const cluster = await bootCluster({
-      runtime,
-      central: 1,
-      workers: 0,
-      cloudConfigs,
-    });
-
+  unitsTest("runs a cloud-config's timer, socket and oneshot units", async ({ cluster }) => {
     const { plan } = cluster;
     const port = plan.nodes[0]?.published?.['7777'] ?? 0;
     expect(await httpGet(`http://127.0.0.1:${port}/`)).toBe('heard');
-    const client = await createClient(cluster);
+    await using client = await createClient(cluster);
     const waitFor = <T>(description: string, check: () => Promise<T | undefined>): Promise<T> =>
       pollNodes(description, check, 20_000);
     const oneshotValue = await waitFor('the oneshot', () =>
@@ -194,19 +188,29 @@ coreos:
     expect(timerOutput).toBe('ticked\n');
   });
 
+  it("redirects a unit's etcdctl from an outside etcd, even under sudo", async ({ cluster }) => {
+    // The node takes the outside address itself, so that no packet leaves it if the redirection fails.
+    const script = `ip address add 192.0.2.10/32 dev lo && systemd-run --quiet --pipe --uid core \
+      sudo etcdctl --endpoints http://192.0.2.10:9 set /unit redirected`;
+
+    const { code, stderr } = await execOnNode(cluster, 'n1', ['sh', '-c', script]);
+
+    expect(code, stderr).toBe(0);
+    expect(stderr).toContain('the etcd at 192.0.2.10:9 is outside this cluster');
+    await expectReplicated(cluster, '/unit', 'redirected');
+  });
+
   it('isolates two clusters with the same name in different CORRAL_HOME directories', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
-    const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
-    onTestFinished(() => rmSync(home, { recursive: true, force: true }));
+    const home = createHome();
     const secondCluster = await Cluster.up({
       home,
-      spec: cluster.spec,
+      spec: toClusterSpec(cluster.name),
       environment: process.env,
     });
     onTestFinished(() => secondCluster.down());
-    const client = await createClient(cluster);
+    await using client = await createClient(cluster);
     await client.keys.set('/mine', 'alone');
     const secondClient = await secondCluster.client();
     const readError = await secondClient.keys.get('/mine').catch((error: unknown) => error);
@@ -220,10 +224,9 @@ coreos:
   });
 
   it("fails to start, but keeps the data, while another process uses a node's port", async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
-    const client = await createClient(cluster);
+    await using client = await createClient(cluster);
     await client.keys.set('/kept', 'over a taken port');
     const [node] = (await cluster.status()).nodes;
     const port = Number(new URL(node?.clientUrls[0] ?? '').port);
@@ -242,14 +245,15 @@ coreos:
     await expectReplicated(cluster, '/kept', 'over a taken port');
   });
 
-  it('recovers a cluster whose state directory was deleted', async ({ sharedCluster }) => {
-    const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
+  it('recovers a cluster whose state directory was deleted', async () => {
+    const home = createHome();
+    const spec = toClusterSpec(`lost-${process.pid}`);
+    await using cluster = await Cluster.up({ home, spec, environment: process.env });
     const { address } = await cluster.waitFor.leader();
-    const client = await createClient(cluster);
+    await using client = await createClient(cluster);
     await client.keys.set('/kept', 'without a state directory');
 
     rmSync(cluster.folder, { recursive: true });
-    const { home, spec } = cluster;
     const upError = await Cluster.up({ home, spec, environment: process.env }).catch(
       (error: unknown) => error,
     );
@@ -272,7 +276,7 @@ coreos:
       readFileSync('/proc/self/mounts', 'utf8').includes(`upperdir=${layer},`);
     const wasLayerMounted = isLayerMounted();
     await cluster.down();
-    expect(listDockerResources(cluster.home)).toEqual([]);
+    expect(listDockerResources(home)).toEqual([]);
     if (wasLayerMounted) expect(isLayerMounted(), `${layer} is still mounted`).toBe(false);
     else
       reportNotTested(
@@ -281,8 +285,7 @@ coreos:
   });
 
   it('garbage-collects Docker resources after `corral up` and its daemon are killed', async () => {
-    const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
-    onTestFinished(() => rmSync(home, { recursive: true, force: true }));
+    const home = createHome();
     const args = ['up', 'cut-short', '--runtime', 'docker', '--central', '1', '--workers', '0'];
     const env = { ...process.env, CORRAL_HOME: home };
     const up = spawn(process.execPath, [corralBin, ...args], { env, stdio: 'ignore' });

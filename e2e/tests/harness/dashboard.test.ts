@@ -3,8 +3,9 @@
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
+import { test } from 'corral/vitest';
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
-import { it, runtimes } from '../../support/fixtures.js';
+import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
 import {
   createClient,
   execOnNode,
@@ -29,83 +30,84 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
     page.getByRole('status').filter({ hasText: text });
   const eventLogEntry = (page: Page, text: string) => page.locator('.events').getByText(text);
 
-  it.for(runtimes)(
-    'kills the leader from a button and shows the failover after a page reload (%s)',
-    async (runtime, { sharedCluster }) => {
-      const cluster = await sharedCluster({ runtime });
-      const page = await browser.newPage();
-      const requestOrigins: string[] = [];
-      page.on('request', (request) => requestOrigins.push(new URL(request.url()).origin));
-      await page.goto(cluster.pageUrl!);
-      await statusBanner(page, 'Healthy').waitFor();
-      const { leader } = await cluster.status();
-      const workload = await startWorkload(cluster);
+  describeEachRuntime('on %s nodes', (runtime) => {
+    test.extend('spec', { runtime, workers: 2, failover: 'quick' })(
+      'kills the leader from a button and shows the failover after a page reload',
+      async ({ cluster }) => {
+        const page = await browser.newPage();
+        const requestOrigins: string[] = [];
+        page.on('request', (request) => requestOrigins.push(new URL(request.url()).origin));
+        await page.goto(cluster.pageUrl!);
+        await statusBanner(page, 'Healthy').waitFor();
+        const { leader } = await cluster.status();
+        const workload = await startWorkload(cluster);
 
-      await page.getByRole('button', { name: 'Kill the leader' }).click();
-      // Reload while the failover is in progress.
-      await page.reload();
+        await page.getByRole('button', { name: 'Kill the leader' }).click();
+        // Reload while the failover is in progress.
+        await page.reload();
 
-      await statusBanner(page, `Degraded: ${leader!} killed`).waitFor();
-      const newLeader = await cluster.waitFor.leader({ not: leader! });
-      await eventLogEntry(
-        page,
-        `${newLeader.name} became leader, term ${newLeader.raft!.term}`,
-      ).waitFor();
-      await eventLogEntry(page, `${leader!} was killed`).first().waitFor();
-      for (const label of [`${leader!} killed`, `${newLeader.name} leader`]) {
-        await page.getByRole('option', { name: label }).waitFor();
-      }
+        await statusBanner(page, `Degraded: ${leader!} killed`).waitFor();
+        const newLeader = await cluster.waitFor.leader({ not: leader! });
+        await eventLogEntry(
+          page,
+          `${newLeader.name} became leader, term ${newLeader.raft!.term}`,
+        ).waitFor();
+        await eventLogEntry(page, `${leader!} was killed`).first().waitFor();
+        for (const label of [`${leader!} killed`, `${newLeader.name} leader`]) {
+          await page.getByRole('option', { name: label }).waitFor();
+        }
 
-      await page.getByRole('button', { name: 'Heal all' }).click();
-      await statusBanner(page, 'Healthy').waitFor();
-      await expectNoDataLoss(workload);
-      expect([...new Set(requestOrigins)]).toEqual([new URL(cluster.pageUrl!).origin]);
-      await page.close();
-    },
-  );
+        await page.getByRole('button', { name: 'Heal all' }).click();
+        await statusBanner(page, 'Healthy').waitFor();
+        await expectNoDataLoss(workload);
+        expect([...new Set(requestOrigins)]).toEqual([new URL(cluster.pageUrl!).origin]);
+        await page.close();
+      },
+    );
 
-  it.for(runtimes)(
-    'follows membership changes made with etcdctl (%s)',
-    async (runtime, { bootCluster }) => {
-      const cluster = await bootCluster({ runtime, workers: 0 });
-      const page = await openPage(cluster.pageUrl!);
-      const [leader, follower] = [
-        await cluster.resolve('leader'),
-        await cluster.resolve('follower'),
-      ];
-      /** etcd rejects membership changes until the members have been connected for 5 s. */
-      const changeMembers = (args: string) => {
-        const command = ['sh', '-c', `ETCDCTL_API=3 etcdctl member ${args} 2>&1; true`];
-        const change = async () => (await execOnNode(cluster, leader.name, command)).stdout;
-        return expect.poll(change, { interval: 1_000, timeout: 60_000 }).toMatch(/^Member /);
-      };
+    test.extend('spec', { runtime, failover: 'quick' })(
+      'follows membership changes made with etcdctl',
+      async ({ cluster }) => {
+        const page = await openPage(cluster.pageUrl!);
+        const [leader, follower] = [
+          await cluster.resolve('leader'),
+          await cluster.resolve('follower'),
+        ];
+        /** etcd rejects membership changes until the members have been connected for 5 s. */
+        const changeMembers = (args: string) => {
+          const command = ['sh', '-c', `ETCDCTL_API=3 etcdctl member ${args} 2>&1; true`];
+          const change = async () => (await execOnNode(cluster, leader.name, command)).stdout;
+          return expect.poll(change, { interval: 1_000, timeout: 60_000 }).toMatch(/^Member /);
+        };
 
-      await changeMembers(`add a --peer-urls=http://${leader.address}:12380`);
-      await page.getByText('3 of 4 voting members').waitFor();
-      const { id } = (await cluster.status()).otherMembers![0]!;
-      await statusBanner(page, `Degraded: member ${id} not started`).waitFor();
+        await changeMembers(`add a --peer-urls=http://${leader.address}:12380`);
+        await page.getByText('3 of 4 voting members').waitFor();
+        const { id } = (await cluster.status()).otherMembers![0]!;
+        await statusBanner(page, `Degraded: member ${id} not started`).waitFor();
 
-      await changeMembers(`remove ${id}`);
-      await changeMembers(`add b --learner --peer-urls=http://${leader.address}:22380`);
-      await expect
-        .poll(() => cluster.status(), { timeout: 60_000 })
-        .toMatchObject({ state: 'healthy', tolerates: 1, otherMembers: [{ learner: true }] });
+        await changeMembers(`remove ${id}`);
+        await changeMembers(`add b --learner --peer-urls=http://${leader.address}:22380`);
+        await expect
+          .poll(() => cluster.status(), { timeout: 60_000 })
+          .toMatchObject({ state: 'healthy', tolerates: 1, otherMembers: [{ learner: true }] });
 
-      await changeMembers(`remove ${follower.memberId!}`);
-      await statusBanner(page, 'Healthy, 2 of 2 central nodes').waitFor();
-      await page.getByRole('option', { name: `${follower.name} removed` }).waitFor();
+        await changeMembers(`remove ${follower.memberId!}`);
+        await statusBanner(page, 'Healthy, 2 of 2 central nodes').waitFor();
+        await page.getByRole('option', { name: `${follower.name} removed` }).waitFor();
 
-      await cluster.stop();
-      await cluster.start();
-      await cluster.waitFor.healthy({ within: '60s' });
-      expect(await cluster.resolve(follower.name)).toMatchObject({ removed: true });
-    },
-  );
+        await cluster.stop();
+        await cluster.start();
+        await cluster.waitFor.healthy({ within: '60s' });
+        expect(await cluster.resolve(follower.name)).toMatchObject({ removed: true });
+      },
+    );
+  });
 
-  it.runIf(runtimes.includes('docker'))(
+  const containerTest = test.extend('spec', { runtime: 'docker', central: 1, failover: 'quick' });
+
+  containerTest.runIf(canBoot('docker'))(
     'names the full disk of a container until it has space again',
-    async ({ bootCluster }) => {
-      const cluster = await bootCluster({ runtime: 'docker', central: 1, workers: 0 });
+    async ({ cluster }) => {
       const page = await openPage(cluster.pageUrl!);
       const sh = async (script: string) =>
         (await execOnNode(cluster, 'n1', ['sh', '-ec', script])).stdout;
@@ -130,30 +132,34 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
     },
   );
 
-  it("reports a write rate that matches the members' own counters", async ({ sharedCluster }) => {
-    const cluster = await sharedCluster();
-    const { nodes } = await cluster.status();
-    const fetchSetCount = async (): Promise<number> => {
-      const response = await fetch(`${nodes[0]!.clientUrls[0]!}/v2/stats/store`);
-      return ((await response.json()) as { readonly setsSuccess: number }).setsSuccess;
-    };
-    const client = await createClient(cluster);
+  const processTest = test.extend('spec', { runtime: 'process', workers: 2, failover: 'quick' });
 
-    let setsBefore = 0;
-    let previousSampleAt: number | undefined;
-    let countedWrites = 0;
-    for await (const update of cluster.watch()) {
-      if (update.kind !== 'rates') continue;
-      const { at: sampledAt, writesPerSecond } = update.rates;
-      // Start writing after the first sample, so that every write is counted in a later sample.
-      if (previousSampleAt === undefined) {
-        setsBefore = await fetchSetCount();
-        for (let i = 0; i < 50; i += 1) await client.keys.set('/counted', String(i));
-      } else countedWrites += (writesPerSecond * (sampledAt - previousSampleAt)) / 1_000;
-      previousSampleAt = sampledAt;
-      if (countedWrites > 0 && writesPerSecond === 0) break;
-    }
+  processTest.runIf(canBoot('process'))(
+    "reports a write rate that matches the members' own counters",
+    async ({ cluster }) => {
+      const { nodes } = await cluster.status();
+      const fetchSetCount = async (): Promise<number> => {
+        const response = await fetch(`${nodes[0]!.clientUrls[0]!}/v2/stats/store`);
+        return ((await response.json()) as { readonly setsSuccess: number }).setsSuccess;
+      };
+      await using client = await createClient(cluster);
 
-    expect(Math.round(countedWrites)).toBe((await fetchSetCount()) - setsBefore);
-  });
+      let setsBefore = 0;
+      let previousSampleAt: number | undefined;
+      let countedWrites = 0;
+      for await (const update of cluster.watch()) {
+        if (update.kind !== 'rates') continue;
+        const { at: sampledAt, writesPerSecond } = update.rates;
+        // Start writing after the first sample, so that every write is counted in a later sample.
+        if (previousSampleAt === undefined) {
+          setsBefore = await fetchSetCount();
+          for (let i = 0; i < 50; i += 1) await client.keys.set('/counted', String(i));
+        } else countedWrites += (writesPerSecond * (sampledAt - previousSampleAt)) / 1_000;
+        previousSampleAt = sampledAt;
+        if (countedWrites > 0 && writesPerSecond === 0) break;
+      }
+
+      expect(Math.round(countedWrites)).toBe((await fetchSetCount()) - setsBefore);
+    },
+  );
 });

@@ -4,9 +4,10 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import type { Cluster, DevOptions } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
+import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { Debugger } from '../../support/debugger.js';
-import { it, runtimes } from '../../support/fixtures.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 import { execOnNode, readMemberLog } from '../../support/helpers.js';
 import { TreeCopy } from '../../support/tree-copy.js';
 
@@ -31,11 +32,10 @@ async function startWaitingRollout(cluster: Cluster, pausedName: string, options
   return { rollout, status };
 }
 
-it.for(runtimes)(
-  'stops at breakpoints in the sources on %s nodes',
-  { timeout: 400_000 },
-  async (runtime, { bootCluster }) => {
-    const cluster = await bootCluster({ runtime, central: 1, workers: 1 });
+describeEachRuntime('a debugger on %s nodes', (runtime) => {
+  const it = test.extend('spec', { runtime, central: 1, workers: 1, failover: 'quick' });
+
+  it('stops at breakpoints in the sources', { timeout: 400_000 }, async ({ cluster }) => {
     using tree = new TreeCopy();
     tree.edit(
       kvCalls,
@@ -128,5 +128,5 @@ it.for(runtimes)(
       waiting.rollout,
     ]);
     expect(reset.nodes).toMatchObject([{ node: 'discovery', was: built.hash, now: null }]);
-  },
-);
+  });
+});

@@ -4,21 +4,23 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
+import { test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { deployStore, fetchVersions } from '../../support/deploy-store.js';
 import { TreeCopy } from '../../support/tree-copy.js';
-import { it } from '../../support/fixtures.js';
 import { expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
 const component = 'kv-raft';
 const repoRoot = join(import.meta.dirname, '../../..');
 const releasedBundle = join(repoRoot, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
 
+// The tests do not share a cluster, because the old release cannot read v3 data that another test wrote.
+const it = test.extend('spec', { runtime: 'process', workers: 1, failover: 'quick' });
+
 describe('Cluster.dev', () => {
   it('keeps a modified build on one node across a restart, until it is reverted', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster({ workers: 1 });
     using tree = new TreeCopy();
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
     const follower = (await cluster.resolve('follower')).name;
@@ -39,10 +41,8 @@ describe('Cluster.dev', () => {
   });
 
   it('upgrades from release 697853d to this version without losing a write', async ({
-    bootCluster,
+    cluster,
   }) => {
-    // Do not share a cluster, because the old release cannot read v3 data that other tests wrote.
-    const cluster = await bootCluster({ workers: 1 });
     await cluster.dev({ component, text: gunzipSync(readFileSync(releasedBundle)).toString() });
     const workload = await startWorkload(cluster);
     await workload.progress(50);

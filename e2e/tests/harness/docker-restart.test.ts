@@ -4,9 +4,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { reportNotTested } from '@corral/kit/testing';
+import { sharedTest } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { findDaemonPid } from '../../support/docker.js';
-import { it, runtimes } from '../../support/fixtures.js';
+import { canBoot } from '../../support/each-runtime.js';
 import {
   centralNodeNames,
   execOnNode,
@@ -16,8 +17,8 @@ import {
 } from '../../support/helpers.js';
 
 const engineScript = process.env['CORRAL_TEST_ENGINE'];
-const canRestart = engineScript !== undefined && runtimes.includes('docker');
-if (engineScript === undefined && runtimes.includes('docker')) {
+const canRestart = engineScript !== undefined && canBoot('docker');
+if (engineScript === undefined && canBoot('docker')) {
   reportNotTested('Docker daemon restarts are not tested here: CORRAL_TEST_ENGINE is not set');
 }
 
@@ -29,11 +30,16 @@ function controlDockerDaemon(action: 'start' | 'restart'): void {
   execFileSync(engineScript ?? '', [action], { stdio: 'ignore' });
 }
 
+const it = sharedTest.extend(
+  'spec',
+  { scope: 'file' },
+  { runtime: 'docker', workers: 1, failover: 'quick' },
+);
+
 describe.runIf(canRestart)('a Docker cluster', () => {
   it.for(['restart', 'crash'] as const)(
     'keeps its addresses, data, partitions and stopped nodes across a dockerd %s',
-    async (cause, { sharedCluster }) => {
-      const cluster = await sharedCluster({ runtime: 'docker', workers: 1 });
+    async (cause, { cluster }) => {
       const [leader = '', follower = '', stoppedNode = ''] = centralNodeNames(
         await cluster.status(),
       );
@@ -43,7 +49,7 @@ describe.runIf(canRestart)('a Docker cluster', () => {
       await workload.halt();
       await cluster.partition(['w1'], [leader], { oneWay: true });
       await cluster.act(stoppedNode, 'stop');
-      const daemonPid = findDaemonPid(cluster.home);
+      const daemonPid = findDaemonPid(cluster.folder);
 
       if (cause === 'crash') killDockerDaemon();
       controlDockerDaemon(cause === 'crash' ? 'start' : 'restart');
@@ -74,7 +80,7 @@ describe.runIf(canRestart)('a Docker cluster', () => {
       await cluster.waitFor.healthy({ within: '60s' });
 
       expect(stoppedNodeState).toBe('stopped');
-      expect(findDaemonPid(cluster.home)).toBe(daemonPid);
+      expect(findDaemonPid(cluster.folder)).toBe(daemonPid);
       const nodeIdentities = ({ nodes }: typeof before): unknown =>
         nodes.map(({ name, address, clientUrls, memberId, container }) => [
           name,

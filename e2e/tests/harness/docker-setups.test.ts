@@ -8,7 +8,7 @@ import { findNodeImage } from '@corral/images';
 import { connectEngine } from '@corral/images/engine';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { runtimes } from '../../support/fixtures.js';
+import { canBoot } from '../../support/each-runtime.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 /** The exit code of tools/host/other-engine.sh when the host lacks a prerequisite. */
@@ -39,7 +39,7 @@ function reportIfUnsupported({ code, stderr }: RunResult): boolean {
   return code === missingPrerequisiteCode;
 }
 
-describe.runIf(runtimes.includes('docker'))(
+describe.runIf(canBoot('docker'))(
   'Docker with cgroup v2, and rootless Docker',
   { timeout: 600_000 },
   () => {

@@ -1,9 +1,9 @@
 // Injects disk, power and clock faults, and faults on several nodes, with the built `corral` command.
 // Each test checks the effect that a client sees.
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { systemClock } from '@corral/kit';
 import { DefaultCluster } from '../../support/default-cluster.js';
-import { detectRuntimes } from '../../support/runtimes.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 
 type KeyResponse = { readonly value?: string; readonly expiration?: string } | undefined;
 
@@ -12,7 +12,7 @@ const eventually = { timeout: 60_000, interval: 100 };
 /** For checks that start a program, and would otherwise occupy a whole core. */
 const slowly = { ...eventually, interval: 1_000 };
 
-describe.each(await detectRuntimes())('faults on %s nodes', { timeout: 240_000 }, (runtime) => {
+describeEachRuntime('faults on %s nodes', { timeout: 240_000 }, (runtime) => {
   let cluster: DefaultCluster;
   const urls = new Map<string, string>();
 

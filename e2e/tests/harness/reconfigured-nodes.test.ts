@@ -1,7 +1,8 @@
 // Tests that the harness follows what runs on the nodes, however an operator has configured it.
-import { describe, expect } from 'vitest';
+import { test } from 'corral/vitest';
+import { expect } from 'vitest';
 import type { Cluster } from '@corral/cluster';
-import { it, runtimes } from '../../support/fixtures.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 import { createClient, execOnNode } from '../../support/helpers.js';
 
 /** Restarts the node's etcd with `settings` in a drop-in that sorts after Corral's own. */
@@ -23,49 +24,51 @@ async function describeMember(cluster: Cluster): Promise<string> {
   return `${name} ${new URL(url).port}`;
 }
 
-describe.each(runtimes)('reconfigured nodes on the %s runtime', (runtime) => {
-  it("follows a member's settings from a later drop-in and from flags, also across a restart", async ({
-    bootCluster,
-  }) => {
-    const cluster = await bootCluster({ runtime, central: 1, workers: 0 });
+describeEachRuntime('reconfigured nodes on the %s runtime', (runtime) => {
+  const spec = { runtime, central: 1, failover: 'quick' } as const;
 
-    const variables = 'ETCD_NAME=spare ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2479';
-    await reconfigure(cluster, 'n1', `Environment=${variables}`);
-    expect(await describeMember(cluster)).toBe('spare 2479');
+  test.extend('spec', spec)(
+    "follows a member's settings from a later drop-in and from flags, also across a restart",
+    async ({ cluster }) => {
+      const variables = 'ETCD_NAME=spare ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2479';
+      await reconfigure(cluster, 'n1', `Environment=${variables}`);
+      expect(await describeMember(cluster)).toBe('spare 2479');
 
-    const flags = '--name flagged -listen-client-urls=http://0.0.0.0:2579';
-    await reconfigure(cluster, 'n1', `ExecStart=\nExecStart=/usr/bin/etcd2 ${flags}`);
-    expect(await describeMember(cluster)).toBe('flagged 2579');
+      const flags = '--name flagged -listen-client-urls=http://0.0.0.0:2579';
+      await reconfigure(cluster, 'n1', `ExecStart=\nExecStart=/usr/bin/etcd2 ${flags}`);
+      expect(await describeMember(cluster)).toBe('flagged 2579');
 
-    await cluster.stop();
-    await cluster.start();
-    expect(await describeMember(cluster)).toBe('flagged 2579');
+      await cluster.stop();
+      await cluster.start();
+      expect(await describeMember(cluster)).toBe('flagged 2579');
 
-    const https = 'ETCD_AUTO_TLS=true ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:2379';
-    await reconfigure(cluster, 'n1', `Environment=${https}`);
-    const { nodes } = await cluster.waitFor.healthy();
-    expect(nodes[0]?.clientUrls).toEqual([expect.stringMatching(/^https:/)]);
+      const https = 'ETCD_AUTO_TLS=true ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:2379';
+      await reconfigure(cluster, 'n1', `Environment=${https}`);
+      const { nodes } = await cluster.waitFor.healthy();
+      expect(nodes[0]?.clientUrls).toEqual([expect.stringMatching(/^https:/)]);
 
-    await reconfigure(cluster, 'n1', '');
-    expect(await describeMember(cluster)).toBe('n1 2379');
-    expect(cluster.plan.nodes[0]).not.toHaveProperty('observedSettings');
-  });
+      await reconfigure(cluster, 'n1', '');
+      expect(await describeMember(cluster)).toBe('n1 2379');
+      expect(cluster.plan.nodes[0]).not.toHaveProperty('observedSettings');
+    },
+  );
 
-  it('connects new and stopped workers after all founding members were replaced', async ({
-    bootCluster,
-  }) => {
-    const cluster = await bootCluster({ runtime, central: 1, workers: 1 });
-    await (await createClient(cluster)).keys.set('/key', 'kept');
-    await cluster.act('w1', 'stop');
-    await cluster.addNode('central');
-    await cluster.removeNode('n1');
+  test.extend('spec', { ...spec, workers: 1 })(
+    'connects new and stopped workers after all founding members were replaced',
+    async ({ cluster }) => {
+      await using founderClient = await createClient(cluster);
+      await founderClient.keys.set('/key', 'kept');
+      await cluster.act('w1', 'stop');
+      await cluster.addNode('central');
+      await cluster.removeNode('n1');
 
-    await cluster.addNode('worker');
-    await cluster.act('w1', 'start');
+      await cluster.addNode('worker');
+      await cluster.act('w1', 'start');
 
-    for (const worker of ['w1', 'w2']) {
-      const client = await createClient(cluster, [worker]);
-      expect((await client.keys.get('/key')).node.value).toBe('kept');
-    }
-  });
+      for (const worker of ['w1', 'w2']) {
+        await using client = await createClient(cluster, [worker]);
+        expect((await client.keys.get('/key')).node.value).toBe('kept');
+      }
+    },
+  );
 });

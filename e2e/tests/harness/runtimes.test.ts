@@ -1,15 +1,17 @@
 // Tests faults whose behavior may differ between the process and Docker runtimes. The tests share
 // one cluster per runtime, because booting takes longer than most tests. Faults that do not depend
-// on the runtime are tested in e2e/tests/failover and e2e/tests/etcd.
-import { readdirSync, statSync } from 'node:fs';
+// on the runtime are tested in ../failover and ../store.
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import { EtcdClient } from '@corral/etcd-client';
-import { describe, expect } from 'vitest';
+import { sharedTest } from 'corral/vitest';
+import { describe, expect, onTestFinished } from 'vitest';
 import { deployStore, fetchVersions } from '../../support/deploy-store.js';
 import { startMember } from '../../support/servers.js';
 import { TreeCopy } from '../../support/tree-copy.js';
-import { it, runtimes } from '../../support/fixtures.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 import {
   centralNodeNames,
   createClient,
@@ -18,18 +20,27 @@ import {
   killMember,
   startWorkload,
 } from '../../support/helpers.js';
-import { fastRestartOptions } from '../../support/test-cluster.js';
 import { defineContainerLifecycleTests } from './container-lifecycle.js';
 import { defineContainerLinkTests } from './container-links.js';
+import { fastRestartSpec } from './fast-restart.js';
 
-describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
-  describe.runIf(runtime === 'docker')('link faults', defineContainerLinkTests);
-  describe.runIf(runtime === 'docker')('container lifecycle', defineContainerLifecycleTests);
+// vitest accepts a file's fixtures only outside `describe`.
+const sharedTests = {
+  process: sharedTest.extend('spec', { scope: 'file' }, fastRestartSpec('process')),
+  docker: sharedTest.extend('spec', { scope: 'file' }, fastRestartSpec('docker')),
+};
+
+describeEachRuntime('a cluster on the %s runtime', (runtime) => {
+  const it = sharedTests[runtime];
+
+  describe.runIf(runtime === 'docker')('link faults', () => defineContainerLinkTests(it));
+  describe.runIf(runtime === 'docker')('container lifecycle', () =>
+    defineContainerLifecycleTests(it),
+  );
 
   it("restarts the leader's killed etcd process while the followers keep serving", async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
     const { name } = await cluster.waitFor.leader();
     const [, ...followers] = centralNodeNames(await cluster.status());
     const workload = await startWorkload(cluster, followers);
@@ -49,10 +60,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  it('keeps serving through the majority when the leader is isolated', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
+  it('keeps serving through the majority when the leader is isolated', async ({ cluster }) => {
     const [leader = '', ...followers] = centralNodeNames(await cluster.status());
     const workload = await startWorkload(cluster, followers);
     await workload.progress(30, 10_000);
@@ -62,7 +70,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await cluster.waitFor.until('the old leader to step down', (status) =>
       status.nodes.find((node) => node.name === leader)?.raft?.role === 'leader' ? undefined : true,
     );
-    const isolatedClient = await createClient(cluster, [leader], 1_500);
+    await using isolatedClient = await createClient(cluster, [leader], 1_500);
     const writeError = await isolatedClient.keys
       .set('/alone', 'x')
       .catch((error: unknown) => error);
@@ -75,9 +83,8 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
   });
 
   it('fails no client request when nodes restart while the discovery service is down', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
     const { name: leader } = await cluster.waitFor.leader();
     const workload = await startWorkload(cluster);
     await workload.progress(50, 10_000);
@@ -90,7 +97,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
       await workload.progress(30, 10_000);
     }
     await workload.halt();
-    const workerClient = await createClient(cluster, ['w1']);
+    await using workerClient = await createClient(cluster, ['w1']);
     await workerClient.keys.set('/through', 'w1');
 
     expect(discovery).toBeNull();
@@ -100,24 +107,20 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
   });
 
   it('exports its data while under load, and a new member can start from the export', async ({
-    sharedCluster,
+    cluster,
   }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
-    const sourceClient = await createClient(cluster);
+    await using sourceClient = await createClient(cluster);
     await sourceClient.keys.set('/kept/_hidden', 'too', { ttl: 3_000 });
     const workload = await startWorkload(cluster);
     await workload.progress(50, 10_000);
     const lastIndex = (await sourceClient.keys.set('/kept/last', runtime)).node.modifiedIndex;
-    const exportDir = join(cluster.home, `data-${runtime}`);
+    const dir = mkdtempSync(join(tmpdir(), 'corral-export-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const exportDir = join(dir, 'data');
 
     await cluster.exportData({ folder: exportDir, store: 'corral' }, process.env);
     await workload.halt();
-    const url = await startMember(
-      join(cluster.home, `new-${runtime}`),
-      '--initial-data',
-      exportDir,
-      '--enable-v3',
-    );
+    const url = await startMember(join(dir, 'new'), '--initial-data', exportDir, '--enable-v3');
 
     const importedClient = new EtcdClient({ endpoints: [url], timeoutMs: 10_000 });
     const lastKey = await importedClient.keys.get('/kept/last', { quorum: true });
@@ -128,30 +131,50 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
       'too',
     ]);
     expect(statSync(exportDir).mode & 0o777).toBe(0o700);
-    expect(readdirSync(cluster.home).filter((name) => name.includes('.part-'))).toEqual([]);
+    expect(readdirSync(dir).filter((name) => name.includes('.part-'))).toEqual([]);
   });
 
-  it('adds and removes a worker under load', async ({ sharedCluster }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
+  it('adds and removes a worker under load', async ({ cluster }) => {
     const workload = await startWorkload(cluster, ['n1', 'w1']);
 
     const newWorker = await cluster.addNode('worker');
-    const workerClient = await createClient(cluster, [newWorker]);
+    await using workerClient = await createClient(cluster, [newWorker]);
     await workerClient.keys.set('/through', newWorker);
     await cluster.removeNode(newWorker);
     await workload.progress(50, 10_000);
     await workload.halt();
 
     await expectReplicated(cluster, '/through', newWorker);
-    await expectNoDataLoss(workload);
+    const counts = await expectNoDataLoss(workload);
+    expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
+
+  // containers.test.ts stops and starts a cluster of containers.
+  it.runIf(runtime === 'process')(
+    'keeps members and data when the cluster is stopped and started',
+    async ({ cluster }) => {
+      const workload = await startWorkload(cluster, ['n1', 'w1']);
+      await workload.progress(30, 10_000);
+      await workload.halt();
+      const before = await cluster.status();
+
+      await cluster.stop();
+      await cluster.start();
+      await cluster.waitFor.healthy({ within: '20s' });
+
+      const after = await cluster.status();
+      const listMemberIds = (status: typeof after): unknown =>
+        status.nodes.map((node) => node.memberId);
+      expect(listMemberIds(after)).toEqual(listMemberIds(before));
+      await expectNoDataLoss(workload);
+    },
+  );
 
   // This test is Docker-only because packages/harness/cluster/test/nodes/process/dev-code.slow.test.ts
   // covers the process runtime.
   it.runIf(runtime === 'docker')(
     'deploys a modified discovery service and reverts it',
-    async ({ sharedCluster }) => {
-      const cluster = await sharedCluster(fastRestartOptions(runtime));
+    async ({ cluster }) => {
       using tree = new TreeCopy();
       const component = findComponent('discovery-service');
       const file = 'packages/discovery-service/src/routes.ts';
@@ -175,10 +198,8 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     },
   );
 
-  it('rolls out a modified etcd build without failing a client request', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(fastRestartOptions(runtime));
+  // This test comes last, because a reset does not revert the modified build.
+  it('rolls out a modified etcd build without failing a client request', async ({ cluster }) => {
     using tree = new TreeCopy();
     const originalLeader = await cluster.waitFor.leader();
     // Each client of this workload knows all members, so it can fail over when one restarts.

@@ -1,6 +1,7 @@
 // Tests gRPC through a worker's proxy, using @grpc/grpc-js as the client.
 import { Metadata } from '@grpc/grpc-js';
 import { rpcs } from '@corral/v3-protocol';
+import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import {
   grantLease,
@@ -9,13 +10,13 @@ import {
   createV3Client,
   renewLease,
 } from '../../tools/outages/client.js';
-import { it } from '../../support/fixtures.js';
 import { killMember } from '../../support/helpers.js';
 
+const it = test.extend('spec', { runtime: 'process', workers: 1, failover: 'quick' });
+
 it("a gRPC client of a worker's proxy keeps its lease and can start a new watch after a member dies", async ({
-  sharedCluster,
+  cluster,
 }) => {
-  const cluster = await sharedCluster({ workers: 1 });
   const [url = ''] = (await cluster.resolve('w1')).clientUrls;
   const { signal } = new AbortController();
   const lease = await grantLease(url, 60, 'leased');

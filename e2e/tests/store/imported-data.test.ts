@@ -6,16 +6,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { reportNotTested } from '@corral/kit/testing';
+import { test } from 'corral/vitest';
+import type { TestSpec } from 'corral/vitest';
 import { expect, onTestFinished } from 'vitest';
-import { it, runtimes } from '../../support/fixtures.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const hasEtcd = spawnSync('/usr/bin/etcd', ['--version']).status === 0;
 if (!hasEtcd) reportNotTested("no /usr/bin/etcd: data import is tested only with Corral's members");
-const configurations = [
-  ...runtimes.map((runtime) => [runtime, 'corral'] as const),
-  ...(hasEtcd ? [['process', 'etcd'] as const] : []),
-];
 
 /**
  * The fixture is an etcd 3.6 data directory, recorded by
@@ -53,32 +51,47 @@ async function readLocalValue(url: string, key: string): Promise<string | undefi
   return keyValue === undefined ? undefined : atob(keyValue.value);
 }
 
-it.for(configurations)(
-  'a cluster starts from imported data and returns to it after a reset (%s runtime, `%s` store)',
-  async ([runtime, store], { bootCluster }) => {
-    const sourceDir = createEtcdDataDir();
-    const computeChecksums = (): string =>
-      execFileSync('sh', ['-c', 'find . -type f | sort | xargs cksum'], {
-        cwd: sourceDir,
-      }).toString();
-    const checksumsBefore = computeChecksums();
+function computeChecksums(dir: string): string {
+  return execFileSync('sh', ['-c', 'find . -type f | sort | xargs cksum'], { cwd: dir }).toString();
+}
 
-    const cluster = await bootCluster({
+const importTest = test.extend('source', () => {
+  const dir = createEtcdDataDir();
+  return { dir, checksums: computeChecksums(dir) };
+});
+
+describeEachRuntime('a cluster on the %s runtime', (runtime) => {
+  const stores =
+    runtime === 'process' && hasEtcd ? (['corral', 'etcd'] as const) : (['corral'] as const);
+  for (const store of stores) {
+    const failover = store === 'corral' ? 'quick' : undefined;
+    const it = importTest.extend('spec', ({ source }): TestSpec => ({
       runtime,
       store,
       workers: 1,
-      from: sourceDir,
-    });
-    const urls = await cluster.endpoints();
-    const values = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
-    const { data } = await cluster.status();
-    await cluster.kill('leader');
-    await cluster.reset();
-    const valuesAfterReset = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
+      failover,
+      from: source.dir,
+    }));
 
-    expect(values).toEqual(['3', '3', '3']);
-    expect(valuesAfterReset).toEqual(values);
-    expect(data).toMatchObject({ path: sourceDir, origin: 'etcd 3.6', v3: { keys: 2, leases: 1 } });
-    expect(computeChecksums()).toBe(checksumsBefore);
-  },
-);
+    it(`starts from imported data and returns to it after a reset (\`${store}\` store)`, async ({
+      cluster,
+      source,
+    }) => {
+      const urls = await cluster.endpoints();
+      const values = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
+      const { data } = await cluster.status();
+      await cluster.kill('leader');
+      await cluster.reset();
+      const valuesAfterReset = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
+
+      expect(values).toEqual(['3', '3', '3']);
+      expect(valuesAfterReset).toEqual(values);
+      expect(data).toMatchObject({
+        path: source.dir,
+        origin: 'etcd 3.6',
+        v3: { keys: 2, leases: 1 },
+      });
+      expect(computeChecksums(source.dir)).toBe(source.checksums);
+    });
+  }
+});

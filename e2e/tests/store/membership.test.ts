@@ -1,84 +1,14 @@
-// Tests adding, removing and restarting members, and discovery with more nodes than the cluster size.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+// Tests that with quick failover, clients do not notice membership changes.
+import { test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
-import { it } from '../../support/fixtures.js';
-import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
+import { expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
-/**
- * The cloud-config for all five nodes. Nodes that register with discovery after the cluster is full
- * become proxies.
- */
-const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
-const config = { file, text: readFileSync(file, 'utf8') };
-const threeMemberDiscovery = { cloudConfigs: { central: config, worker: config } };
+const it = test.extend('spec', { runtime: 'process', central: 1, failover: 'quick' });
 
 describe('membership', () => {
-  it('turns two of five nodes into proxies when the discovery size is 3', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(threeMemberDiscovery);
-    const workload = await startWorkload(cluster, ['w1', 'w2', 'n1']);
-    await workload.progress(60, 10_000);
-    await workload.halt();
-
-    for (const name of ['w1', 'w2']) {
-      const status = await cluster.status();
-      const [url = ''] = status.nodes.find((node) => node.name === name)?.clientUrls ?? [];
-      const response = await fetch(`${url}/v2/config/local/proxy`);
-      const { endpoints } = (await response.json()) as { readonly endpoints: readonly string[] };
-      const hosts = new Set(endpoints.map((endpoint) => new URL(endpoint).hostname));
-      expect(hosts.size).toBe(3);
-    }
-    const client = await createClient(cluster, ['n1']);
-    expect((await client.members.list()).length).toBe(3);
-    await expectNoDataLoss(workload);
-  });
-
-  it('keeps acknowledged writes and member IDs when all nodes are killed and restarted', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(threeMemberDiscovery);
-    const before = await cluster.status();
-    const workload = await startWorkload(cluster, ['n1', 'n2', 'n3', 'w1']);
-    await workload.progress(60, 15_000);
-
-    await Promise.all(before.nodes.map((node) => cluster.kill(node.name)));
-    await workload.halt();
-    await cluster.heal();
-    await cluster.waitFor.healthy({ within: '20s' });
-
-    const after = await cluster.status();
-    const listMemberIds = (status: typeof after): unknown =>
-      status.nodes.map((node) => [node.name, node.memberId]);
-    expect(listMemberIds(after)).toEqual(listMemberIds(before));
-    await expectNoDataLoss(workload);
-  });
-
-  it('keeps members and data when the cluster is stopped and started', async ({
-    sharedCluster,
-  }) => {
-    const cluster = await sharedCluster(threeMemberDiscovery);
-    const workload = await startWorkload(cluster, ['n1', 'w1']);
-    await workload.progress(30, 10_000);
-    await workload.halt();
-    const before = await cluster.status();
-
-    await cluster.stop();
-    await cluster.start();
-    await cluster.waitFor.healthy({ within: '20s' });
-
-    const after = await cluster.status();
-    const listMemberIds = (status: typeof after): unknown =>
-      status.nodes.map((node) => node.memberId);
-    expect(listMemberIds(after)).toEqual(listMemberIds(before));
-    await expectNoDataLoss(workload);
-  });
-
   it('completes every client write while members are added, replaced and removed', async ({
-    bootCluster,
+    cluster,
   }) => {
-    const cluster = await bootCluster({ central: 1, workers: 0 });
     // Send only writes, because they wait for a leader. A read could time out, because it splits
     // its timeout among all endpoints, including those of removed members.
     const workload = await startWorkload(cluster, undefined, { mix: { set: 1 } });

@@ -7,11 +7,10 @@ import type { ClusterStatus, RuntimeKind } from '@corral/cluster';
 import { findTool } from '@corral/kit';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { createTestAuthority } from '@corral/kit/testing';
-import { describe, expect, it, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { TestContext } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
-import { runtimes } from '../../support/fixtures.js';
-import { findRuntimeSkipReason } from '../../support/runtimes.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
 import { collectEvidence, expectStatusToMatch, fetchMemberId } from './runbook-evidence.js';
 
 type Step = { readonly script: string; readonly state: string };
@@ -20,8 +19,8 @@ const page = readFileSync(join(import.meta.dirname, '../../../docs/runbooks.md')
 const testOptions = { concurrent: false, timeout: 900_000 };
 const pollOptions = { timeout: 45_000, interval: 1_000 };
 
-// The two runtimes overlap to save time. More clusters at once would slow down the other scenarios.
-describe.each(runtimes)('the runbooks on %s nodes', { concurrent: true }, (runtime) => {
+// The two runtimes overlap to save time. More clusters at once would slow down the other tests.
+describeEachRuntime('the runbooks on %s nodes', { concurrent: true }, (runtime) => {
   it('replaces a failed member, and promotes a proxy', testOptions, async (context) => {
     const { cluster, before } = await bootWithData(runtime, context);
 
@@ -64,8 +63,6 @@ async function bootWithData(
   { skip, onTestFinished }: TestContext,
 ): Promise<{ readonly cluster: DefaultCluster; readonly before: ClusterStatus }> {
   if (runtime === 'process') {
-    const reason = await findRuntimeSkipReason(runtime);
-    skip(reason !== undefined, reason);
     skip(!allowsUserNamespaces('runbooks on process nodes'), 'needs user namespaces');
     skip(findTool('curl', undefined) === undefined, 'needs curl');
   }

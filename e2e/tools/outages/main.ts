@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
 import { parseChoice, parsePositive } from '../../support/parse-options.js';
-import { bootTestCluster } from '../../support/test-cluster.js';
+import { bootTestCluster } from '../test-cluster.js';
 import { straceSkipReason } from './strace.js';
 import { compareObservations, formatTable } from './compare.js';
 import { isSlowDisk, outageKinds, runOutage } from './outage.js';

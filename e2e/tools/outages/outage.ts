@@ -2,7 +2,7 @@
 // client observes.
 import { randomUUID } from 'node:crypto';
 import { poll, systemClock } from '@corral/kit';
-import type { TestCluster } from '../../support/test-cluster.js';
+import type { TestCluster } from '../test-cluster.js';
 import {
   grantLease,
   hasKey,

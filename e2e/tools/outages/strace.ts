@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { findMemberPid } from '../../support/member-process.js';
-import type { TestCluster } from '../../support/test-cluster.js';
+import type { TestCluster } from '../test-cluster.js';
 
 export function straceSkipReason(): string | undefined {
   if (spawnSync('strace', ['-V']).error !== undefined) return 'strace is not installed';

@@ -5,7 +5,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { seededPrng } from '@corral/kit';
 import { expect, failoverTest } from 'corral/vitest';
 import type { TestSpec } from 'corral/vitest';
-import { createClient, stopClients } from '../../../support/helpers.js';
+import { createClient } from '../../../support/helpers.js';
 import { parseChoice, parsePositive } from '../../../support/parse-options.js';
 import { Limits } from './limits.js';
 
@@ -67,9 +67,15 @@ export const test = failoverTest
   })
   /** Creates a v2 client whose requests are not recorded. */
   .extend('connect', ({ cluster }, { onCleanup }) => {
-    onCleanup(() => stopClients(cluster));
-    return (nodes?: readonly string[], timeoutMs?: number): Promise<EtcdClient> =>
-      createClient(cluster, nodes, timeoutMs);
+    const clients: EtcdClient[] = [];
+    onCleanup(() => {
+      for (const client of clients) client.close();
+    });
+    return async (nodes?: readonly string[], timeoutMs?: number): Promise<EtcdClient> => {
+      const client = await createClient(cluster, nodes, timeoutMs);
+      clients.push(client);
+      return client;
+    };
   });
 
 /** Unlike `test.extend('spec', spec)`, keeps the selected failover mode. */
