@@ -74,9 +74,16 @@ class DurationSequencer extends BaseSequencer {
     return Promise.resolve(files.map(({ spec }) => spec));
   }
 
-  /** Keeps the files of a project together, because a worker is reused only within a project. */
+  /**
+   * Starts the files that failed in the last run first, and then the longest. Keeps the files of a
+   * project together, because a worker is reused only within a project.
+   */
   override sort(specs: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = sortLongestFirst(specs.map(toFile), readDurations()).map(({ spec }) => spec);
+    const files = sortLongestFirst(specs.map(toFile), readDurations());
+    const failed = files.filter(
+      ({ spec, path }) => this.ctx.cache.getFileTestResults(`${spec.project.name}:${path}`)?.failed,
+    );
+    const sorted = [...new Set([...failed, ...files])].map(({ spec }) => spec);
     const projects = [...new Set(sorted.map(({ project }) => project))];
     return Promise.resolve(
       projects.flatMap((project) => sorted.filter((spec) => spec.project === project)),

@@ -3,7 +3,7 @@
 // programs of the package are bundled into .cache/programs, so the files that a running cluster
 // uses stay untouched.
 //
-//   node tools/build/run-sources.js packages/NAME/src/FILE.ts ARG...
+//   node tools/build/run-sources.js PACKAGE_DIR/src/FILE.ts ARG...
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {

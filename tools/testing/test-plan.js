@@ -114,8 +114,7 @@ export const testGroups = [
     tier: 'matrix',
     files: e2e('faults/**/*'),
     except: long,
-    // Container clusters are idle less often than process clusters.
-    workers: process.env['CORRAL_RUNTIME'] === 'docker' ? 2 : 3,
+    workers: 2,
     options: faultOptions,
   },
   // CORRAL_MINUTES sets their duration, and each wait has its own timeout.

@@ -46,33 +46,36 @@ failoverTest
     },
   );
 
-test.concurrent('members and proxies restart without the discovery service', async ({
-  cluster,
-  client,
-  startWorkload,
-}) => {
-  const listMemberIds = async (): Promise<unknown> =>
-    (await cluster.waitFor.healthy({ within: '60s' })).nodes.map(({ name, memberId }) => [
-      name,
-      memberId,
-    ]);
-  const memberIds = await listMemberIds();
-  await client.via('w1').put('color', 'red');
-  const service = await findService(cluster);
-  await cluster.inject({ kind: 'discovery' });
-  await expect(fetch(`${service}/health`, { signal: AbortSignal.timeout(2_000) })).rejects.toThrow(
-    /fetch failed|timeout/,
-  );
+for (const failover of ['etcd', 'quick'] as const) {
+  test
+    .extend('spec', { store: 'corral', workers: 1, ...(failover === 'quick' && { failover }) })
+    .concurrent(
+      `members and proxies restart without the discovery service, with ${failover} failover`,
+      async ({ cluster, client, startWorkload }) => {
+        const listMemberIds = async (): Promise<unknown> =>
+          (await cluster.waitFor.healthy({ within: '60s' })).nodes.map(({ name, memberId }) => [
+            name,
+            memberId,
+          ]);
+        const memberIds = await listMemberIds();
+        await client.via('w1').put('color', 'red');
+        const service = await findService(cluster);
+        await cluster.inject({ kind: 'discovery' });
+        await expect(
+          fetch(`${service}/health`, { signal: AbortSignal.timeout(2_000) }),
+        ).rejects.toThrow(/fetch failed|timeout/);
 
-  const [api] = client.histories.keys();
-  const workload = await startWorkload({ api, through: ['n1', 'n2', 'n3', 'w1'], rate: 60 });
-  await workload.progress(20, 30_000);
-  await cluster.kill('all');
-  await workload.halt();
-  await cluster.heal({ node: 'all' });
-  expect(await client.via('w1').get('color')).toBe('red');
-  expect(await listMemberIds()).toEqual(memberIds);
-});
+        const [api] = client.histories.keys();
+        const workload = await startWorkload({ api, through: ['n1', 'n2', 'n3', 'w1'], rate: 60 });
+        await workload.progress(20, 30_000);
+        await cluster.kill('all');
+        await workload.halt();
+        await cluster.heal({ node: 'all' });
+        expect(await client.via('w1').get('color')).toBe('red');
+        expect(await listMemberIds()).toEqual(memberIds);
+      },
+    );
+}
 
 test.concurrent('tokens and registrations survive a restart of the discovery service', async ({
   cluster,

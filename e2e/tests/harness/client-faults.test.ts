@@ -82,6 +82,8 @@ const sharedTests = {
 
 describeEachRuntime('faults between clients and a cluster on the %s runtime', (runtime) => {
   const it = sharedTests[runtime];
+  // Otherwise the cluster would keep running beside that of the next runtime.
+  it.afterAll(({ booted }) => booted.down());
 
   it('a partition blocks requests, which succeed once it heals', async ({ cluster }) => {
     const { node, url, put, get } = await connectClients(cluster);

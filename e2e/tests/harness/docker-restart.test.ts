@@ -50,6 +50,7 @@ describe.runIf(canRestart)('a Docker cluster', () => {
       await cluster.partition(['w1'], [leader], { oneWay: true });
       await cluster.act(stoppedNode, 'stop');
       const daemonPid = findDaemonPid(cluster.folder);
+      expect(daemonPid).toBeDefined();
 
       if (cause === 'crash') killDockerDaemon();
       controlDockerDaemon(cause === 'crash' ? 'start' : 'restart');

@@ -32,6 +32,8 @@ const sharedTests = {
 
 describeEachRuntime('a cluster on the %s runtime', (runtime) => {
   const it = sharedTests[runtime];
+  // Otherwise the cluster would keep running beside that of the next runtime.
+  it.afterAll(({ booted }) => booted.down());
 
   describe.runIf(runtime === 'docker')('link faults', () => defineContainerLinkTests(it));
   describe.runIf(runtime === 'docker')('container lifecycle', () =>
