@@ -14,7 +14,7 @@ import type { CommonOptions } from '../options/output-format.js';
 import {
   listSelectableClusters,
   resolveClusterName,
-  openCluster,
+  selectCluster,
   createProgress,
 } from '../options/options.js';
 
@@ -79,7 +79,7 @@ async function openIfExists(
   context: Context,
 ): Promise<readonly Cluster[]> {
   try {
-    return [await openCluster(name, flags, context)];
+    return [await selectCluster(name, flags, context)];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') throw error;
     if (flags.ifExists === true) {
@@ -140,7 +140,7 @@ export async function runStop(
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
-  const cluster = await openCluster(name, flags, context);
+  const cluster = await selectCluster(name, flags, context);
   const progress = createProgress(flags, context, `corral stop ${cluster.name}`);
   await progress.during('stopping', cluster.stop(progress.on));
   if (format === 'table') {

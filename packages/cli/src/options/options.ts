@@ -39,7 +39,7 @@ export function listSelectableClusters({ home }: Context): readonly string[] {
  * `announce: 'ambiguous'` prints it only if there are several clusters, which suits commands that
  * pass another program's stderr through.
  */
-export async function openCluster(
+export async function selectCluster(
   argument: string | undefined,
   options: CommonOptions,
   context: Context,
@@ -70,6 +70,21 @@ export async function openCluster(
   const cluster = Cluster.attach(context.home, name);
   const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
   if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
+  return cluster;
+}
+
+/** Like `selectCluster`, but also replaces a daemon of an older release, except in a dry run. */
+export async function openCluster(
+  argument: string | undefined,
+  options: CommonOptions & { readonly dryRun?: boolean },
+  context: Context,
+  announce?: 'always' | 'ambiguous',
+): Promise<Cluster> {
+  const cluster = await selectCluster(argument, options, context, announce);
+  if (options.dryRun === true) return cluster;
+  await cluster.replaceOutdatedDaemon((progress) => {
+    if (progress.kind === 'warning') printErr(context, `warning: ${progress.text}\n`);
+  });
   return cluster;
 }
 

@@ -76,7 +76,9 @@ import type { ClusterUpdate, EventHistory } from '../model/events/events.js';
 import { EventReader, watchDaemon } from './event-reader.js';
 import type { WatchOptions } from './event-reader.js';
 import type { ClusterProvider, Environment } from '../model/runtime/provider.js';
+import { requirePrograms } from '../model/installation/installation.js';
 import { ClusterState, listClusters } from '../model/state/cluster-state.js';
+import { replaceOutdatedDaemon, withReplacementLock } from './outdated-daemon.js';
 import { unknownClusterError } from './unknown-cluster.js';
 import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
@@ -317,8 +319,30 @@ export class Cluster extends FaultShorthands {
     signal?: AbortSignal,
   ): Promise<void> {
     for (const text of this.outsideEtcdWarnings) onProgress({ kind: 'warning', text });
+    await this.replaceOutdatedDaemon(onProgress);
     await this.#start(onProgress, signal).catch((error: unknown) => {
       throw explainFullDisk(error, this.folder);
+    });
+  }
+
+  /**
+   * Replaces the cluster's daemon if an older release of Corral started it, and warns `onProgress`
+   * first. All faults are healed. Process nodes restart with their data, and container nodes keep
+   * running. `start` and `ensure` call this.
+   */
+  replaceOutdatedDaemon(onProgress?: (progress: Progress) => void): Promise<void> {
+    const hasContainers = (): boolean => this.plan.runtime === 'docker';
+    return replaceOutdatedDaemon(this.#state, {
+      prepare: () => {
+        if (!hasContainers()) requirePrograms();
+        requireEtcd(this.plan);
+        const text =
+          `replacing the daemon of "${this.name}", which an older release of Corral started: ` +
+          `faults are healed, and the nodes ${hasContainers() ? 'keep running' : 'restart with their data'}`;
+        onProgress?.({ kind: 'warning', text });
+      },
+      startSuccessor: () =>
+        hasContainers() ? startDaemon(this.#state, 'adopt') : this.#start(() => undefined),
     });
   }
 
@@ -347,8 +371,12 @@ export class Cluster extends FaultShorthands {
    */
   async stop(onProgress?: (progress: Progress) => void): Promise<void> {
     const params = { remove: false, orderly: true };
-    const response = await this.#daemon.callIfRunning('shutdown', params, { onEvent: onProgress });
-    if (response !== undefined) await this.#daemon.waitForExit();
+    await withReplacementLock(this.#state, async () => {
+      const response = await this.#daemon.callIfRunning('shutdown', params, {
+        onEvent: onProgress,
+      });
+      if (response !== undefined) await this.#daemon.waitForExit();
+    });
   }
 
   /**
@@ -360,11 +388,13 @@ export class Cluster extends FaultShorthands {
     this.#state.rejectForeignDir('remove');
     checkRemovable(this.folder);
     const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
-    // The shutdown may miss a daemon that is already exiting. `sweep` removes what that daemon
-    // leaves behind.
-    await this.#daemon.shutDownAndRemove();
-    await this.#provider.sweep(this.#state, { remove: true });
-    this.#state.remove();
+    await withReplacementLock(this.#state, async () => {
+      // The shutdown may miss a daemon that is already exiting. `sweep` removes what that daemon
+      // leaves behind.
+      await this.#daemon.shutDownAndRemove();
+      await this.#provider.sweep(this.#state, { remove: true });
+      this.#state.remove();
+    });
     await workloadsHalted;
     await this.#faultProxy.close();
   }

@@ -2,7 +2,6 @@
 // cluster's lock serves it. On Linux, any local user can connect to it, or listen on it while no
 // daemon does. Both sides therefore authenticate each other with a secret, which each new daemon
 // writes to the state directory.
-import { randomBytes } from 'node:crypto';
 import {
   CallError,
   ClusterError,
@@ -21,6 +20,7 @@ import {
 import { isOutOfDescriptors, mayBeListening } from '@corral/kit/internal';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
+import { createSecret } from './revision.js';
 
 /** A healthy daemon authenticates itself well within this time, even on a busy host. */
 const authTimeoutMs = 10_000;
@@ -43,7 +43,7 @@ export async function serveControlSocket(
       throw new ClusterError('E_FAILED', errorMessage(error), { cause: error });
     }
   };
-  const secret = randomBytes(16).toString('hex');
+  const secret = createSecret();
   const lock = daemonLock(state.dir).acquire();
   let server: CallServer | undefined;
   const close = async (): Promise<void> => {

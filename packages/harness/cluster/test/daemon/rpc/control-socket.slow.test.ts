@@ -187,7 +187,7 @@ describe('the control socket', () => {
 
     await serve(state, () => Promise.resolve(2));
 
-    expect(state.secret()).toMatch(/^[0-9a-f]{32}$/);
+    expect(state.secret()).toMatch(/^\d+-[0-9a-f]{28,}$/);
     expect(state.secret()).not.toBe(oldSecret);
     expect(statSync(join(state.dir, 'secret')).mode & 0o777).toBe(0o600);
     expect(await sendControlCall(state, 'status')).toBe(2);
