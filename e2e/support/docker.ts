@@ -43,7 +43,6 @@ export function findDaemonPid(dir: string): number | undefined {
   const line = execFileSync('ps', ['axww', '-o', 'pid=', '-o', 'args='], { maxBuffer: Infinity })
     .toString()
     .split('\n')
-    // `keeper-main` is part of the file name of the daemon's entry point.
-    .find((text) => text.includes('keeper-main') && text.includes(dir));
+    .find((text) => text.includes('daemon/launch-main') && text.includes(dir));
   return line === undefined ? undefined : parseInt(line, 10);
 }

@@ -32,7 +32,7 @@ export async function bundleModule(input, file, { external = [], plugins = [] } 
  * @param {string} path
  * @param {string} text
  */
-export function writeAtomically(path, text) {
+function writeAtomically(path, text) {
   mkdirSync(dirname(path), { recursive: true });
   const tempPath = `${path}.${process.pid}`;
   writeFileSync(tempPath, text);

@@ -43,8 +43,7 @@ const libraryEntries = {
   check: 'harness/cluster/dist/client/check/index.js',
 };
 /**
- * The entry points that Corral loads by path. The keys are file names in dist/ that a running
- * daemon of an earlier version may still use, so do not rename them.
+ * The entry points that Corral loads by path. The keys are the file names in dist/ that `findInstallation` expects.
  */
 const internalEntries = {
   cli: 'cli/dist/main.js',

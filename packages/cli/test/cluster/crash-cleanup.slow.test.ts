@@ -49,8 +49,7 @@ const waitForAllExited = (home: string): Promise<true> =>
 
 function findDaemonPid(home: string): number {
   for (const pid of findClusterPids(home)) {
-    // The daemon's entry point keeps its released name, `launch-keeper-main.cjs`.
-    if (readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('keeper-main')) return pid;
+    if (readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('daemon/launch-main')) return pid;
   }
   throw new Error('no daemon is running');
 }

@@ -60,8 +60,7 @@ export class LogEvents {
           this.#lastId = Math.max(this.#lastId, update.event.id);
         }
       } catch (error) {
-        // Retry if the daemon is gone, because a new one may start. Give up on other errors: an
-        // older daemon has no event stream.
+        // Retry if the daemon is gone, because a new one may start.
         if (!hasErrorCode(error, 'E_KEEPER_GONE')) return;
       }
       await systemClock.sleep(retryMs, { signal }).catch(() => undefined);

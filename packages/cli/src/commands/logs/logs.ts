@@ -106,7 +106,7 @@ export async function runLogs(
   }
 }
 
-/** Older daemons do not record events, so errors are ignored unless the user passed `--events`. */
+/** Logs must be readable without a working daemon, so errors are ignored unless the user passed `--events`. */
 async function readPastEvents(
   events: LogEvents | undefined,
   flags: LogFlags,

@@ -12,7 +12,6 @@ import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import { checkRemovable } from '@corral/kit/internal';
 import { RecordingClient } from '@corral/check/internal';
-import { needsMachineControl } from '@corral/check/internal/faults';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
@@ -482,19 +481,8 @@ export class Cluster extends FaultShorthands {
    * no healing. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    // An old daemon silently ignores `no-leader` faults. Such a daemon also lacks the `events`
-    // call, so call it first to fail with an error instead.
-    if (spec.kind === 'no-leader') await this.#daemon.call('events', {});
-    const resolvedSpec = await this.#resolveNodeNames(spec);
-    // An old daemon rejects these faults with a misleading error. It also lacks the `checkFault`
-    // call, and the error for that says what to do.
-    if (
-      'node' in resolvedSpec &&
-      (resolvedSpec.node.includes(',') || needsMachineControl(spec.kind))
-    )
-      await this.checkFault(resolvedSpec);
     const record = await this.#daemon.call('inject', {
-      spec: resolvedSpec,
+      spec: await this.#resolveNodeNames(spec),
       forMs: options.forMs ?? 0,
     });
     await this.#eventReader.syncTimeline(false);
@@ -530,8 +518,7 @@ export class Cluster extends FaultShorthands {
     const { node } = target;
     const names =
       node === undefined || node === clientEndpoint ? [node] : await this.#namesOf(node);
-    // One call for each node, which old daemons understand too. The calls run concurrently, because
-    // a member that starts waits for a quorum.
+    // The calls run concurrently, because a member that starts waits for a quorum.
     const calls = names.map((name) => this.#daemon.call('heal', { ...target, node: name }));
     const [first, ...others] = await withNodeTimeout(this, 'heal', Promise.all(calls));
     const status = first !== undefined && others.length === 0 ? first : await this.status();

@@ -82,7 +82,7 @@ export class EventReader {
    * daemon first looks for elections that it has not recorded yet.
    */
   async syncTimeline(elections: boolean): Promise<void> {
-    // Ignore errors, because an older daemon does not support the `events` call.
+    // Ignore errors, because the action that precedes this call has already taken effect.
     const params = { after: highestEventId(this.#events), elections };
     const history = await this.#daemon.callIfRunning('events', params).catch(() => undefined);
     // A concurrent call may already have added some of these events.

@@ -17,7 +17,6 @@ import type { ClusterStatus } from '../../model/status/status.js';
 import type { NewSystem } from '../upgrade/system-change.js';
 import type { UpgradeReport } from '../upgrade/upgrade-nodes.js';
 import type { UpgradePlan } from '../upgrade/upgrade-plan.js';
-import { unknownCallError } from './control-socket.js';
 import type { JoinedEvent } from './shared-boot.js';
 
 /** The types of one call: its parameters (`words`), its result (`answer`) and its progress events. */
@@ -98,7 +97,7 @@ export type DaemonCalls = {
     {
       readonly component: ComponentName;
       readonly text: string | undefined;
-      /** Holds the rest of `text`, which is too large for a call. An older daemon deploys the code without it. */
+      /** Holds the rest of `text`, which is too large for a call. */
       readonly sourceMapFile?: string | undefined;
       readonly nodes: readonly string[] | undefined;
       readonly bootLater: readonly string[];
@@ -222,7 +221,11 @@ function parseSystem(params: CallParams): NewSystem {
 /** Throws ClusterError E_FAILED if there is no call with this name. */
 export function parseCallName(name: string): CallName {
   if (Object.hasOwn(paramParsers, name)) return name as CallName;
-  throw unknownCallError(name);
+  throw new ClusterError(
+    'E_FAILED',
+    `the cluster daemon does not support "${name}": it was started by a different version of Corral`,
+    { remedies: ['corral stop && corral start  # restarts the daemon with this version'] },
+  );
 }
 
 /** Throws ClusterError E_CONFIG if the parameters are invalid. */

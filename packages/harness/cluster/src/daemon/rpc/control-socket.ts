@@ -112,8 +112,6 @@ export async function sendControlCall(
   } catch (error) {
     if (error instanceof CallError) {
       const { code, message, remedies, details } = error;
-      // Older daemons report an unknown call with this message.
-      if (message === `the keeper knows no method ${method}`) throw unknownCallError(method);
       throw new ClusterError(code as ClusterErrorCode, message, { remedies, details });
     }
     const errorCode = systemErrorCode(error) ?? '';
@@ -164,14 +162,6 @@ function findTrustedDaemonSocket({ dir }: ClusterState): string | undefined {
 export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   const lock = daemonLock(state.dir);
   return (await mayBeListening(lock.socketPath)) || lock.findUnreachableHolder() !== undefined;
-}
-
-export function unknownCallError(name: string): ClusterError {
-  return new ClusterError(
-    'E_FAILED',
-    `the cluster daemon does not support "${name}": it was started by a different version of Corral`,
-    { remedies: ['corral stop && corral start  # restarts the daemon with this version'] },
-  );
 }
 
 export function foreignListenerError(state: ClusterState): ClusterError {

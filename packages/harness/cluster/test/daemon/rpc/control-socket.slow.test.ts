@@ -77,18 +77,6 @@ describe('the control socket', () => {
     });
   });
 
-  it('suggests a restart when an older daemon lacks a method', async () => {
-    const state = createState();
-    await serve(state, ({ method }) =>
-      Promise.reject(new Error(`the keeper knows no method ${method}`)),
-    );
-
-    await expect(sendControlCall(state, 'watch')).rejects.toMatchObject({
-      message: expect.stringContaining('it was started by a different version of Corral') as string,
-      remedies: [expect.stringContaining('corral stop && corral start') as string],
-    });
-  });
-
   it('disconnects a caller that does not read its events', async () => {
     const state = createState();
     const aborted = new Promise<void>((resolve) => {

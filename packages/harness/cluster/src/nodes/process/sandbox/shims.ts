@@ -128,7 +128,7 @@ function unsupportedShim(name: string, reason: string): string {
 
 /** Like a unit, the wrapper prefers development code to the installed code. */
 function builtinWrapper(name: string, file: string): string {
-  // The script is missing if the node runs a real etcd, or if an older daemon started it.
+  // The script is missing if the node runs a real etcd.
   const script = `${runtimeDir}/${machineDirName}/${machineScripts.clock}`;
   const withClockFaults = `[ ! -e ${script} ] || exec ${runtimeDir}/node --require ${script} $corral_options "$code" "$@"\n`;
   return `#!/bin/sh
