@@ -51,7 +51,9 @@ function runWithProgressAndTimeout<T>(
   context: Context,
   work: (options: Parameters<Cluster['upgrade']>[0]) => Promise<T>,
 ): Promise<T> {
-  const { to, from, pull, timeout } = flags;
+  const { to, from, timeout } = flags;
+  // Without `--no-pull` the flag is true, which would force a pull.
+  const pull = flags.pull === false ? false : undefined;
   const progress = createProgress(flags, context, 'corral upgrade', 'finishing');
   const cleanupMessage =
     'The node in progress was either upgraded or rolled back; the remaining nodes are unchanged';
