@@ -4,15 +4,13 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { defaultServerConditions } from 'vite';
 import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
-import { BaseSequencer } from 'vitest/node';
-import type { TestSpecification } from 'vitest/node';
 import { findPackages } from './packages/kit/src/programs/workspace-packages.js';
-import { divideIntoShards, readDurations, sortLongestFirst } from './tools/testing/durations.js';
 import { excludedTestGlobs } from './tools/testing/linux-only-tests.js';
+import { DurationSequencer } from './tools/testing/sequencer.js';
 import { selectGroups } from './tools/testing/test-plan.js';
 import type { TestGroup } from './tools/testing/test-plan.js';
 import './tools/testing/test-temp-dir.js';
@@ -31,11 +29,10 @@ for (const dir of findPackages(root).values())
   manifestsHash.update(dir).update(readFileSync(join(root, dir, 'package.json')));
 const moduleCache = `.cache/modules/${manifestsHash.digest('hex').slice(0, 16)}`;
 
+/** Projects do not extend the root config, because vitest would then load this file again for each. */
 function toProject(group: TestGroup): TestProjectInlineConfiguration {
   const { name, files, except = [], phase = 0, workers, options } = group;
   return {
-    // Do not extend the root config, because vitest would then load this file again for each project.
-    extends: false,
     // Tests import the `corral` package by its published name, as users do.
     resolve: { alias: { 'corral/vitest': '@corral/cluster/vitest' } },
     ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } },
@@ -59,36 +56,6 @@ function toProject(group: TestGroup): TestProjectInlineConfiguration {
       ...options,
     },
   };
-}
-
-const toFile = (spec: TestSpecification) => ({
-  spec,
-  path: relative(root, spec.moduleId),
-  phase: spec.project.config.sequence.groupOrder,
-});
-
-class DurationSequencer extends BaseSequencer {
-  override shard(specs: TestSpecification[]): Promise<TestSpecification[]> {
-    const { index = 1, count = 1 } = this.ctx.config.shard ?? {};
-    const files = divideIntoShards(specs.map(toFile), readDurations(), count)[index - 1] ?? [];
-    return Promise.resolve(files.map(({ spec }) => spec));
-  }
-
-  /**
-   * Starts the files that failed in the last run first, and then the longest. Keeps the files of a
-   * project together, because a worker is reused only within a project.
-   */
-  override sort(specs: TestSpecification[]): Promise<TestSpecification[]> {
-    const files = sortLongestFirst(specs.map(toFile), readDurations());
-    const failed = files.filter(
-      ({ spec, path }) => this.ctx.cache.getFileTestResults(`${spec.project.name}:${path}`)?.failed,
-    );
-    const sorted = [...new Set([...failed, ...files])].map(({ spec }) => spec);
-    const projects = [...new Set(sorted.map(({ project }) => project))];
-    return Promise.resolve(
-      projects.flatMap((project) => sorted.filter((spec) => spec.project === project)),
-    );
-  }
 }
 
 export default defineConfig({
