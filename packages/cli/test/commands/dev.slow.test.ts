@@ -3,6 +3,7 @@
 // Where possible the tests deploy etcdctl, which needs no restart, unlike the store.
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Cluster } from '@corral/cluster';
 import { packageNames } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
@@ -355,6 +356,16 @@ describe('corral dev --watch', () => {
 });
 
 describe('corral upgrade', () => {
+  it('does not force a pull of the base image, and forbids one with --no-pull', async () => {
+    const upgradePlan = vi.spyOn(Cluster.prototype, 'upgradePlan');
+    onTestFinished(() => upgradePlan.mockRestore());
+
+    await corral('upgrade', '--plan');
+    await corral('upgrade', '--plan', '--no-pull');
+
+    expect(upgradePlan.mock.calls.map(([options]) => options?.pull)).toEqual([undefined, false]);
+  });
+
   it('upgrades all nodes from a working tree, and back to the installed programs', async () => {
     setVersion('kv-raft', '3.5.61');
     const args = ['upgrade', '--from', tree, '-o', 'json'];
