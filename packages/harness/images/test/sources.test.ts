@@ -1,5 +1,6 @@
-import { chmodSync, readFileSync, rmSync, utimesSync } from 'node:fs';
+import { chmodSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
+import { findPackagesWithDependencies } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import { imageTargets } from '../src/names.js';
 import type { ImageTarget } from '../src/names.js';
@@ -34,19 +35,6 @@ function findAffectedTargets(
   change(installation.writeFile, installation.dir);
   const after = hashAllTargets(installation.dir);
   return { targets: imageTargets.filter((_target, i) => before[i] !== after[i]) };
-}
-
-/** Returns the package `name` and all workspace packages that it depends on. */
-function collectDependencies(name: string, names = new Set<string>()): ReadonlySet<string> {
-  names.add(name);
-  const manifest = join(findInstallDir(), 'packages', name, 'package.json');
-  const { dependencies } = JSON.parse(readFileSync(manifest, 'utf8')) as { dependencies: object };
-  for (const dependency of Object.keys(dependencies)) {
-    const [, packageName] = /^@corral\/(.+)/.exec(dependency) ?? [];
-    if (packageName !== undefined && !names.has(packageName))
-      collectDependencies(packageName, names);
-  }
-  return names;
 }
 
 describe('the content hash of an image', () => {
@@ -92,11 +80,11 @@ describe('the content hash of an image', () => {
     expect(affected.targets).toEqual(targets);
   });
 
-  it.each([...collectDependencies('cli')])(
+  it.each(findPackagesWithDependencies(findInstallDir(), ['cli']))(
     'changes for the `cli` image when its dependency `%s` changes',
-    (name) => {
+    (dir) => {
       const affected = findAffectedTargets((writeFile) =>
-        writeFile(`packages/${name}/dist/index.js`, 'other\n'),
+        writeFile(`${dir}/dist/index.js`, 'other\n'),
       );
 
       expect(affected.targets).toContain('cli');
