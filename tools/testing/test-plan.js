@@ -128,8 +128,45 @@ export const testGroups = [
  */
 export const gateTests = [
   'e2e/tests/failover/',
+  // What releases have promised.
   'tools/released/',
   'e2e/tests/store/released-data',
+  // The five packages that become images, and those images.
+  'packages/cli/test/cluster/crash-cleanup',
+  'packages/cli/test/cluster/default-cluster',
+  'packages/cli/test/cluster/outdated-daemon',
+  'packages/cli/test/commands/access',
+  'packages/cli/test/commands/all-commands',
+  'packages/cli/test/commands/dev',
+  'packages/cli/test/commands/help',
+  'packages/cli/test/commands/run',
+  'packages/cloudinit/',
+  'packages/discovery-service/',
+  'packages/kv-raft/',
+  'packages/proxy/',
+  'e2e/tests/install/images',
+  // The whole stack and the harness, on both runtimes.
+  'e2e/tests/coreos/article',
+  'e2e/tests/coreos/cloud-configs',
+  'e2e/tests/coreos/fleet',
+  'e2e/tests/harness/client-faults',
+  'packages/harness/cluster/test/daemon/',
+  'packages/harness/cluster/test/nodes/machine/power-loss',
+  'packages/harness/cluster/test/nodes/process/',
+  'packages/harness/cluster/test/nodes/runtimes',
+  // The installed package.
+  'e2e/tests/install/corral',
+  'e2e/tests/install/npm-package',
+  'tools/build/package-docs',
+  // Many cases for their time.
+  'packages/coreos/',
+  'packages/etcd/etcd-client/test/etcdctl3/golden',
+  'packages/harness/check/',
+  'packages/harness/fault-proxy/',
+  'packages/testing/sim/test/fleet/',
+  'packages/testing/sim/test/runs/',
+  'tools/ci/workflows',
+  'tools/testing/test-plan',
 ];
 
 /**
