@@ -95,7 +95,8 @@ describe.runIf(canMount)('a cluster whose disk', () => {
         expect(stdout + stderr).toMatch(/disk.* is full[^]*df -h /);
       }
       await shell('rm fill');
-      expect(await corral('start')).toMatchObject({ code: 0 });
+      const { code, stderr } = await corral('start');
+      expect(code, stderr).toBe(0);
     },
   );
 
