@@ -54,6 +54,7 @@ function toProject(group: TestGroup): TestProjectInlineConfiguration {
       // By default `expect.poll` gives up after one second, which is too short on a busy machine.
       expect: { poll: { timeout: 30_000 } },
       ...options,
+      setupFiles: ['./tools/testing/restore-environment.ts', options?.setupFiles ?? []].flat(),
     },
   };
 }
