@@ -9,7 +9,7 @@ import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkCgroups } from './engine/cgroups.js';
 import { findUsedClusterNumbers } from './engine/network.js';
-import { choosePlanInputs } from '../host/plan-inputs.js';
+import { choosePlanInputs, firstContainerPort } from '../host/plan-inputs.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
@@ -35,14 +35,19 @@ export async function chooseDockerPlan(
     });
   }
   const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
-  const commonInputs = await choosePlanInputs(home, spec.name, usedPorts, etcd);
+  const commonInputs = await choosePlanInputs(
+    firstContainerPort(number),
+    spec.name,
+    usedPorts,
+    etcd,
+  );
   const { plan, warnings } = makePlan(spec, { ...commonInputs, number });
   const info = await readEngineInfo(engine);
   const location = {
     ...(runsInVm(info) && { isEngineInVm: true }),
     ...(isRootless(info) && { isEngineRootless: true }),
   };
-  const nodes = await publishPorts(plan.nodes, usedPorts, location);
+  const nodes = await publishPorts(plan.nodes, usedPorts, { ...location, number });
   return { plan: { ...plan, nodes, ...engineFields(engine), ...location }, warnings };
 }
 

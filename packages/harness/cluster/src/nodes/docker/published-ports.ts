@@ -5,7 +5,7 @@ import { clientPorts } from '../../model/store-settings/store-urls.js';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { ClusterPlan, EngineLocation, NodePlan } from '../../model/plan/cluster-plan.js';
-import { allocatePort } from '../host/plan-inputs.js';
+import { allocatePort, firstContainerPort } from '../host/plan-inputs.js';
 import { currentUrls } from '../../model/store-settings/observed-store.js';
 import { findContainerPort } from '../client-proxy/proxy-plan.js';
 
@@ -64,21 +64,22 @@ export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySe
 export async function publishPorts(
   nodes: readonly NodePlan[],
   reserved: ReadonlySet<number>,
-  location: EngineLocation,
+  cluster: EngineLocation & Pick<ClusterPlan, 'number'>,
 ): Promise<readonly NodePlan[]> {
   const usedPorts = new Set(reserved);
-  const allocate = async (seed: string, ports: readonly number[]) => {
+  const firstPort = firstContainerPort(cluster.number);
+  const allocate = async (ports: readonly number[]) => {
     const hostPorts: Record<string, number> = {};
-    for (const port of ports) hostPorts[port] = await allocatePort(`${seed}:${port}`, usedPorts);
+    for (const port of ports) hostPorts[port] = await allocatePort(firstPort, usedPorts);
     return hostPorts;
   };
   const publishedNodes: NodePlan[] = [];
   for (const node of nodes) {
     publishedNodes.push({
       ...node,
-      published: await allocate(node.machineId, portsToPublish(node)),
-      ...(hasIsolatedNetwork(location) && {
-        proxyPorts: await allocate(`${node.machineId}:proxy`, clientPorts(node)),
+      published: await allocate(portsToPublish(node)),
+      ...(hasIsolatedNetwork(cluster) && {
+        proxyPorts: await allocate(clientPorts(node)),
       }),
     });
   }

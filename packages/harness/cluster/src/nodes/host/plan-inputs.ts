@@ -13,15 +13,15 @@ export function newToken(name: string): string {
   return `${name}-${Math.floor(systemClock.wallTime()).toString(36)}`;
 }
 
-/** `usedPorts` holds the ports of the other clusters in `home`. */
+/** `usedPorts` holds the ports of the other clusters in the same CORRAL_HOME. */
 export async function choosePlanInputs(
-  home: string,
+  firstPort: number,
   name: string,
   usedPorts: Set<number>,
   etcd: RealEtcd | undefined,
 ): Promise<Omit<Parameters<typeof makePlan>[1], 'number'>> {
   return {
-    discoveryPort: await allocatePort(`${home}/${name}/discovery`, usedPorts),
+    discoveryPort: await allocatePort(firstPort, usedPorts),
     token: newToken(name),
     createdAt: new Date(systemClock.wallTime()).toISOString(),
     etcd,
@@ -34,16 +34,29 @@ export async function choosePlanInputs(
  */
 const portMin = 20_000;
 const portMax = 31_999;
+const portCount = portMax - portMin + 1;
+const portsPerContainerCluster = 48;
+
+/** Returns the port at which a process cluster's search for a free one starts. */
+export function firstProcessPort(home: string, name: string): number {
+  const hash = createHash('sha256').update(`${home}/${name}/discovery`).digest().readUInt32BE(0);
+  return portMin + (hash % portCount);
+}
 
 /**
- * Picks a free port and adds it to `usedPorts`. The same seed yields the same port if that port is
- * free. Throws ClusterError E_PORT_TAKEN.
+ * Returns the start of a container cluster's own block of ports. The ports of a stopped cluster look
+ * free to other users and homes, but its number stays unique on the engine, as long as its network exists.
  */
-export async function allocatePort(seed: string, usedPorts: Set<number>): Promise<number> {
-  const count = portMax - portMin + 1;
-  const startOffset = createHash('sha256').update(seed).digest().readUInt32BE(0) % count;
-  for (let i = 0; i < count; i += 1) {
-    const port = portMin + ((startOffset + i) % count);
+export function firstContainerPort(clusterNumber: number): number {
+  return portMin + (clusterNumber - 1) * portsPerContainerCluster;
+}
+
+/**
+ * Picks the next free port from `firstPort` on, and adds it to `usedPorts`. Throws ClusterError E_PORT_TAKEN.
+ */
+export async function allocatePort(firstPort: number, usedPorts: Set<number>): Promise<number> {
+  for (let i = 0; i < portCount; i += 1) {
+    const port = portMin + ((firstPort - portMin + i) % portCount);
     if (usedPorts.has(port) || !(await isPortFree('127.0.0.1', port))) continue;
     usedPorts.add(port);
     return port;

@@ -14,7 +14,7 @@ import { requirePrograms } from '../../model/installation/installation.js';
 import { lockClusterNumber, isLockedByDaemon } from './number-lock.js';
 import { findLeftovers, killLeftovers } from './leftovers.js';
 import { nodeAddress } from '../../model/plan/addresses.js';
-import { choosePlanInputs } from '../host/plan-inputs.js';
+import { choosePlanInputs, firstProcessPort } from '../host/plan-inputs.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
 
@@ -33,7 +33,12 @@ export class ProcessProvider implements ClusterProvider {
     const plans = readPlans(home);
     const usedNumbers = new Set(plans.map((plan) => plan.number));
     const usedPorts = new Set(plans.map((plan) => plan.discoveryPort));
-    const commonInputs = await choosePlanInputs(home, spec.name, usedPorts, etcd);
+    const commonInputs = await choosePlanInputs(
+      firstProcessPort(home, spec.name),
+      spec.name,
+      usedPorts,
+      etcd,
+    );
     for (const number of candidateClusterNumbers(`${home}/${spec.name}`)) {
       const candidate = makePlan(spec, { ...commonInputs, number });
       if (usedNumbers.has(number) || !(await this.#tryLockNumber(number))) continue;

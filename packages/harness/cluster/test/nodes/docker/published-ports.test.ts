@@ -93,8 +93,8 @@ coreos:
   it('are stable, unique and below the ephemeral port range', async () => {
     const nodes = planNodes(undefined, 3);
 
-    const first = await publishPorts(nodes, new Set(), {});
-    const second = await publishPorts(nodes, new Set(), {});
+    const first = await publishPorts(nodes, new Set(), { number: 2 });
+    const second = await publishPorts(nodes, new Set(), { number: 2 });
 
     const ports = first.flatMap((node) => Object.values(node.published ?? {}));
     expect(second).toEqual(first);
@@ -102,17 +102,30 @@ coreos:
     for (const port of ports) expect([port >= 20_000, port < 32_000]).toEqual([true, true]);
   });
 
+  it('differ between clusters that do not know of each other, although none of them is in use', async () => {
+    const nodes = planNodes(undefined, 5);
+    const ports: number[] = [];
+
+    for (const number of [2, 3, 250]) {
+      const published = await publishPorts(nodes, new Set(), { number });
+      ports.push(...published.flatMap((node) => Object.values(node.published ?? {})));
+    }
+
+    expect(new Set(ports).size).toBe(30);
+    expect(Math.max(...ports)).toBeLessThan(32_000);
+  });
+
   it('skip ports that are reserved or already in use', async () => {
     const [node] = planNodes(undefined);
-    const [before] = await publishPorts([node!], new Set(), {});
+    const [before] = await publishPorts([node!], new Set(), { number: 2 });
     const { '2379': reservedPort = 0, '22': listeningPort = 0 } = before?.published ?? {};
     const server = createServer();
     await new Promise<void>((resolve) =>
       server.listen({ host: '127.0.0.1', port: listeningPort }, resolve),
     );
 
-    const [after] = await publishPorts([node!], new Set([reservedPort]), {}).finally(() =>
-      server.close(),
+    const [after] = await publishPorts([node!], new Set([reservedPort]), { number: 2 }).finally(
+      () => server.close(),
     );
 
     expect(after?.published?.['2379']).not.toBe(reservedPort);
@@ -137,7 +150,7 @@ coreos:
     'are reserved for %s, along with the discovery port and any proxy ports',
     async (_, engineFields, count) => {
       const plan = testPlan({ runtime: 'docker' }, { discoveryPort: 20_000 });
-      const nodes = await publishPorts(plan.nodes, new Set(), engineFields);
+      const nodes = await publishPorts(plan.nodes, new Set(), { ...engineFields, number: 2 });
 
       const ports = reservedPorts({ ...plan, nodes });
 
