@@ -174,6 +174,19 @@ describe.runIf(canExec)('a cluster of process nodes', () => {
     expect(await run('corral etcdctl get key')).toContain('last-value');
   });
 
+  it('starts its only member again as soon as the cause of its failure is gone', async () => {
+    const { run, exec } = await boot('--runtime process --central 1 --workers 0');
+    await exec('n1', writeDropIn('ExecStartPre=/bin/false\\nRestartSec=1h'));
+    await run('corral stop');
+    await run('corral start', 7);
+    expect(await run('corral start', 7)).toContain('n1 cannot start its store');
+
+    await exec('n1', `rm ${dropIn}`);
+
+    await run('corral start');
+    expect(await run('corral etcdctl get key')).toContain('last-value');
+  });
+
   it('starts although its member demands a client certificate', async () => {
     const { home, cluster, run, exec } = await boot('--runtime process --central 1 --workers 0');
     const { address } = await cluster.resolve('n1');

@@ -39,6 +39,7 @@ import type { DiskFault } from './node-disks.js';
 import { StatusCollector } from './status-collector.js';
 import { checkNewWorker } from './new-member.js';
 import { RequestFaultTracker } from './request-faults.js';
+import { canFormQuorum } from '../../model/status/damage.js';
 import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
 import { findUnstartedMember, registerMember, unregisterMember } from './membership.js';
@@ -310,6 +311,7 @@ export class Controller {
   /**
    * Starts the nodes of a booted cluster that are down, whether they powered themselves off, were
    * stopped or were killed. A node that a fault took down stays down, unless all nodes are down.
+   * Damaged nodes that prevent a quorum are restarted, because they may have been repaired.
    */
   async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
@@ -319,10 +321,15 @@ export class Controller {
     const downNodes = nodes.filter(isDown);
     const isDownByFault = ({ name }: NodeStatus): boolean =>
       this.faults.list().some(({ spec }) => takesDown(spec, name));
+    const preventsQuorum = ({ name, state, damage }: NodeStatus): boolean =>
+      state === 'running' &&
+      damage !== undefined &&
+      !canFormQuorum(status) &&
+      this.#findDiskFault(name) === undefined;
     const nodesToStart =
       downNodes.length === nodes.length
         ? downNodes
-        : downNodes.filter((node) => !isDownByFault(node));
+        : nodes.filter((node) => (isDown(node) && !isDownByFault(node)) || preventsQuorum(node));
     if (nodesToStart.length === 0) return this.#reportDamage(emit);
     const startedAt = clock.now();
     const step = { kind: 'step', name: 'nodes that were off' } as const;
