@@ -388,7 +388,9 @@ function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count
     { ...member, name: '$(POD_NAME)', settings },
     (pod) => `${pod.name}.${name}-peers`,
   );
-  return Object.entries(variables)
+  const port = findProbePort(member);
+  const probeListener = port && { ETCD_LISTEN_METRICS_URLS: `http://0.0.0.0:${port}` };
+  return Object.entries({ ...variables, ...probeListener })
     .map(([variable, value]) => {
       return `            - name: ${variable}\n              value: ${formatScalar(value)}\n`;
     })
@@ -408,12 +410,25 @@ function formatTlsVolume(name: string): string {
 `;
 }
 
+/** A probe cannot present a client certificate, so a member that requires one gets another port. */
+function findProbePort(member: ExportedNode): number | undefined {
+  if (member.clientTls?.checksClients !== true) return undefined;
+  const usedPorts = [clientPort(member), peerPort(member)];
+  return [2381, 2382, 2383].find((port) => !usedPorts.includes(port));
+}
+
+/** etcd has /readyz only since 3.4.29 and 3.5.11, and Corral's store only with the v3 API. */
 function formatReadinessProbe(member: ExportedNode): string {
-  const port = clientPort(member);
-  // An HTTP probe cannot present a client certificate.
-  if (member.clientTls?.checksClients === true) {
-    return `            tcpSocket:\n              port: ${port}\n`;
-  }
-  const scheme = member.clientTls === undefined ? '' : '              scheme: HTTPS\n';
-  return `            httpGet:\n              path: /health\n              port: ${port}\n${scheme}`;
+  const probePort = findProbePort(member);
+  const lines = [
+    'httpGet:',
+    '  # Without the exclusion, clients could not reach any member to end a NOSPACE alarm.',
+    '  path: /health?exclude=NOSPACE',
+    ...(probePort === undefined
+      ? []
+      : ['  # This port needs no certificate. It serves only health checks and metrics.']),
+    `  port: ${probePort ?? clientPort(member)}`,
+    ...(member.clientTls !== undefined && probePort === undefined ? ['  scheme: HTTPS'] : []),
+  ];
+  return lines.map((line) => `            ${line}\n`).join('');
 }

@@ -1,12 +1,13 @@
-// Tests that the host names that the Kubernetes export asks for are sufficient for a certificate.
-// Corral's store uses Node's host name check, and a real etcd verifies a connecting peer through
-// DNS.
+// Runs the pods of a Kubernetes export that requires certificates, to test the host names that it asks
+// for and its readiness probe. Corral's store uses Node's host name check, and a real etcd verifies a
+// connecting peer through DNS.
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { checkServerIdentity } from 'node:tls';
+import { fileURLToPath } from 'node:url';
 import { findTool, systemBinDirs } from '@corral/kit';
 import { createTestAuthority, reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
@@ -16,15 +17,18 @@ import { createCluster, etcdStore, createNode } from './clusters.js';
 
 const certificates = { certificate: '/tls/pod.crt', key: '/tls/pod.key', trustedCa: '/tls/ca.crt' };
 const tls = { ...certificates, checksClients: true };
-const exported = createCluster({
-  store: { ...etcdStore, servesV2: false },
-  nodes: ['n1', 'n2', 'n3'].map((name) => createNode(name, { clientTls: tls, peerTls: tls })),
-});
+const settings = { ETCD_QUOTA_BACKEND_BYTES: '200000' };
+const nodes = ['n1', 'n2', 'n3'].map((name) =>
+  createNode(name, { clientTls: tls, peerTls: tls, settings }),
+);
+const realStore = { ...etcdStore, servesV2: false };
+const corralStore = { ...createCluster().store, servesV3: true };
+const corralProgram = fileURLToPath(new URL('../../../kv-raft/bin/etcd2.js', import.meta.url));
 
-function issueRequestedCertificate() {
+function issueRequestedCertificate(store = realStore) {
   const dir = mkdtempSync(join(tmpdir(), 'corral-export-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const { text } = kubernetesWriter(exported).files[0];
+  const { text } = kubernetesWriter(createCluster({ store, nodes })).files[0];
   const [, names = ''] = /^# The certificates must be valid for [^]*?:\n# (.*)$/m.exec(text) ?? [];
   const san = names
     .split(' ')
@@ -34,14 +38,21 @@ function issueRequestedCertificate() {
   return { dir, text, ca: authority.cert, keyPair: authority.issue('pod', { san }) };
 }
 
-function parsePodEnvironment(text: string): Readonly<Record<string, string>> {
+type Container = {
+  env: { name: string; value?: string }[];
+  readinessProbe: { httpGet: { port: number; path: string } };
+};
+
+function parseContainer(text: string): Container {
   const statefulSet = parseAllDocuments(text)
     .map((document) => document.toJS() as { kind: string; spec: { template: unknown } })
     .find(({ kind }) => kind === 'StatefulSet');
-  const { template } = statefulSet!.spec as {
-    template: { spec: { containers: [{ env: { name: string; value?: string }[] }] } };
-  };
-  const { env } = template.spec.containers[0];
+  const { template } = statefulSet!.spec as { template: { spec: { containers: [Container] } } };
+  return template.spec.containers[0];
+}
+
+function parsePodEnvironment(text: string): Readonly<Record<string, string>> {
+  const { env } = parseContainer(text);
   return Object.fromEntries(env.map(({ name, value = '' }) => [name, value]));
 }
 
@@ -66,13 +77,22 @@ mount --bind "$1/resolv.conf" /etc/resolv.conf
 node --input-type=module -e "$2" &
 for i in 0 1 2; do
   ip addr add 10.9.0.$i/32 dev lo
-  env -i PATH="$PATH" GODEBUG=netdns=go sh -c ". $1/pod-$i.env; exec etcd" 2>"$1/pod-$i.log" &
+  env -i PATH="$PATH" GODEBUG=netdns=go sh -c '. "$0" && exec "$1"' "$1/pod-$i.env" "$3" 2>"$1/pod-$i.log" &
+  eval "pid$i=$!"
 done
-export GODEBUG=netdns=go ETCDCTL_API=3
-until etcdctl --endpoints https://try-1.try-peers:2379 --cacert "$1/ca.crt" --cert "$1/pod.crt" --key "$1/pod.key" \\
-  put /a b 2>>"$1/client.log"; do :; done
+export GODEBUG=netdns=go ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://try-1.try-peers:2379
+export ETCDCTL_CACERT="$1/ca.crt" ETCDCTL_CERT="$1/pod.crt" ETCDCTL_KEY="$1/pod.key"
+exec 2>"$1/client.log"
+probe() { curl -fs -m 3 -o /dev/null "http://10.9.0.1:$1"; }
+until etcdctl put /a b; do :; done
+until etcdctl alarm list | grep -q NOSPACE; do head -c 300000 /dev/zero | tr '\\0' x | etcdctl put /large >&2; done
+until probe "$4"; do :; done
+echo ready during the alarm
+kill -9 $pid0 $pid2
+while probe "$4"; do :; done
+echo not ready without a quorum
 `;
-const tools = ['etcd', 'etcdctl', 'ip', 'unshare'];
+const tools = ['curl', 'etcd', 'etcdctl', 'ip', 'unshare'];
 // Search only the system directories, because npm puts Corral's own etcd and etcdctl first on PATH.
 const environment = { PATH: [...systemBinDirs, dirname(process.execPath)].join(':') };
 const canUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
@@ -84,11 +104,15 @@ if (!canRunEtcd) {
   );
 }
 
-it.runIf(canRunEtcd)(
-  'asks for certificate names that let real etcd members form a cluster',
+it.runIf(canRunEtcd).each([
+  ['a real etcd', realStore, 'etcd'],
+  ["Corral's store", corralStore, corralProgram],
+])(
+  'lets %s form a cluster, whose members are ready while they have a quorum',
   { timeout: 90_000 },
-  () => {
-    const { dir, text } = issueRequestedCertificate();
+  (_, store, program) => {
+    const { dir, text } = issueRequestedCertificate(store);
+    const { port, path } = parseContainer(text).readinessProbe.httpGet;
     const podEnvironment = parsePodEnvironment(text);
     for (const [i] of hosts.entries()) {
       const lines = Object.entries(podEnvironment).map(([name, value]) => {
@@ -123,6 +147,8 @@ it.runIf(canRunEtcd)(
       'sh',
       dir,
       dnsScript,
+      program,
+      `${port}${path}`,
     ];
 
     const result = spawnSync('unshare', args, {
@@ -133,6 +159,8 @@ it.runIf(canRunEtcd)(
     });
 
     const logs = ['pod-0.log', 'client.log'].map((name) => readFileSync(join(dir, name), 'utf8'));
-    expect(result.stdout, `${result.stderr}${logs.join('').slice(-3_000)}`).toBe('OK\n');
+    expect(result.stdout, `${result.stderr}${logs.join('').slice(-3_000)}`).toBe(
+      'OK\nready during the alarm\nnot ready without a quorum\n',
+    );
   },
 );

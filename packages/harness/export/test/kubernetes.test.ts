@@ -98,7 +98,7 @@ test('sanitizes object names and escapes user text', () => {
   });
 });
 
-test('mounts certificates from a Secret, and avoids HTTP probes if client certificates are required', () => {
+test('mounts certificates from a Secret', () => {
   const environment = getEnvironment(tlsCluster);
   expect(environment).toMatchObject({
     ETCD_ENABLE_V2: 'true',
@@ -113,10 +113,29 @@ test('mounts certificates from a Secret, and avoids HTTP probes if client certif
   expect(toNames(getPath(getStatefulSet(tlsCluster), 'spec/template/spec/volumes'))).toEqual([
     'tls',
   ]);
-  expect(getPath(getContainer(tlsCluster), 'readinessProbe')).not.toHaveProperty('httpGet');
   expect(kubernetesWriter(tlsCluster).files[0].text).toMatch(
     /create secret [^]*--from-file='it is.pem=\/etc\/ssl\/etcd\/it is.pem'[^]*kubectl apply/,
   );
+});
+
+test.each([
+  ['plain HTTP', {}, { port: 2379 }, undefined],
+  ['TLS', { clientTls: { checksClients: false } }, { port: 2379, scheme: 'HTTPS' }, undefined],
+  ['certificates', { clientTls: { checksClients: true } }, { port: 2381 }, 'http://0.0.0.0:2381'],
+  [
+    'certificates and peers on port 2381',
+    { clientTls: { checksClients: true }, peerPorts: [2381] },
+    { port: 2382 },
+    'http://0.0.0.0:2382',
+  ],
+])('probes the health of a member with %s, except for NOSPACE', (_, fields, target, listener) => {
+  const exported = createCluster({ nodes: [createNode('n1', fields)] });
+
+  expect(getPath(getContainer(exported), 'readinessProbe/httpGet')).toEqual({
+    path: '/health?exclude=NOSPACE',
+    ...target,
+  });
+  expect(getEnvironment(exported)['ETCD_LISTEN_METRICS_URLS']).toBe(listener);
 });
 
 test('reports member names, proxies and per-member settings as omissions', () => {
