@@ -1,6 +1,6 @@
 // Checks whether `corral up` accepts user-data. The result combines the findings of the original
 // coreos-cloudinit validator with Corral's additional advice.
-import { parseUserData } from './parse.js';
+import { describeUnsupportedKind, parseUserData } from './parse.js';
 import type { ParseOptions, UserData } from './parse.js';
 import { splitLinesCached } from '../read/text-lines.js';
 import { compareByPosition, findWordEnd } from './findings/findings.js';
@@ -71,7 +71,7 @@ function rejectUnsupportedKind({ kind }: UserData): readonly Finding[] {
     ignition: 'convert it to users, write_files and coreos, after a #cloud-config line',
     empty: 'a cloud-config begins with the line #cloud-config',
   };
-  const message = `this is ${descriptions[kind]}, but Corral needs a cloud-config to boot a node`;
+  const message = describeUnsupportedKind(descriptions[kind]);
   const location = { line: 1, column: 1, referenceLine: 1 };
   return [{ rule: 'no-cloud-config', severity: 'error', ...location, message, hint: hints[kind] }];
 }

@@ -13,6 +13,12 @@ import { collectAdvice } from './advice/advice.js';
 import { compareByPosition } from './findings/findings.js';
 import type { Finding } from './findings/findings.js';
 import type { RuleId } from './findings/rules.js';
+import {
+  findTopLevelKeys,
+  hasCloudConfigKey,
+  identifyOtherFormat,
+  otherFormatHint,
+} from './other-formats.js';
 import { validateTree } from './validator/validate.js';
 
 export type UserData =
@@ -96,12 +102,25 @@ export function parseUserData(
 
 function missingHeaderFinding(text: string): Finding {
   const message = 'must be "#cloud-config" or begin with "#!"';
-  return { ...errorFinding('header', message, { line: 1, column: 1 }), hint: headerHint(text) };
+  const start = { line: 1, column: 1 };
+  const lines = splitLinesCached(text);
+  const format = identifyOtherFormat(findTopLevelKeys(lines), { hasHeader: false });
+  if (format === undefined || /^\W*cloud-config\b/i.test(lines[0] ?? ''))
+    return { ...errorFinding('header', message, start), hint: headerHint(lines) };
+  return {
+    ...errorFinding('no-cloud-config', describeUnsupportedKind(format), start),
+    referenceMessage: message,
+    hint: `${otherFormatHint}, after a #cloud-config line`,
+  };
+}
+
+/** `kind` follows the words "this is". */
+export function describeUnsupportedKind(kind: string): string {
+  return `this is ${kind}, but Corral needs a cloud-config to boot a node`;
 }
 
 /** Returns a hint if the text looks like an intended cloud-config with a missing or malformed header. */
-function headerHint(text: string): string | undefined {
-  const lines = splitLinesCached(text);
+function headerHint(lines: readonly string[]): string | undefined {
   const format = findCloudInitFormat(lines);
   if (format !== undefined)
     return `CoreOS does not support ${format}, which is a format of cloud-init: use a single #cloud-config document`;
@@ -112,7 +131,7 @@ function headerHint(text: string): string | undefined {
     if (lookalike !== undefined) return `this line contains ${describeCharacter(lookalike)}`;
     return 'write exactly #cloud-config, with nothing else on the line';
   }
-  const isConfig = /^(coreos|hostname|users|write[_-]files|ssh[_-]authorized[_-]keys):/m.test(text);
+  const isConfig = hasCloudConfigKey(findTopLevelKeys(lines));
   return isConfig ? 'add #cloud-config as the first line' : undefined;
 }
 

@@ -108,3 +108,58 @@ describe('config items that cannot be applied', () => {
     expect([skipped.length, reported.length]).toEqual([1, 1]);
   });
 });
+
+describe('a unit in a folded block', () => {
+  const adviseOn = (lines: readonly string[], indicator = '>'): readonly string[] => {
+    const block = lines.map((line) => `${line && `        ${line}`}\n`).join('');
+    const unit = `    - name: a.service\n      content: ${indicator}\n${block}      command: start\n`;
+    return parseBody(`coreos:\n  units:\n${unit}`).advice.map(({ message }) => message);
+  };
+
+  it.each([
+    ['blank lines', ['[Service]', '', 'ExecStart=/bin/a', '', '', 'User=core']],
+    ['deeper indentation', ['[Service]', '  ExecStart=/bin/a', '  User=core']],
+    ['a wrapped value', ['[Service]', '', 'ExecStart=/bin/a', '--b=c', 'NAME=d']],
+    ['a wrapped comment', ['# a', '# b', '', '[Service]', '', 'ExecStart=/bin/a']],
+  ])('gets no warning if it uses %s', (_, lines) => {
+    expect([adviseOn(lines), adviseOn(lines, '>-')]).toEqual([[], []]);
+  });
+
+  it.each([
+    ['an option', ['[Service]', '', 'ExecStart=/bin/a', 'PIDFile=/run/a']],
+    ['a section', ['[Service]', '', 'ExecStart=/bin/a', '[Install]']],
+    ['a comment', ['[Service]', '', 'ExecStart=/bin/a', '# b']],
+    ['a continued line', ['[Service]', '', 'ExecStart=/bin/a \\', '--b']],
+  ])('gets a warning if %s is joined to the previous line', (_, lines) => {
+    expect(adviseOn(lines)).toEqual([expect.stringContaining('">" folds')]);
+  });
+
+  it('is checked like any other unit', () => {
+    expect(adviseOn(['[Service]', '', 'ExecStart=/bin/a', '', 'Type=quick'])).toEqual([
+      expect.stringContaining('Type=quick is ignored'),
+    ]);
+  });
+});
+
+describe('etcd-member.service', () => {
+  const findRules = (body: string): readonly string[] =>
+    parseBody(body).advice.map(({ rule }) => rule);
+  const withUnit = (fields: string): string =>
+    `coreos: {units: [{name: etcd-member.service, ${fields}}]}`;
+
+  it.each([
+    withUnit('command: start'),
+    withUnit('content: "[Service]\\nExecStart=/usr/lib/flatcar/etcd-wrapper"'),
+    'write_files: [{path: /etc/systemd/system/etcd-member.service.d/a.conf}]',
+  ])('gets a warning in %s', (body) => {
+    expect(findRules(body)).toContain('etcd-member');
+  });
+
+  it.each([
+    withUnit('mask: true'),
+    withUnit('command: stop'),
+    withUnit('command: start, content: "[Service]\\nExecStart=/opt/bin/etcd"'),
+  ])('gets no warning in %s', (body) => {
+    expect(findRules(body)).not.toContain('etcd-member');
+  });
+});

@@ -122,3 +122,45 @@ coreos:
     });
   });
 });
+
+describe('configs that are compiled to Ignition', () => {
+  const units = 'systemd:\n  units:\n    - name: a.service\n';
+  const formats = [
+    ['a Butane config', `variant: flatcar\nversion: 1.1.0\n${units}`],
+    ['a Butane config', '# Our machines\r\n---\r\nversion: 1.5.0\r\n"variant": fcos\r\n'],
+    ['a Container Linux Config', units],
+    ['a Container Linux Config', 'etcd:\n  name: "{HOSTNAME}"\n'],
+    ['a Container Linux Config', 'ignition:\n  config: {}\nlocksmith:\n  reboot_strategy: off\n'],
+  ];
+
+  it.each([...formats, ['a Container Linux Config', 'storage:\n{{ range .Files }}\n']])(
+    'names %s, but reports it to the original validator as before: %j',
+    (format, input) => {
+      expect(checkUserData(input).findings).toMatchObject([
+        {
+          severity: 'error',
+          message: `this is ${format}, but Corral needs a cloud-config to boot a node`,
+          hint: expect.stringContaining('systemd.units as coreos.units') as string,
+          referenceMessage: 'must be "#cloud-config" or begin with "#!"',
+        },
+      ]);
+    },
+  );
+
+  it.each(formats.filter(([, input]) => !input?.startsWith('etcd:')))(
+    'names %s after a #cloud-config line: %j',
+    (format, input) => {
+      expect(checkUserData(`#cloud-config\n${input}`).findings[0]?.message).toContain(format);
+    },
+  );
+
+  it.each([
+    `coreos:\n  update: {}\n${units}`,
+    'write_files:\n  - content: |\n      variant: fcos\n',
+    'hostname: a\netcd:\n  name: a\n',
+  ])('does not mistake a cloud-config for one: %j', (input) => {
+    expect(checkUserData(input).findings[0]?.hint).toBe('add #cloud-config as the first line');
+    const { findings } = checkUserData(`#cloud-config\n${input}`);
+    expect(findings.map(({ rule }) => rule)).not.toContain('other-config');
+  });
+});

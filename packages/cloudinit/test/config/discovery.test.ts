@@ -84,6 +84,20 @@ describe('other discovery settings', () => {
     expect(parseBody(body).config.discovery).toEqual(discovery);
   });
 
+  it.each([
+    [false, 'Environment=ETCD_INITIAL_CLUSTER=a=http://10.0.0.1:2380'],
+    [false, 'Environment="A=b" "ETCD_DISCOVERY_SRV=example.com"'],
+    [false, 'ExecStart=/usr/bin/etcd2 --discovery https://example.com/a'],
+    [true, 'Environment=ETCD_INITIAL_CLUSTER_STATE=new'],
+    [true, 'Environment="ETCD_DISCOVERY="'],
+    [true, '# Environment=ETCD_INITIAL_CLUSTER=a=http://10.0.0.1:2380'],
+  ])('warns (%s) that etcd2 cannot find its cluster if a drop-in has %s', (warns, line) => {
+    const units = `  units:\n    - name: etcd2.service\n      drop-ins:\n        - name: a.conf\n          content: |\n            [Service]\n            ${line}\n`;
+    const { advice } = parseBody(`coreos:\n  etcd2:\n    name: a\n${units}`);
+
+    expect(advice.some(({ rule }) => rule === 'no-discovery')).toBe(warns);
+  });
+
   it('warns if neither discovery nor initial-cluster is set', () => {
     expect(parseBody(`coreos:\n  etcd2:\n    name: a\n${startEtcd2Unit}`).advice).toMatchObject([
       {

@@ -14,6 +14,7 @@ import { rules } from '../findings/rules.js';
 import { SourceText } from '../findings/source.js';
 import { adviseOnEtcd2 } from './etcd2-advice.js';
 import { splitCommaList } from './etcd2-urls.js';
+import { getMapItems, getText, isTrue } from './tree-accessors.js';
 import { adviseOnUnits } from './unit-advice.js';
 import { adviseOnUnitTexts } from './unit-text-advice.js';
 import { adviseOnValues } from './value-advice.js';
@@ -26,6 +27,7 @@ export function collectAdvice(root: TreeNode, config: CloudConfig, text: string)
     ...adviseOnDocument(root, source),
     ...adviseOnDiscovery(config.discovery, source),
     ...adviseOnOldEtcd(coreos, config),
+    ...adviseOnEtcdMember(root),
     ...adviseOnUnstartedEtcd2(coreos, config),
     ...adviseOnUnstartedService(getEntry(coreos, 'fleet'), 'fleet.service', text),
     ...adviseOnUnstartedService(getEntry(coreos, 'flannel'), 'flanneld.service', text),
@@ -44,6 +46,10 @@ export function collectAdvice(root: TreeNode, config: CloudConfig, text: string)
     .sort(compareByPosition);
 }
 
+/** Matches a variable or a flag that tells etcd2 its cluster from a unit, a drop-in or another file. */
+const bootstrapSettingPattern =
+  /^[^#\n]*(?:\bETCD_(?:INITIAL_CLUSTER|DISCOVERY|DISCOVERY_SRV)=["']?[^\s"']|[ \t]--?(?:initial-cluster|discovery|discovery-srv)[ =])/m;
+
 /** Reports a missing or unfilled discovery URL. `corral up` fills it in, but other machines need a real one. */
 function adviseOnDiscovery(discovery: Discovery, source: SourceText): Advice[] {
   const hintPrefix = 'Corral fills this in for its own clusters; other machines need';
@@ -53,7 +59,7 @@ function adviseOnDiscovery(discovery: Discovery, source: SourceText): Advice[] {
     const hint = `${hintPrefix} a URL from a discovery service's /new?size=3`;
     return [{ rule: 'unfilled-discovery', position, message: problem, hint }];
   }
-  if (discovery.kind !== 'missing') return [];
+  if (discovery.kind !== 'missing' || bootstrapSettingPattern.test(source.text)) return [];
   const { line, column } = discovery;
   const sourceText = source.line(line).slice(column - 1);
   const isEmpty = /^["']?discovery["']?\s*:/.test(sourceText);
@@ -81,6 +87,28 @@ function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Adv
   return [
     { rule: 'old-etcd', position, message: `${summary}, so they are translated for it`, hint },
   ];
+}
+
+/**
+ * Later Container Linux and Flatcar ship etcd-member.service, whose etcd-wrapper pulls an image. A
+ * unit of that name that runs another program is the user's own.
+ */
+function adviseOnEtcdMember(root: TreeNode): Advice[] {
+  const isUsed = (unit: TreeNode): boolean =>
+    getText(unit, 'name') === 'etcd-member.service' &&
+    !isTrue(unit, 'mask') &&
+    getText(unit, 'command') !== 'stop' &&
+    /^$|etcd-wrapper/.test(getText(unit, 'content'));
+  const units = getMapItems(getValue(root, 'coreos'), 'units');
+  const dropIn = getMapItems(root, 'write_files').find((file) =>
+    getText(file, 'path').includes('/etcd-member.service.d/'),
+  );
+  const node = getValue(units.find(isUsed), 'name') ?? getValue(dropIn, 'path');
+  if (node === undefined) return [];
+  const message = 'Corral nodes cannot run the etcd-member.service of Container Linux and Flatcar';
+  const hint =
+    'rename it to etcd2.service, remove its ExecStart= lines, and set its flags as ETCD_ variables';
+  return [{ rule: 'etcd-member', position: node.position, message, hint }];
 }
 
 /** Warns if etcd2 is configured but no unit starts it. A Corral node starts etcd2 anyway, but CoreOS does not. */

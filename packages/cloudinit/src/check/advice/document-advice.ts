@@ -1,11 +1,10 @@
 // Advice about the document as a whole: content that does not match its header, and parts that are
 // ignored.
+import { getValue } from '../../read/tree.js';
 import type { MapEntry, MapNode, Position, TreeNode } from '../../read/tree-node.js';
 import type { Advice } from '../findings/findings.js';
 import type { SourceText } from '../findings/source.js';
-
-/** Keys of Container Linux Configs and Ignition configs that a cloud-config does not have. */
-const otherFormatKeys = new Set(['passwd', 'systemd', 'storage', 'networkd', 'ignition']);
+import { identifyOtherFormat, otherFormatHint } from '../other-formats.js';
 
 export function adviseOnDocument(root: TreeNode, source: SourceText): Advice[] {
   return [
@@ -37,15 +36,14 @@ function adviseOnDocumentKind(root: TreeNode, source: SourceText): Advice[] {
     const message = `this is a ${kind === 'list' ? 'list' : 'string'}, so the file has no settings`;
     return [{ rule: 'no-settings', position, message, hint }];
   }
-  const otherFormatEntry = root.entries.find(({ key }) => otherFormatKeys.has(key));
-  if (otherFormatEntry === undefined) return [];
-  const isIgnition = root.entries.some(({ key }) => key === 'ignition');
-  const configKind = isIgnition ? 'an Ignition config' : 'a Container Linux Config';
-  const message = `this line declares a cloud-config, but the content is ${configKind}`;
-  const alternative = isIgnition
-    ? 'remove this line'
-    : 'remove this line and convert the file with ct';
-  const hint = `use users, write_files and coreos instead, or ${alternative}`;
+  const format = identifyOtherFormat(
+    root.entries.map(({ key }) => key),
+    { hasHeader: true },
+  );
+  if (format === undefined) return [];
+  const isIgnition = getValue(getValue(root, 'ignition'), 'version') !== undefined;
+  const message = `this line declares a cloud-config, but the content is ${isIgnition ? 'an Ignition config' : format}`;
+  const hint = otherFormatHint;
   const line = source.lines.findIndex((sourceLine) => sourceLine.startsWith('#cloud-config')) + 1;
   return [
     { rule: 'other-config', position: { line: Math.max(1, line), column: 1 }, message, hint },

@@ -73,7 +73,7 @@ function toUnitText(
 }
 
 function adviseOnText({ name, node, text, isComplete }: UnitText, source: SourceText): Advice[] {
-  if (source.line(node.position.line).startsWith('>', node.position.column - 1)) {
+  if (hasFoldedLines(node, source)) {
     const message = '">" folds the lines of this unit into one line';
     return [{ rule: 'unit-line', position: node.position, message, hint: 'use "|" instead' }];
   }
@@ -106,6 +106,32 @@ function adviseOnText({ name, node, text, isComplete }: UnitText, source: Source
     ...placeholderAdvice,
     ...syntaxAdvice.filter(({ position }) => !placeholderLines.has(position.line)),
   ];
+}
+
+/** Matches a section header, or an option. Unlike a variable, an option has a lowercase letter. */
+const unitLinePattern = /^(?:\[[\w-]+\]|[A-Z][A-Z\d-]*[a-z][A-Za-z\d-]*\s*=)/;
+
+/**
+ * Whether a ">" block joins lines that must stay apart. It joins only adjacent lines that have no
+ * extra indentation, which is also a way to wrap a long value.
+ */
+function hasFoldedLines({ position }: TreeNode, source: SourceText): boolean {
+  if (!source.line(position.line).startsWith('>', position.column - 1)) return false;
+  const isComment = (line: string): boolean => /^[#;]/.test(line);
+  let blockIndent: number | undefined;
+  let previous: string | undefined;
+  for (let number = position.line + 1; number <= source.lines.length; number += 1) {
+    const indent = source.line(number).search(/\S/);
+    if (indent >= 0) blockIndent ??= indent;
+    if (indent >= 0 && indent < (blockIndent ?? 0)) break;
+    const line = indent === blockIndent ? source.line(number).trim() : undefined;
+    if (previous !== undefined && line !== undefined) {
+      if (previous.endsWith('\\') || unitLinePattern.test(line)) return true;
+      if (isComment(line) !== isComment(previous)) return true;
+    }
+    previous = line;
+  }
+  return false;
 }
 
 /** Units that ship with CoreOS. A timer may start one of them even though the config does not define it. */

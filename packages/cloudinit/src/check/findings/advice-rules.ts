@@ -13,7 +13,7 @@ export const adviceRules = {
     severity: 'warning',
     isToldAtBoot: false,
     title: 'A config for another program',
-    help: 'Container Linux Configs and Ignition configs use different keys from a cloud-config.',
+    help: 'Ignition, Butane and Container Linux Configs use different keys from a cloud-config.',
   },
   'second-document': {
     severity: 'warning',
@@ -222,6 +222,12 @@ export const adviceRules = {
     isToldAtBoot: false,
     title: 'Settings for etcd 0.4',
     help: 'Corral supports only etcd2. Move the settings to the etcd2 section.',
+  },
+  'etcd-member': {
+    severity: 'warning',
+    isToldAtBoot: true,
+    title: 'etcd runs as etcd-member.service',
+    help: 'Corral nodes run etcd as etcd2.service, which reads the same ETCD_ variables.',
   },
   'not-started': {
     severity: 'warning',

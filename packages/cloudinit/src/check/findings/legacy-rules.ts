@@ -12,7 +12,7 @@ export const legacyRules = {
     severity: 'error',
     isToldAtBoot: true,
     title: 'Unsupported kind of user-data',
-    help: 'Corral boots nodes from cloud-configs, not from scripts or Ignition configs.',
+    help: 'Corral boots nodes from cloud-configs, not from scripts, or Ignition, Butane or Container Linux Configs.',
   },
   syntax: {
     severity: 'error',

@@ -65,15 +65,18 @@ export function validateCloudConfig(
     throw new ClusterError('E_CLOUD_CONFIG', `${file} is ${kindText}; a cloud-config is needed`);
   }
   if (data.kind === 'error' || errors.length > 0) {
-    const [first] = errors.length > 0 ? errors : data.findings;
+    // A config for another program has only unknown keys, which do not explain the problem.
+    const otherFormat = firstFinding(node, 'other-config');
+    const first = otherFormat ?? errors[0] ?? data.findings[0];
     const location = first === undefined ? file : `${file}:${first.line}:${first.column}`;
-    const moreText = errors.length > 1 ? ` (and ${errors.length - 1} more)` : '';
+    const moreText =
+      errors.length > 1 && otherFormat === undefined ? ` (and ${errors.length - 1} more)` : '';
     const message = first === undefined ? '' : formatFinding(first);
     throw new ClusterError('E_CLOUD_CONFIG', `${location}  ${message}${moreText}`, {
       details: { file, findings: errors, text },
       remedies: [
         'correct the file',
-        ...(errors.every(isUnknownKey)
+        ...(errors.every(isUnknownKey) && otherFormat === undefined
           ? (['--ignore-unknown turns it into a warning'] as const)
           : []),
       ],
@@ -83,6 +86,10 @@ export function validateCloudConfig(
   return warnings.map((finding) => ({
     text: `${file}:${finding.line}:${finding.column} ${formatFinding(finding)}`,
   }));
+}
+
+export function firstFinding(node: NodePlan, rule: Finding['rule']): Finding | undefined {
+  return allFindings(getUserData(node)).find((finding) => finding.rule === rule);
 }
 
 function isUnknownKey({ rule }: Finding): boolean {

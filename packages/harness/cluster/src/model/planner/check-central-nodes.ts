@@ -1,7 +1,7 @@
 // Checks, before anything is created, that all central nodes are configured as members of one etcd
 // cluster. Does no I/O.
 import { ClusterError } from '@corral/kit';
-import { locateSetting } from '../plan/cloud-config.js';
+import { firstFinding, locateSetting } from '../plan/cloud-config.js';
 import { cloudConfigOption } from '../plan/node-slots.js';
 import { storeVariables } from '../store-settings/store-settings.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
@@ -19,6 +19,14 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
   for (const node of central) {
     const { file } = node.cloudConfig;
     if (nodeUrls(node).client.length === 0) {
+      const etcdMember = firstFinding(node, 'etcd-member');
+      if (etcdMember !== undefined) {
+        throw new ClusterError(
+          'E_CLOUD_CONFIG',
+          `${file}:${etcdMember.line} runs etcd as etcd-member.service, but a central node must run etcd2.service`,
+          { remedies: ['rename the unit to etcd2.service, which reads the same ETCD_ variables'] },
+        );
+      }
       throw new ClusterError(
         'E_CLOUD_CONFIG',
         `${file} has no settings under coreos.etcd2, but a central node must be an etcd member`,

@@ -72,6 +72,18 @@ describe('dryRunRole', () => {
     expect(dryRun(`${storeConfig}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
   });
 
+  it('explains how to replace etcd-member.service', () => {
+    const { refusal } = dryRun('coreos:\n  units: [{name: etcd-member.service, command: start}]\n');
+
+    expect(refusal?.message).toBe(
+      'mine.yaml:3 runs etcd as etcd-member.service, but a central node must run etcd2.service',
+    );
+  });
+
+  it('names the format of a Butane config that was given a #cloud-config line', () => {
+    expect(dryRun('variant: fcos\nversion: 1.5.0\n').refusal?.message).toContain('a Butane config');
+  });
+
   it('accepts a cloud-config that sets `hostname`, because it assumes a single central node', () => {
     const singleNodeConfig =
       'hostname: a\ncoreos: {etcd2: {name: a, initial-cluster: "a=http://$private_ipv4:2380"}}\n';

@@ -1,0 +1,5 @@
+#cloud-config
+coreos:
+  units:
+    - name: etcd-member.service
+      command: start
