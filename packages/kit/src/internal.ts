@@ -5,6 +5,7 @@ export { readInteger, readPorts } from './text/option-values.js';
 export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
 export { parseMountTable, readMountTable } from './files/mount-table.js';
 export type { MountEntry } from './files/mount-table.js';
+export { RotatedLog, formatDropNotice, rotateLog, toLogFiles } from './files/rotated-log.js';
 export { mayBeListening } from './sockets/unix-sockets.js';
 export {
   hasFreeDescriptors,

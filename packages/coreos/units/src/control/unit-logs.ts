@@ -1,24 +1,25 @@
 // Reads the logs of a node's units, which are stored as NAME.log files in one directory.
-import { closeSync, fstatSync, openSync, readSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemErrorCode } from '@corral/kit';
+import { RotatedLog } from '@corral/kit/internal';
 import { checkUnitName, isUnitName } from '../files/unit-name.js';
 
 export interface UnitLogs {
   names(): Promise<readonly string[]>;
   /**
    * Reads up to 256 KiB starting at byte offset `from`. A negative `from` counts from the end. If
-   * the file is shorter than `from`, the log has been reset, so reading starts at the beginning.
+   * the log ends before `from`, it has been reset, so reading starts at its new beginning. If a
+   * rotation has dropped the data at `from`, reading starts at the oldest data that is left.
    */
   read(unit: string, from: number): Promise<LogChunk>;
 }
 
 type LogChunk = {
-  /** The chunk's byte offset in the file. */
+  /** The chunk's byte offset in the log. */
   readonly from: number;
   /** The data in base64, because a chunk may start or end in the middle of a character. */
   readonly bytes: string;
-  /** The size of the whole file. */
+  /** The size of the whole log, including what was dropped. */
   readonly size: number;
 };
 
@@ -28,7 +29,8 @@ export function openUnitLogs(dir: string): UnitLogs {
   return {
     names: () =>
       new Promise((resolve) => {
-        const names = readdirSync(dir).map((file) => file.replace(/\.log$/, ''));
+        const logs = readdirSync(dir).filter((file) => file.endsWith('.log'));
+        const names = logs.map((file) => file.replace(/\.log$/, ''));
         resolve(names.filter(isUnitName).sort());
       }),
     read: (unit, from) =>
@@ -40,25 +42,15 @@ export function openUnitLogs(dir: string): UnitLogs {
 }
 
 function readChunk(path: string, requestedOffset: number): LogChunk {
-  let file: number;
+  const log = RotatedLog.open(path);
+  if (log === undefined) return { from: 0, bytes: '', size: 0 };
   try {
-    file = openSync(path, 'r');
-  } catch (error) {
-    if (systemErrorCode(error) !== 'ENOENT') throw error;
-    return { from: 0, bytes: '', size: 0 };
-  }
-  try {
-    const { size } = fstatSync(file);
-    const from =
-      requestedOffset < 0
-        ? Math.max(0, size + requestedOffset)
-        : requestedOffset > size
-          ? 0
-          : requestedOffset;
-    const buffer = Buffer.alloc(Math.min(chunkBytesMax, size - from));
-    const count = readSync(file, buffer, 0, buffer.length, from);
-    return { from, bytes: buffer.toString('base64', 0, count), size };
+    const offset = requestedOffset < 0 ? log.end + requestedOffset : requestedOffset;
+    const from = offset > log.end ? log.currentStart : Math.max(log.start, offset);
+    const buffer = Buffer.alloc(Math.min(chunkBytesMax, log.end - from));
+    const count = log.readSync(buffer, buffer.length, from);
+    return { from, bytes: buffer.toString('base64', 0, count), size: log.end };
   } finally {
-    closeSync(file);
+    log.close();
   }
 }

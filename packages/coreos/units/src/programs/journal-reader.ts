@@ -1,6 +1,7 @@
 // Reads a unit's log in chunks. Only one chunk and one incomplete line are held in memory, however
 // long the log is. Each byte is read once, even if a line grows slowly.
 import { LineSplitter } from '@corral/kit';
+import { formatDropNotice } from '@corral/kit/internal';
 import type { NodeControl } from '../control/node-control.js';
 import { parseEntries } from './journal-entries.js';
 import type { JournalEntry } from './journal-entries.js';
@@ -10,7 +11,7 @@ type Logs = NodeControl['logs'];
 export class JournalReader {
   readonly #logs: Logs;
   readonly #unit: string;
-  #splitter = new LineSplitter();
+  readonly #splitter = new LineSplitter();
   #offset: number;
   /** Set when reading started in the middle of a line, which is then dropped. */
   #isFirstLinePartial = false;
@@ -33,12 +34,7 @@ export class JournalReader {
   ): AsyncGenerator<readonly JournalEntry[], void, undefined> {
     for (;;) {
       const { from, bytes, size } = await this.#logs.read(this.#unit, this.#offset);
-      if (from !== this.#offset) {
-        // The chunk does not continue the previous one, because the log was reset or the offset was
-        // negative.
-        this.#splitter = new LineSplitter();
-        this.#isFirstLinePartial = from > 0;
-      }
+      const gapLines = from === this.#offset ? [] : this.#skipTo(from);
       const chunk = Buffer.from(bytes, 'base64');
       this.#offset = from + chunk.length;
       const isEnd = chunk.length === 0 || this.#offset >= size;
@@ -48,11 +44,24 @@ export class JournalReader {
         lines.shift();
         this.#isFirstLinePartial = false;
       }
-      const entries = parseEntries(this.#unit, lines, { previousTime: this.#lastTime, now });
+      const times = { previousTime: this.#lastTime, now };
+      const entries = parseEntries(this.#unit, [...gapLines, ...lines], times);
       this.#lastTime = entries.at(-1)?.time ?? this.#lastTime;
       if (entries.length > 0) yield entries;
       if (isEnd) return;
     }
+  }
+
+  /**
+   * Prepares for a chunk that does not continue the previous one, because the offset was negative,
+   * the log was reset, or lines were dropped. Returns the lines that report the latter.
+   */
+  #skipTo(from: number): readonly string[] {
+    const partialLine = this.#splitter.rest();
+    const isFromEnd = this.#offset < 0;
+    this.#isFirstLinePartial = isFromEnd && from > 0;
+    if (isFromEnd || from < this.#offset) return [];
+    return [partialLine, formatDropNotice(from - this.#offset)];
   }
 }
 

@@ -1,10 +1,11 @@
 // Writes the supervisor's own messages, such as starts and exits, to a unit's log in systemd's
 // wording. They are JSON lines like those of Corral's programs. The output of the unit's programs
 // is left unchanged.
-import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { jsonLogger } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
+import { RotatedLog } from '@corral/kit/internal';
 import { exitStatusNames } from '../options/exit-statuses.js';
 import type { ProcessExit } from '../processes/processes.js';
 import { exitToResult } from './restart-policy.js';
@@ -34,16 +35,20 @@ export function formatExitStatus(exit: ProcessExit): string {
 /** Appends a line to the log. If a program left the last line unterminated, a newline is inserted first. */
 function appendLine(path: string, line: string): void {
   try {
-    const file = openSync(path, 'a+', 0o644);
-    try {
-      const { size } = fstatSync(file);
-      const lastByte = Buffer.alloc(1, '\n');
-      if (size > 0) readSync(file, lastByte, 0, 1, size - 1);
-      writeSync(file, lastByte.toString('latin1') === '\n' ? line : `\n${line}`);
-    } finally {
-      closeSync(file);
-    }
+    appendFileSync(path, endsMidLine(path) ? `\n${line}` : line, { mode: 0o644 });
   } catch {
     // A failure to write the log must not affect the unit.
+  }
+}
+
+function endsMidLine(path: string): boolean {
+  const log = RotatedLog.open(path);
+  if (log === undefined) return false;
+  try {
+    const lastByte = Buffer.alloc(1, '\n');
+    if (log.end > log.start) log.readSync(lastByte, 1, log.end - 1);
+    return lastByte.toString('latin1') !== '\n';
+  } finally {
+    log.close();
   }
 }

@@ -1,8 +1,9 @@
 // The output and exit codes of a node's systemctl and journalctl.
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { formatDropNotice, rotateLog } from '@corral/kit/internal';
 import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { systemctlUnitManager } from '../../src/manager/systemctl.js';
@@ -295,6 +296,40 @@ describe('journalctl on a node', () => {
 
     expect(await following).toBe(0);
     expect(output.out).toBe('two, three\nnew\n');
+  });
+
+  it('follows across rotations, and reports the lines that it has missed', async () => {
+    await using node = nodeWithPrograms();
+    const path = join(node.path, 'logs/a.service.log');
+    node.writeFile('logs/a.service.log', 'one\ntw');
+    const controller = new AbortController();
+    const output = { out: '', err: '' };
+
+    const args = ['-f', '-o', 'cat'];
+    const following = runJournalctl(args, node.createContext(output), controller.signal);
+    await node.clock.advance(200);
+    appendFileSync(path, 'o\n');
+    rotateLog(path, 4);
+    appendFileSync(path, 'three\n');
+    await node.clock.advance(200);
+    appendFileSync(path, 'missed\nfive\n');
+    rotateLog(path, 5);
+    await node.clock.advance(200);
+    controller.abort();
+    await following;
+
+    expect(output.out).toBe(`one\ntwo\nthree\n${formatDropNotice(7)}\nfive\n`);
+  });
+
+  it('prints the last lines from both sides of a rotation', async () => {
+    await using node = nodeWithPrograms();
+    const path = join(node.path, 'logs/a.service.log');
+    node.writeFile('logs/a.service.log', 'one\ntwo\n');
+    rotateLog(path, 4);
+    appendFileSync(path, 'three\n');
+
+    expect((await node.run('journalctl -n 2 -o cat')).out).toBe('two\nthree\n');
+    expect((await node.run('journalctl -o cat')).out).toBe(`${formatDropNotice(4)}\ntwo\nthree\n`);
   });
 
   it('follows a large log in bounded chunks without reading any byte twice', async () => {

@@ -1,4 +1,6 @@
 // The supervisor's own messages in a unit's log, which record its starts and exits.
+import { join } from 'node:path';
+import { rotateLog } from '@corral/kit/internal';
 import { expect, it } from 'vitest';
 import { createTestNode, serviceNode, flushPromises } from '../test-node.js';
 
@@ -107,4 +109,14 @@ it("starts a log entry on a new line if the program's output lacks a trailing ne
     expect.stringContaining('Finished a.service.'),
     '',
   ]);
+});
+
+it('starts a log entry on a new line if a rotation has moved the unterminated line', async () => {
+  await using node = nodeWithService('ExecStart=/a');
+  node.writeFile('logs/a.service.log', 'half');
+  rotateLog(join(node.path, 'logs/a.service.log'), 100);
+
+  await node.supervisor.start('a.service');
+
+  expect(node.logOf('a.service')).toMatch(/^\n\{"time"/);
 });

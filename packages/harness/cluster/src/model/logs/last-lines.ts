@@ -1,6 +1,6 @@
 // Reads the last lines of a log file, at a cost that does not depend on the file's size.
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { LineSplitter } from '@corral/kit';
+import { LineSplitter, tryOrUndefined } from '@corral/kit';
+import { RotatedLog } from '@corral/kit/internal';
 
 /** How much of the file's end is read first. The amount is quadrupled until it contains enough lines. */
 export const initialTailBytes = 64 * 1024;
@@ -9,47 +9,43 @@ export const chunkBytes = 256 * 1024;
 export type LastLinesOptions = {
   /** Only lines for which this returns true are counted and returned. */
   readonly accepts?: (line: string) => boolean;
-  readonly read?: typeof readSync;
+  readonly read?: (log: RotatedLog, ...args: Parameters<RotatedLog['readSync']>) => number;
 };
 
 /** Returns the last `count` nonempty lines, oldest first. Returns an empty list if the file cannot be opened. */
 export function lastLines(
   path: string,
   count: number,
-  { accepts = () => true, read = readSync }: LastLinesOptions = {},
+  { accepts = () => true, read = (log, ...args) => log.readSync(...args) }: LastLinesOptions = {},
 ): readonly string[] {
-  let file: number;
+  const log = tryOrUndefined(() => RotatedLog.open(path));
+  if (log === undefined) return [];
   try {
-    file = openSync(path, 'r');
-  } catch {
-    return [];
-  }
-  try {
-    const { size } = fstatSync(file);
     for (let bytes = initialTailBytes; ; bytes *= 4) {
-      const from = Math.max(0, size - bytes);
-      const lines = readLines(file, { from, size, read }).filter((line) => line !== '');
-      const matching = lines.filter(accepts);
-      if (matching.length >= count || from === 0) return count === 0 ? [] : matching.slice(-count);
+      const from = Math.max(log.start, log.end - bytes);
+      const matching = readLines(log, from, read).filter((line) => line !== '' && accepts(line));
+      if (matching.length >= count || from === log.start)
+        return count === 0 ? [] : matching.slice(-count);
     }
   } finally {
-    closeSync(file);
+    log.close();
   }
 }
 
 function readLines(
-  file: number,
-  { from, size, read }: { readonly from: number; readonly size: number; read: typeof readSync },
+  log: RotatedLog,
+  from: number,
+  read: NonNullable<LastLinesOptions['read']>,
 ): readonly string[] {
   const splitter = new LineSplitter();
   const lines: string[] = [];
-  const chunk = Buffer.alloc(Math.min(chunkBytes, size - from));
-  for (let position = from; position < size;) {
-    const bytesRead = read(file, chunk, 0, Math.min(chunk.length, size - position), position);
+  const chunk = Buffer.alloc(Math.min(chunkBytes, log.end - from));
+  for (let position = from; position < log.end;) {
+    const bytesRead = read(log, chunk, Math.min(chunk.length, log.end - position), position);
     if (bytesRead === 0) break;
     position += bytesRead;
-    lines.push(...splitter.push(chunk.subarray(0, bytesRead)).map(({ text }) => text));
+    for (const { text } of splitter.push(chunk.subarray(0, bytesRead))) lines.push(text);
   }
-  // If reading started in the middle of the file, the first line is partial.
-  return [...lines, splitter.rest()].slice(from > 0 ? 1 : 0);
+  // If reading started in the middle of the log, the first line is partial.
+  return [...lines, splitter.rest()].slice(from > log.start ? 1 : 0);
 }

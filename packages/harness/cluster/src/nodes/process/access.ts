@@ -90,7 +90,8 @@ export class ProcessAccess implements NodeAccess {
 
   loggedUnits(): Promise<readonly string[]> {
     const files = existsSync(this.#logDir) ? readdirSync(this.#logDir) : [];
-    return Promise.resolve(files.map((file) => basename(file, '.log')));
+    const logs = files.filter((file) => file.endsWith('.log'));
+    return Promise.resolve(logs.map((file) => basename(file, '.log')));
   }
 
   log({ unit, ...history }: LogQuery): LogSource {

@@ -6,17 +6,7 @@ import type { SplitLine } from '@corral/kit';
 import { initialTailBytes, chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery } from '../access/access.js';
 import { parseLogTime } from '../access/log-lines.js';
-
-export interface LogFile {
-  stat(): Promise<{ readonly size: number; readonly ino: number }>;
-  read(
-    buffer: Buffer,
-    offset: number,
-    length: number,
-    position: number,
-  ): Promise<{ readonly bytesRead: number }>;
-  close(): Promise<void>;
-}
+import type { LogFile } from './log-file.js';
 
 /**
  * A position at which to start reading. `offset` is the start of a line. `time` is the last
@@ -24,31 +14,32 @@ export interface LogFile {
  */
 export type LogStart = { readonly offset: number; readonly time: string };
 
-const fileStart: LogStart = { offset: 0, time: '' };
+/** If lines were dropped, this is before the file's `start`, so that the reader reports them. */
+const logStart: LogStart = { offset: 0, time: '' };
 
 type HistoryOptions = Pick<LogQuery, 'since' | 'last'>;
 type Tail = NonNullable<HistoryOptions['last']>;
 
 export async function findLogStart(
   file: LogFile,
-  size: number,
   { since, last }: HistoryOptions,
 ): Promise<LogStart> {
-  const earliest = since === undefined ? fileStart : await seekToTime(file, size, since);
+  const earliest = since === undefined ? logStart : await seekToTime(file, since);
   if (last === undefined) return earliest;
+  const oldest = { ...earliest, offset: Math.max(earliest.offset, file.start) };
   for (let windowBytes = initialTailBytes; ; windowBytes *= 4) {
-    const startsMidLine = size - windowBytes > earliest.offset;
-    const from = startsMidLine ? { offset: size - windowBytes, time: '' } : earliest;
-    const starts = await findMatchingLineStarts(file, { from, size, startsMidLine }, last);
+    const startsMidLine = file.end - windowBytes > oldest.offset;
+    const from = startsMidLine ? { offset: file.end - windowBytes, time: '' } : oldest;
+    const starts = await findMatchingLineStarts(file, { from, startsMidLine }, last);
     // The last element of `starts` does not count, because it marks the end of the last complete line.
-    const tailStart = starts.at(-1 - last.count) ?? (startsMidLine ? undefined : starts[0]);
+    const tailStart = starts.at(-1 - last.count);
     if (tailStart !== undefined) return tailStart;
+    if (!startsMidLine) return earliest.offset < file.start ? earliest : (starts[0] ?? earliest);
   }
 }
 
 type ScanRange = {
   readonly from: LogStart;
-  readonly size: number;
   /** Whether the range starts in the middle of a line. That partial line is skipped. */
   readonly startsMidLine: boolean;
 };
@@ -56,13 +47,13 @@ type ScanRange = {
 /** Returns the start of each matching line, followed by the end of the last complete line. */
 async function findMatchingLineStarts(
   file: LogFile,
-  { from, size, startsMidLine }: ScanRange,
+  { from, startsMidLine }: ScanRange,
   { fits: matches = () => true }: Tail,
 ): Promise<readonly LogStart[]> {
   const starts: LogStart[] = [];
   let { offset, time } = from;
   let isPartialLine = startsMidLine;
-  for await (const { text, bytes } of readLines(file, offset, size)) {
+  for await (const { text, bytes } of readLines(file, offset, file.end)) {
     const previousTime = time;
     time = parseLogTime(text) ?? time;
     if (!isPartialLine && text !== '' && matches({ text, time }))
@@ -77,8 +68,8 @@ async function findMatchingLineStarts(
  * Finds a position before which all lines are older than `since`. The binary search relies on the
  * lines being in time order.
  */
-async function seekToTime(file: LogFile, size: number, since: string): Promise<LogStart> {
-  let [low, high] = [0, size];
+async function seekToTime(file: LogFile, since: string): Promise<LogStart> {
+  let [low, high] = [file.start, file.end];
   let previousTime = '';
   while (high - low > initialTailBytes) {
     const middle = Math.floor((low + high) / 2);
@@ -86,13 +77,13 @@ async function seekToTime(file: LogFile, size: number, since: string): Promise<L
     if (time !== undefined && time < since) [low, previousTime] = [middle, time];
     else high = middle;
   }
-  if (low === 0) return fileStart;
+  if (low === file.start) return logStart;
   // Skip the partial line at `low`. Any following lines without a timestamp get `previousTime`,
   // which is the next timestamp in the file and thus an upper bound.
-  for await (const { bytes } of readLines(file, low, size)) {
+  for await (const { bytes } of readLines(file, low, file.end)) {
     return { offset: low + bytes, time: previousTime };
   }
-  return { offset: size, time: previousTime };
+  return { offset: file.end, time: previousTime };
 }
 
 async function findFirstTimestamp(
@@ -114,12 +105,7 @@ async function* readLines(file: LogFile, from: number, to: number): AsyncGenerat
   const splitter = new LineSplitter();
   const buffer = Buffer.alloc(Math.min(chunkBytes, to - from));
   for (let position = from; position < to;) {
-    const { bytesRead } = await file.read(
-      buffer,
-      0,
-      Math.min(buffer.length, to - position),
-      position,
-    );
+    const bytesRead = await file.read(buffer, Math.min(buffer.length, to - position), position);
     if (bytesRead === 0) return;
     position += bytesRead;
     yield* splitter.push(buffer.subarray(0, bytesRead));

@@ -1,26 +1,27 @@
-// Reads a log file incrementally as lines, even if the file appears later, is truncated, or is
-// replaced. Only one chunk and one partial line are kept in memory.
-import { open } from 'node:fs/promises';
+// Reads a log file incrementally as lines, even if the file appears later, or is rotated, truncated
+// or replaced. Only one chunk and one partial line are kept in memory.
 import { LineSplitter } from '@corral/kit';
+import { formatDropNotice } from '@corral/kit/internal';
 import { chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery, LogSource } from '../access/access.js';
 import { readAllLines, parseLogTime } from '../access/log-lines.js';
 import type { LogLine } from '../access/log-lines.js';
+import { openLogFile } from './log-file.js';
+import type { LogFile } from './log-file.js';
 import { findLogStart } from './log-start.js';
-import type { LogFile } from './log-start.js';
 
 export class LogTail implements LogSource {
   readonly node: string;
   readonly #path: string;
-  readonly #open: (path: string) => Promise<LogFile>;
+  readonly #open: typeof openLogFile;
   /** Limits which of the existing lines the first read returns. Lines written later are all returned. */
   #history: Pick<LogQuery, 'since' | 'last'> | undefined;
   #offset = 0;
   /**
-   * The file's size when the current series of `next` calls began. There, `next` returns an empty
+   * The log's end when the current series of `next` calls began. There, `next` returns an empty
    * batch, and leaves appended data for the following calls.
    */
-  #snapshotSize: number | undefined;
+  #snapshotEnd: number | undefined;
   #inode: number | undefined;
   #splitter = new LineSplitter();
   #time = '';
@@ -29,7 +30,7 @@ export class LogTail implements LogSource {
     node: string,
     path: string,
     history: Pick<LogQuery, 'since' | 'last'> = {},
-    openFile: (path: string) => Promise<LogFile> = open,
+    openFile = openLogFile,
   ) {
     this.node = node;
     this.#path = path;
@@ -41,35 +42,19 @@ export class LogTail implements LogSource {
     return this.#inode !== undefined;
   }
 
-  /** A truncated or replaced file is read from its start. */
   async next(): Promise<readonly LogLine[]> {
     const history = this.#history ?? {};
     this.#history = undefined;
-    const file = await this.#open(this.#path).catch(() => undefined);
-    if (file === undefined) return [];
-    try {
-      const { size, ino } = await file.stat();
-      if (ino !== this.#inode || size < this.#offset) {
-        this.#inode = ino;
-        this.#snapshotSize = undefined;
-        this.#splitter = new LineSplitter();
-        ({ offset: this.#offset, time: this.#time } = await findLogStart(file, size, history));
+    for (;;) {
+      const file = await this.#open(this.#path);
+      if (file === undefined) return [];
+      try {
+        await this.#seek(file, history);
+        const texts = await this.#readBatch(file);
+        if (texts !== undefined) return texts.map((text) => this.#toLogLine(text));
+      } finally {
+        file.close();
       }
-      const end = (this.#snapshotSize ??= size);
-      const buffer = Buffer.alloc(Math.min(chunkBytes, end - this.#offset));
-      while (this.#offset < end) {
-        const length = Math.min(buffer.length, end - this.#offset);
-        const { bytesRead } = await file.read(buffer, 0, length, this.#offset);
-        if (bytesRead === 0) break;
-        this.#offset += bytesRead;
-        const lines = this.#splitter.push(buffer.subarray(0, bytesRead));
-        const nonEmptyLines = lines.filter(({ text }) => text !== '');
-        if (nonEmptyLines.length > 0) return nonEmptyLines.map(({ text }) => this.#toLogLine(text));
-      }
-      this.#snapshotSize = undefined;
-      return [];
-    } finally {
-      await file.close();
     }
   }
 
@@ -85,6 +70,41 @@ export class LogTail implements LogSource {
   /** Drops the buffered partial line. The file itself is not kept open between calls. */
   close(): void {
     this.#splitter = new LineSplitter();
+  }
+
+  /** A truncated or replaced file is read from its start. */
+  async #seek(file: LogFile, history: Pick<LogQuery, 'since' | 'last'>): Promise<void> {
+    const isSameFile = file.inode === this.#inode;
+    if (isSameFile && file.end >= this.#offset) return;
+    this.#inode = file.inode;
+    this.#snapshotEnd = undefined;
+    this.#splitter = new LineSplitter();
+    const start = isSameFile
+      ? { offset: file.currentStart, time: '' }
+      : await findLogStart(file, history);
+    ({ offset: this.#offset, time: this.#time } = start);
+  }
+
+  /** Returns undefined if the file has changed under the reader, and must be opened again. */
+  async #readBatch(file: LogFile): Promise<readonly string[] | undefined> {
+    const end = Math.min((this.#snapshotEnd ??= file.end), file.end);
+    if (this.#offset < Math.min(file.start, end)) {
+      const texts = [this.#splitter.rest(), formatDropNotice(file.start - this.#offset)];
+      this.#offset = file.start;
+      return texts.filter((text) => text !== '');
+    }
+    const buffer = Buffer.alloc(Math.max(0, Math.min(chunkBytes, end - this.#offset)));
+    while (this.#offset < end) {
+      const length = Math.min(buffer.length, end - this.#offset);
+      const bytesRead = await file.read(buffer, length, this.#offset);
+      if (bytesRead === 0) return undefined;
+      this.#offset += bytesRead;
+      const lines = this.#splitter.push(buffer.subarray(0, bytesRead));
+      const texts = lines.map(({ text }) => text).filter((text) => text !== '');
+      if (texts.length > 0) return texts;
+    }
+    this.#snapshotEnd = undefined;
+    return [];
   }
 
   #toLogLine(text: string): LogLine {

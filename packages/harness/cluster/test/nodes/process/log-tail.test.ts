@@ -1,9 +1,9 @@
-import { appendFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { appendFileSync, renameSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { formatDropNotice, rotateLog, toLogFiles } from '@corral/kit/internal';
 import type { LogLine } from '../../../src/nodes/access/log-lines.js';
-import type { LogFile } from '../../../src/nodes/process/log-start.js';
+import { openLogFile } from '../../../src/nodes/process/log-file.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
@@ -65,6 +65,116 @@ describe('LogTail', () => {
   });
 });
 
+describe('LogTail on a rotated log', () => {
+  it('follows across rotations without losing or repeating a line', async () => {
+    const file = tempLogPath();
+    const tail = new LogTail('n1', file);
+    const lines = Array.from({ length: 100 }, (_, i) => `line ${i}`);
+    const received: string[] = [];
+
+    // The pieces end in the middle of lines.
+    for (const [i, piece] of `${lines.join('\n')}\n`.match(/[^]{1,11}/g)!.entries()) {
+      appendFileSync(file, piece);
+      if (i % 3 === 0) rotateLog(file, 64);
+      if (i % 2 === 0) received.push(...texts(await tail.more()));
+    }
+
+    expect([...received, ...texts(await tail.more())]).toEqual(lines);
+  });
+
+  it('reports the bytes that a slow reader and a new reader have missed', async () => {
+    const file = tempLogPath();
+    const tail = new LogTail('n1', file);
+    writeFileSync(file, 'one\n');
+    await tail.more();
+
+    appendFileSync(file, 'two\nthree\n');
+    rotateLog(file, 6);
+
+    expect(texts(await tail.more())).toEqual([formatDropNotice(4), 'three']);
+    expect(texts(await new LogTail('n1', file).more())).toEqual([formatDropNotice(8), 'three']);
+  });
+
+  it('reports dropped lines in a tail only if it is too short without them', async () => {
+    const file = tempLogPath();
+    writeFileSync(file, 'one\ntwo\n');
+    rotateLog(file, 4);
+    appendFileSync(file, 'three\n');
+    const readTail = async (count: number) =>
+      texts(await new LogTail('n1', file, { last: { count } }).more());
+
+    expect(await readTail(2)).toEqual(['two', 'three']);
+    expect(await readTail(3)).toEqual([formatDropNotice(4), 'two', 'three']);
+  });
+
+  it('discards what it reads from a file that was rotated after it was opened', async () => {
+    const file = tempLogPath();
+    writeFileSync(file, 'one\ntwo\n');
+    let hasRotated = false;
+    const openFile: typeof openLogFile = async (path) => {
+      const opened = await openLogFile(path);
+      if (!hasRotated) {
+        rotateLog(path, 100);
+        appendFileSync(path, 'three\nfour\n');
+      }
+      hasRotated = true;
+      return opened;
+    };
+    const tail = new LogTail('n1', file, {}, openFile);
+
+    expect(texts(await tail.more())).toEqual(['one', 'two']);
+    expect(texts(await tail.more())).toEqual(['three', 'four']);
+  });
+
+  it('returns the tail that it has found, even if those lines are dropped meanwhile', async () => {
+    const file = tempLogPath();
+    writeFileSync(file, 'one\ntwo\n');
+    const floodAndMatch = (): boolean => {
+      appendFileSync(file, 'flood\nflood\n');
+      rotateLog(file, 6);
+      return true;
+    };
+
+    const lines = await new LogTail('n1', file, { last: { count: 1, fits: floodAndMatch } }).more();
+
+    expect(texts(lines)).toEqual(['two']);
+  });
+
+  it('waits for a rotation in progress', async () => {
+    const file = tempLogPath();
+    const { old, temporary } = toLogFiles(file);
+    writeFileSync(file, 'two\n');
+    writeFileSync(temporary, `${formatDropNotice(0)}\none\n`);
+
+    const lines = new LogTail('n1', file).more();
+    renameSync(temporary, old);
+
+    expect(texts(await lines)).toEqual(['one', 'two']);
+  });
+
+  it('does not wait for a rotation that was interrupted long ago', async () => {
+    const file = tempLogPath();
+    writeFileSync(file, 'one\n');
+    writeFileSync(toLogFiles(file).temporary, '');
+    utimesSync(toLogFiles(file).temporary, 1, 1);
+
+    expect(texts(await new LogTail('n1', file).more())).toEqual(['one']);
+  });
+
+  it('does not repeat the rotated lines after a program has truncated the file', async () => {
+    const file = tempLogPath();
+    const tail = new LogTail('n1', file);
+    writeFileSync(file, 'one\n');
+    rotateLog(file, 100);
+    appendFileSync(file, 'a long line\n');
+    await tail.more();
+
+    writeFileSync(file, 'cut\n');
+
+    expect(texts(await tail.more())).toEqual(['cut']);
+  });
+});
+
 describe('LogTail on a large file', () => {
   const line = (second: number): string => {
     const time = new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
@@ -82,15 +192,14 @@ describe('LogTail on a large file', () => {
   };
   const createCountingOpener = () => {
     const counter = { bytesRead: 0 };
-    const openFile = async (file: string): Promise<LogFile> => {
-      const handle = await open(file);
+    const openFile: typeof openLogFile = async (path) => {
+      const file = (await openLogFile(path))!;
       return {
-        stat: () => handle.stat(),
-        close: () => handle.close(),
+        ...file,
         read: async (...args) => {
-          const result = await handle.read(...args);
-          counter.bytesRead += result.bytesRead;
-          return result;
+          const bytesRead = await file.read(...args);
+          counter.bytesRead += bytesRead;
+          return bytesRead;
         },
       };
     };
@@ -142,6 +251,18 @@ describe('LogTail on a large file', () => {
     expect(counter.bytesRead).toBeLessThan(1024 * 1024);
   });
 
+  it('finds the lines after a given time on both sides of a rotation', async () => {
+    const file = createLargeLog(0);
+    rotateLog(file, 1024 * 1024);
+    appendFileSync(file, line(70_000));
+    const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_998)).toISOString();
+
+    const lines = await new LogTail('n1', file, { since }).more();
+
+    expect(lines.length).toBeLessThan(3_000);
+    expect(lines.map(parseSecond).slice(-3)).toEqual([69_998, 69_999, 70_000]);
+  });
+
   it('returns batches of at most about 256 KiB', async () => {
     const tail = new LogTail('n1', createLargeLog(0));
     const sizes: number[] = [];
@@ -184,9 +305,9 @@ describe('LogTail on a large file', () => {
   it('finishes a read while the file keeps growing', async () => {
     const file = tempLogPath();
     writeFileSync(file, 'one\n');
-    const openFile = async (name: string): Promise<LogFile> => {
+    const openFile: typeof openLogFile = (name) => {
       if (appendCount < 100) appendFileSync(file, `${(appendCount += 1)}\n`);
-      return open(name);
+      return openLogFile(name);
     };
     let appendCount = 0;
     const tail = new LogTail('n1', file, {}, openFile);

@@ -1,0 +1,44 @@
+// Opens a log for reading in a process other than the daemon, which may rotate the log at any time.
+import { systemClock, tryOrUndefined } from '@corral/kit';
+import { RotatedLog } from '@corral/kit/internal';
+
+export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'end' | 'inode'> {
+  /** Returns the number of bytes read, which is 0 if the data has moved since the log was opened. */
+  read(buffer: Buffer, length: number, offset: number): Promise<number>;
+  close(): void;
+}
+
+const rotationPollMs = 5;
+
+/** Waits for a rotation in progress. Returns undefined if the log cannot be opened. */
+export async function openLogFile(path: string): Promise<LogFile | undefined> {
+  for (;;) {
+    const log = tryOrUndefined(() => RotatedLog.open(path));
+    if (log === undefined) return undefined;
+    if (!log.isStale(systemClock.wallTime())) return toLogFile(log);
+    log.close();
+    await systemClock.sleep(rotationPollMs);
+  }
+}
+
+function toLogFile(log: RotatedLog): LogFile {
+  const { start, currentStart, end, inode } = log;
+  // A tail is read twice, first to find its start. A flooded log is often rotated in between.
+  let lastRead = { offset: 0, data: Buffer.alloc(0) };
+  return {
+    start,
+    currentStart,
+    end,
+    inode,
+    async read(buffer, length, offset) {
+      const skip = offset - lastRead.offset;
+      if (skip >= 0 && skip + length <= lastRead.data.length)
+        return lastRead.data.copy(buffer, 0, skip, skip + length);
+      const count = await log.read(buffer, length, offset);
+      if (offset >= currentStart && log.isStale(systemClock.wallTime())) return 0;
+      lastRead = { offset, data: Buffer.from(buffer.subarray(0, count)) };
+      return count;
+    },
+    close: () => log.close(),
+  };
+}

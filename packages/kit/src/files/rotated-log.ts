@@ -1,0 +1,194 @@
+// Rotates and reads a log file that programs append to. They keep the file open, so rotation copies
+// the newest lines of NAME.log to NAME.old, and truncates NAME.log. The first line of NAME.old states
+// how many bytes were dropped. Offsets count every byte ever logged, so rotation does not change them.
+import {
+  closeSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  read,
+  readSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { promisify } from 'node:util';
+import { systemErrorCode } from '../errors/errors.js';
+
+const readAsync = promisify(read);
+const noticePattern = /^-- (\d+) bytes were dropped here to limit the size of this log --\n/;
+const noticeBytesMax = 128;
+/** A rotation takes milliseconds. An older NAME.tmp is left from a process that was killed. */
+const rotationMaxMs = 5_000;
+
+export function formatDropNotice(bytes: number): string {
+  return `-- ${bytes} bytes were dropped here to limit the size of this log --`;
+}
+
+/** Returns the files of the log at `path`. `temporary` exists only during a rotation. */
+export function toLogFiles(path: string): { current: string; old: string; temporary: string } {
+  // The suffixes have the same length, because a unit's name may be as long as a file's.
+  const stem = path.replace(/\.log$/, '');
+  return { current: path, old: `${stem}.old`, temporary: `${stem}.tmp` };
+}
+
+type OldFile = {
+  readonly fd: number;
+  readonly inode: number;
+  readonly noticeBytes: number;
+  /** The offsets of its lines in the log. */
+  readonly start: number;
+  readonly end: number;
+};
+
+/** Presents the two files of a log as one. */
+export class RotatedLog {
+  /** The offset of the oldest byte that is left. */
+  readonly start: number;
+  /** The offset at which NAME.log starts. */
+  readonly currentStart: number;
+  /** The offset after the newest byte, at the time of `open`. */
+  readonly end: number;
+  /** Changes if the log is replaced, but not if it is rotated. */
+  readonly inode: number;
+  readonly #path: string;
+  readonly #fd: number;
+  readonly #old: OldFile | undefined;
+
+  /** Returns undefined if the log does not exist. */
+  static open(path: string): RotatedLog | undefined {
+    const fd = openIfExists(path);
+    if (fd === undefined) return undefined;
+    try {
+      return new RotatedLog(path, fd, openOldFile(toLogFiles(path).old));
+    } catch (error) {
+      closeSync(fd);
+      throw error;
+    }
+  }
+
+  private constructor(path: string, fd: number, old: OldFile | undefined) {
+    const { size, ino } = fstatSync(fd);
+    this.#path = path;
+    this.#fd = fd;
+    this.#old = old;
+    this.start = old?.start ?? 0;
+    this.currentStart = old?.end ?? 0;
+    this.end = this.currentStart + size;
+    this.inode = ino;
+  }
+
+  /** Reads up to `length` bytes at `offset`, which must not be before `start`. Returns their number. */
+  readSync(buffer: Buffer, length: number, offset: number): number {
+    const { fd, position } = this.#locate(offset);
+    return readSync(fd, buffer, 0, length, position);
+  }
+
+  async read(buffer: Buffer, length: number, offset: number): Promise<number> {
+    const { fd, position } = this.#locate(offset);
+    return (await readAsync(fd, buffer, 0, length, position)).bytesRead;
+  }
+
+  /**
+   * Whether another process is rotating the log, or has done so since `open`. `end` and any data
+   * that was just read from NAME.log may then be wrong, and the log must be opened again.
+   */
+  isStale(wallTime: number): boolean {
+    const { old, temporary } = toLogFiles(this.#path);
+    // The order matters, because a rotation ends by renaming `temporary` to `old`.
+    const startedAt = statSync(temporary, { throwIfNoEntry: false })?.mtimeMs;
+    if (startedAt !== undefined && Math.abs(wallTime - startedAt) < rotationMaxMs) return true;
+    return statSync(old, { throwIfNoEntry: false })?.ino !== this.#old?.inode;
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+    if (this.#old !== undefined) closeSync(this.#old.fd);
+  }
+
+  #locate(offset: number): { readonly fd: number; readonly position: number } {
+    const old = this.#old;
+    return old !== undefined && offset < old.end
+      ? { fd: old.fd, position: old.noticeBytes + offset - old.start }
+      : { fd: this.#fd, position: offset - this.currentStart };
+  }
+}
+
+/**
+ * Drops all but about the newest `keepBytes` of a log. Only one process may rotate a log. It blocks
+ * meanwhile, so that its own reads and writes never see a rotation in progress.
+ */
+export function rotateLog(path: string, keepBytes: number): void {
+  const { old, temporary } = toLogFiles(path);
+  const log = RotatedLog.open(path);
+  if (log === undefined) return;
+  const fds: number[] = [];
+  try {
+    const currentFd = openSync(path, 'r+');
+    fds.push(currentFd);
+    const temporaryFd = openSync(temporary, 'w', fstatSync(currentFd).mode);
+    fds.push(temporaryFd);
+    const { start, data } = takeNewest(log, currentFd, keepBytes);
+    // Renaming over the old file would make ext4 write the new one to the disk at once, which delays etcd's syncs.
+    rmSync(old, { force: true });
+    // Write only now, because the truncation has made room on a full disk.
+    writeFileSync(temporaryFd, `${formatDropNotice(start)}\n`);
+    writeFileSync(temporaryFd, data);
+    renameSync(temporary, old);
+  } finally {
+    log.close();
+    for (const fd of fds) closeSync(fd);
+    rmSync(temporary, { force: true });
+  }
+}
+
+/** Reads the end of the log, and truncates NAME.log. */
+function takeNewest(
+  log: RotatedLog,
+  currentFd: number,
+  keepBytes: number,
+): { readonly start: number; readonly data: Buffer } {
+  const start = findLineStart(log, Math.max(log.start, log.end - keepBytes), keepBytes);
+  // The spare room is for what programs append meanwhile.
+  const buffer = Buffer.allocUnsafe(2 * keepBytes);
+  let length = 0;
+  // A write between the last read and the truncation is lost, so do nothing else in between.
+  for (let count = -1; count !== 0; length += count)
+    count = log.readSync(buffer.subarray(length), buffer.length - length, start + length);
+  ftruncateSync(currentFd, 0);
+  return { start, data: buffer.subarray(0, length) };
+}
+
+/** Returns the first start of a line from `offset` on, or `offset` if that would drop much of `keepBytes`. */
+function findLineStart(log: RotatedLog, offset: number, keepBytes: number): number {
+  if (offset === log.start) return offset;
+  const buffer = Buffer.alloc(Math.ceil(keepBytes / 8));
+  const count = log.readSync(buffer, buffer.length, offset - 1);
+  return offset + Math.max(0, buffer.subarray(0, count).indexOf('\n'));
+}
+
+function openOldFile(path: string): OldFile | undefined {
+  const fd = openIfExists(path);
+  if (fd === undefined) return undefined;
+  try {
+    const { size, ino } = fstatSync(fd);
+    const head = Buffer.alloc(noticeBytesMax);
+    readSync(fd, head, 0, head.length, 0);
+    const [notice = '', dropped = '0'] = noticePattern.exec(head.toString('latin1')) ?? [];
+    const start = Number(dropped);
+    return { fd, inode: ino, noticeBytes: notice.length, start, end: start + size - notice.length };
+  } catch (error) {
+    closeSync(fd);
+    throw error;
+  }
+}
+
+function openIfExists(path: string): number | undefined {
+  try {
+    return openSync(path, 'r');
+  } catch (error) {
+    if (systemErrorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
