@@ -1,8 +1,9 @@
 // Logs why the daemon exits, and finds that reason again for commands. The log is the daemon's stderr, which is written
 // synchronously and needs no free file descriptor.
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { errorMessage, tryOrUndefined } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { isOutOfDescriptors, toLogFiles } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { lastLines } from '../model/logs/last-lines.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
@@ -88,11 +89,12 @@ export function readExitReason(state: ClusterState, pid: number | undefined): st
  */
 export function explainDaemonExit(state: ClusterState): string | undefined {
   const start = findLastEntry(state, startMessage);
-  if (start === undefined) return undefined;
-  const exit = findLastEntry(state, exitMessage, start.pid);
+  // A rotation may have dropped the start, and with it the exits of all earlier daemons.
+  if (start === undefined && !existsSync(toLogFiles(state.daemonLog).old)) return undefined;
+  const exit = findLastEntry(state, exitMessage, start?.pid);
   const hint = `Its log is ${state.daemonLog}`;
   // In a container, an earlier daemon may have had the same PID.
-  if (exit === undefined || exit.time < start.time)
+  if (exit === undefined || exit.time < (start?.time ?? ''))
     return `the cluster daemon logged no reason for its exit, as after SIGKILL, a crash of Node or a restart of this machine. ${hint}`;
   if (exit.level === 'info') return undefined;
   return `the cluster daemon exited at ${exit.time}: ${exit.reason}. ${hint}`;

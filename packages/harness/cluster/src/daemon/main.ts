@@ -23,6 +23,7 @@ import { needsRepair } from './controller/node-damage.js';
 import { findComponent } from './dev/components.js';
 import { ExitLog } from './exit-log.js';
 import type { ExitCause } from './exit-log.js';
+import { LogLimiter } from './log-limiter.js';
 import { ClusterState } from '../model/state/cluster-state.js';
 import { dispatchCall, parseCallName } from './rpc/calls.js';
 import type { CallHandlers, DaemonCalls } from './rpc/calls.js';
@@ -48,6 +49,7 @@ const { owner } = state;
 const dependencies = { plan, clock: systemClock, prng, logger };
 /** Assigned in `main`, before any call is accepted. */
 let controller: Controller;
+let logLimiter: LogLimiter | undefined;
 const monitor = new ClusterMonitor({
   clock: systemClock,
   logger,
@@ -150,6 +152,7 @@ function shutDown(cause: ExitCause, remove: boolean, orderly: boolean, warn?: Wa
   shutdownPromise ??= (async () => {
     await controller.shutdown({ orderly, remove }, warn);
     if (remove) state.remove();
+    logLimiter?.close();
     systemClock.setTimer(20, () => exitLog.exit(cause));
   })();
   // Allow a failed shutdown to be retried.
@@ -374,6 +377,7 @@ async function main(): Promise<void> {
   onTerminate = () => exitDaemon(terminated, true);
   const { secret } = await serveControlSocket(state, handleCall);
   exitLog.markStarted();
+  logLimiter = new LogLimiter({ state, clock: systemClock, logger });
   await openDashboard();
   if (mode === 'adopt') await controller.adopt();
   markReady();

@@ -1,7 +1,7 @@
 // Tests when the daemon exits, and that its log and the cluster's status give the reason.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '../../src/client/cluster.js';
@@ -81,6 +81,16 @@ it('does not report the exit of a daemon that failed to get the lock', async () 
   daemon.kill('SIGKILL');
 
   expect(await readNotes()).toEqual([expect.stringContaining('logged no reason')]);
+});
+
+it('limits its own log, and still explains its exit', async () => {
+  const { daemon, state, readLog, readNotes } = await startTestDaemon();
+
+  appendFileSync(state.daemonLog, `${'x'.repeat(1_023)}\n`.repeat(17 * 1_024));
+  await expect.poll(() => readLog().length).toBeLessThan(1024 * 1024);
+  daemon.kill('SIGUSR2');
+
+  expect(await readNotes()).toEqual([expect.stringContaining('SIGUSR2')]);
 });
 
 it('survives a task that finds no free descriptor', async () => {

@@ -118,6 +118,10 @@ export class ClusterState {
     return join(this.nodeDir(node), 'log');
   }
 
+  listNodeLogDirs(): readonly string[] {
+    return listEntries(join(this.dir, 'nodes')).map((node) => this.nodeLogs(node));
+  }
+
   /**
    * Whether the directory exists and still belongs to the same cluster, even if nodes were added or removed. Throws
    * if the plan is unreadable or damaged.

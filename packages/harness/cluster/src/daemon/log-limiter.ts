@@ -1,0 +1,146 @@
+// Limits the size of the daemon's log and of the logs of process nodes, by dropping the oldest lines.
+// Programs write to their logs directly, so that a noisy one cannot slow down the daemon, which
+// relays the links between nodes. A log therefore exceeds its limit until the next check.
+import { lstatSync, readlinkSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { errorMessage, listPids, tryOrUndefined } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
+import { rotateLog, toLogFiles } from '@corral/kit/internal';
+import type { ClusterState } from '../model/state/cluster-state.js';
+import { listEntries } from '../model/state/state-files.js';
+
+export type LogLimits = {
+  /** A log that exceeds this limit is cut to half of it. */
+  readonly logBytes: number;
+  readonly nodeBytes: number;
+  readonly logsPerNode: number;
+};
+
+export type LogLimiterOptions = {
+  readonly state: ClusterState;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly limits?: LogLimits;
+};
+
+type LogSize = { readonly path: string; readonly bytes: number; readonly modifiedAt: number };
+
+const mebibyte = 1024 * 1024;
+const defaultLimits: LogLimits = {
+  logBytes: 16 * mebibyte,
+  nodeBytes: 64 * mebibyte,
+  logsPerNode: 500,
+};
+const idleIntervalMs = 200;
+/** The interval after a rotation. A program can write a gigabyte per second. */
+const busyIntervalMs = 40;
+/** Finding the logs that are in use takes a scan of all processes, so it is done at most this often. */
+const removalIntervalMs = 10_000;
+
+/** Checks the logs until it is closed. Only the daemon that holds the cluster's lock may create one. */
+export class LogLimiter {
+  readonly #options: LogLimiterOptions;
+  readonly #limits: LogLimits;
+  readonly #nextRemovalAt = new Map<string, number>();
+  #timer: Timer;
+  #hasRotated = false;
+  /** The files and directories that failed in the last check. An error is logged only the first time. */
+  #failedPaths = new Set<string>();
+  #previouslyFailedPaths = new Set<string>();
+
+  constructor(options: LogLimiterOptions) {
+    this.#options = options;
+    this.#limits = options.limits ?? defaultLimits;
+    this.#timer = this.#schedule();
+  }
+
+  /** Checks once more, because the logs of a stopped cluster stay as they are. */
+  close(): void {
+    this.#timer.cancel();
+    this.#check();
+  }
+
+  #schedule(): Timer {
+    return this.#options.clock.setTimer(this.#hasRotated ? busyIntervalMs : idleIntervalMs, () => {
+      this.#check();
+      this.#timer = this.#schedule();
+    });
+  }
+
+  #check(): void {
+    const { state } = this.#options;
+    this.#hasRotated = false;
+    this.#previouslyFailedPaths = this.#failedPaths;
+    this.#failedPaths = new Set();
+    this.#attempt(state.dir, () => {
+      this.#limitBytes(measureLog(state.daemonLog));
+      for (const dir of state.listNodeLogDirs()) this.#attempt(dir, () => this.#limitNode(dir));
+    });
+  }
+
+  #limitNode(dir: string): void {
+    const names = listEntries(dir).filter((name) => name.endsWith('.log'));
+    const logs = names.flatMap((name) => measureLog(join(dir, name)));
+    this.#limitBytes(logs);
+    const now = this.#options.clock.now();
+    if (logs.length <= this.#limits.logsPerNode || now < (this.#nextRemovalAt.get(dir) ?? now))
+      return;
+    this.#nextRemovalAt.set(dir, now + removalIntervalMs);
+    removeOldestUnused(logs, logs.length - this.#limits.logsPerNode);
+  }
+
+  #limitBytes(logs: readonly LogSize[]): void {
+    const bytesMax = findBytesMax(logs, this.#limits);
+    for (const { path } of logs.filter(({ bytes }) => bytes > bytesMax)) {
+      this.#attempt(path, () => {
+        rotateLog(path, Math.floor(bytesMax / 2));
+        this.#hasRotated = true;
+      });
+    }
+  }
+
+  #attempt(path: string, action: () => void): void {
+    try {
+      action();
+    } catch (error) {
+      this.#failedPaths.add(path);
+      if (this.#previouslyFailedPaths.has(path)) return;
+      const fields = { path, error: errorMessage(error) };
+      this.#options.logger.warn('cannot limit the size of logs; will retry', fields);
+    }
+  }
+}
+
+/** Returns an empty list unless `path` is a regular file. */
+function measureLog(path: string): readonly LogSize[] {
+  const current = lstatSync(path, { throwIfNoEntry: false });
+  if (current?.isFile() !== true) return [];
+  const old = lstatSync(toLogFiles(path).old, { throwIfNoEntry: false });
+  return [{ path, bytes: current.size + (old?.size ?? 0), modifiedAt: current.mtimeMs }];
+}
+
+/**
+ * Returns the limit for each of a node's logs. The large logs share equally what the small ones leave
+ * of `nodeBytes`, so that a noisy unit does not cost a quiet one its lines.
+ */
+function findBytesMax(logs: readonly LogSize[], { logBytes, nodeBytes }: LogLimits): number {
+  const sizes = logs.map(({ bytes }) => Math.min(bytes, logBytes)).sort((a, b) => a - b);
+  let remainingBytes = nodeBytes;
+  for (const [i, bytes] of sizes.entries()) {
+    const share = remainingBytes / (sizes.length - i);
+    if (bytes > share) return share;
+    remainingBytes -= bytes;
+  }
+  return logBytes;
+}
+
+/** Keeps the logs of running programs, because a deleted file that is still open would grow unnoticed. */
+function removeOldestUnused(logs: readonly LogSize[], count: number): void {
+  const outputs = listPids().flatMap((pid) => [`/proc/${pid}/fd/1`, `/proc/${pid}/fd/2`]);
+  const openPaths = new Set(outputs.map((link) => tryOrUndefined(() => readlinkSync(link))));
+  const unused = logs.filter(({ path }) => !openPaths.has(path));
+  for (const { path } of unused.sort((a, b) => a.modifiedAt - b.modifiedAt).slice(0, count)) {
+    const { current, old, temporary } = toLogFiles(path);
+    for (const file of [temporary, old, current]) rmSync(file, { force: true });
+  }
+}
