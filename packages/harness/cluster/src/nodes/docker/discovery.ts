@@ -15,6 +15,7 @@ import { httpProbe } from '../../model/store-adapters/http-probe.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import { caCertLabel, clusterLabels, resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
+import { limitedLogConfig } from './engine/log-config.js';
 import { waitForFreePorts } from './forwarded-ports.js';
 import { MountedDirs } from './container/mounted-dirs.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
@@ -191,6 +192,7 @@ export class DockerDiscovery {
       HostConfig: {
         NetworkMode: networkName,
         RestartPolicy: { Name: 'unless-stopped' },
+        LogConfig: limitedLogConfig,
         Mounts: this.#mountedDirs.mounts,
         PortBindings: {
           [`${httpPort}/tcp`]: [{ HostIp: '127.0.0.1', HostPort: String(plan.discoveryPort) }],

@@ -11,6 +11,7 @@ import { readOnlyMount } from './mounted-dirs.js';
 import type { MountedDirs } from './mounted-dirs.js';
 import { resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
+import { limitedLogConfig } from '../engine/log-config.js';
 
 export type NodeContainerSpec = {
   readonly key: ClusterKey;
@@ -97,6 +98,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
       ...cgroupConfig,
       Init: false,
       RestartPolicy: { Name: 'on-failure' },
+      LogConfig: limitedLogConfig,
       // Docker mounts tmpfs with noexec by default, but CoreOS allows running programs from /run
       // and /tmp.
       Tmpfs: {

@@ -41,6 +41,7 @@ it('passes Podman a seccomp file, the capabilities that it omits by default, lab
       ExtraHosts: [expect.stringMatching(/^discovery\.etcd\.io:10\.\d+\.\d+\.250$/)],
     },
   });
+  expect(podmanOptions.HostConfig?.LogConfig?.Config).toMatchObject({ 'max-size': '8m' });
   expect(podmanOptions.HostConfig?.CapAdd).toEqual(
     expect.arrayContaining(['AUDIT_WRITE', 'MKNOD', 'NET_RAW']),
   );

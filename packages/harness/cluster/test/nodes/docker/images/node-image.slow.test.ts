@@ -50,6 +50,24 @@ describe.runIf(containers !== undefined)('the node image', () => {
     expect(output).not.toMatch(/ssh_host|[0-9a-f]{32}/);
   });
 
+  it.each([
+    { flags: '-D', config: '{}', limit: '--log-opt max-size=8m --log-opt max-file=2 ' },
+    { flags: '--log-driver=journald', config: '{}', limit: '' },
+    { flags: '-D --log-opt max-size=1g', config: '{}', limit: '' },
+    { flags: '-D', config: '{"log-opts": {}}', limit: '' },
+  ])(
+    "limits the logs of the node's containers unless logging is configured: $flags $config",
+    async ({ flags, config, limit }) => {
+      // Run the unit's command with a dockerd that prints its arguments.
+      const output = await shell(
+        `mkdir -p /etc/docker; echo '${config}' >/etc/docker/daemon.json; ln -sf /bin/echo /usr/sbin/dockerd; ` +
+          `$(sed -n 's/^ExecStart=\\([^ ]*\\).*/\\1/p' /usr/lib/systemd/system/docker.service) ${flags}`,
+      );
+
+      expect(output).toBe(`${limit}${flags}`);
+    },
+  );
+
   it('has the users and groups of CoreOS', { timeout: 2 * minuteMs }, async () => {
     const output = await shell('id core; id -u etcd; stat -c %U:%a /var/lib/etcd2 /home/core');
 
