@@ -149,7 +149,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       metrics,
     };
     const reads = new ReadBarrier({ ...readOptions, retryMs: timing.readRetryMs });
-    const etcdReads = options.failover === 'etcd' ? new EtcdReadQueue(readOptions) : undefined;
+    const hasDiskProblem = (): boolean => this.diskProblem !== undefined || this.#host.isSavingSlowly;
+    const etcdReads = emulatesEtcd ? new EtcdReadQueue({ ...readOptions, hasDiskProblem }) : undefined;
     const v3Reads = etcdReads ?? reads;
     this.#readQueues = new Set([reads, v3Reads]);
     this.#readIndexRouter = new ReadIndexRouter({ core, transport, reads: this.#readQueues });
@@ -330,7 +331,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   onTick(): void {
     this.#proposer.resume();
     this.#proposals.expire((proposal) => this.#failover.classifyProposalTimeout(proposal));
+    // A full disk may still take writes into preallocated space. Once it does not, this member
+    // applies nothing more, and a prompt error lets the client try another member.
+    const isOutOfSpace = this.#diskFullHandler.isFull && this.#host.isDiskStalled;
     for (const reads of this.#readQueues) {
+      if (isOutOfSpace) reads.failConfirmed('E_DISK_FULL');
       reads.expire((startedAt) => this.#failover.classifyReadTimeout(startedAt));
     }
     this.#memberChanges.expire();

@@ -358,3 +358,60 @@ it('keeps a member with a full disk in contact with the others', async () => {
 
   expect(messages.filter((kind) => kind.startsWith('vote'))).not.toEqual([]);
 });
+
+describe.each(['etcd', 'quick'] as const)('linearizable reads with --failover %s', (failover) => {
+  /** Makes a member miss a committed write, because its disk is stalled or full. */
+  async function breakDisk(role: 'leader' | 'follower', problem: 'stalled' | 'full') {
+    const { cluster, otherFollower, ...members } = await startIdleCluster(failover);
+    const member = members[role];
+    member.storage.hold();
+    if (problem === 'full') member.storage.reportSpace('full');
+    await runFor(cluster, tickMs);
+    await cluster.waitFor(cluster.write(otherFollower, 'key'));
+    await runFor(cluster, stallTimeoutMs);
+    const { backend } = member.server;
+    const outcomes: string[] = [];
+    const read = (): void => {
+      for (const barrier of [backend.readBarrier(), backend.readBarrierV3()])
+        void barrier.then((outcome) => outcomes.push(outcome.ok ? 'ok' : outcome.failure));
+    };
+    return { cluster, member, outcomes, read };
+  }
+
+  it.each([
+    ['leader', 'stalled', 7_000, 'E_RAFT_TIMEOUT'],
+    ['follower', 'stalled', 7_000, 'E_RAFT_TIMEOUT'],
+    ['leader', 'full', tickMs, 'E_DISK_FULL'],
+    ['follower', 'full', tickMs, 'E_DISK_FULL'],
+  ] as const)(
+    'fail at a %s whose disk is %s within %i ms, and succeed once it works',
+    async (role, problem, timeoutMs, failure) => {
+      const { cluster, member, outcomes, read } = await breakDisk(role, problem);
+
+      read();
+      await runFor(cluster, tickMs);
+      read();
+      await runFor(cluster, timeoutMs);
+      expect(outcomes.splice(0)).toEqual([failure, failure, failure, failure]);
+
+      member.storage.reportSpace('ok');
+      member.storage.release();
+      await runFor(cluster, 1_000);
+      read();
+      await runFor(cluster, tickMs);
+      expect(outcomes).toEqual(['ok', 'ok']);
+    },
+  );
+
+  it('succeed while every disk is full, because nothing more is committed', async () => {
+    const cluster = startCluster(['a1'], { failover });
+    const leader = await cluster.leader();
+    await cluster.waitFor(cluster.write(leader, 'saved'));
+    leader.storage.hold();
+    void cluster.write(leader, 'unsaved');
+    leader.storage.reportSpace('full');
+    await runFor(cluster, stallTimeoutMs + tickMs);
+
+    expect(await cluster.waitFor(leader.server.backend.readBarrierV3())).toEqual({ ok: true });
+  });
+});

@@ -2,15 +2,18 @@
 // a time, and the reads that arrive meanwhile share the next one. The request is retried until it
 // gets a response. If the leader changes first, its reads fail, and the queued reads get a new
 // request. (etcd 3.4, etcdserver/v3_server.go, linearizableReadLoop)
+//
+// etcd lets a read wait for as long as the member takes to apply the read index. A bad disk can make
+// that forever, so in that case each read gets a deadline of its own.
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
-import type { ReadOutcome, ReadQueue } from './read-barrier.js';
+import { resolveAll } from './read-barrier.js';
+import type { PendingRead, ReadOutcome, ReadQueue } from './read-barrier.js';
 
-type ReadResolver = (outcome: ReadOutcome) => void;
 type ReadIndexRequest = {
   readonly round: number;
-  readonly reads: readonly ReadResolver[];
+  reads: readonly PendingRead[];
   /**
    * How many of `reads` fail if this request fails. The rest are queued again.
    * When several reads arrive together, etcd sends a request for only the first, so only that read
@@ -28,13 +31,15 @@ export type EtcdReadQueueOptions = {
   readonly clock: Clock;
   /**
    * The timeout of a ReadIndex request, from when it is first sent. Time that a read spends in the
-   * queue does not count.
+   * queue does not count, unless `hasDiskProblem`.
    */
   readonly timeoutMs: number;
   /** Returns the ID for a new ReadIndex request. IDs must be unique across restarts. */
   readonly nextRound: () => number;
   readonly requestReadIndex: (round: number) => boolean;
   readonly appliedIndex: () => number;
+  /** Whether this member's disk is full or slow. */
+  readonly hasDiskProblem: () => boolean;
   readonly metrics?: Pick<MemberMetrics, 'readsFailed' | 'readsSlow'> | undefined;
 };
 
@@ -43,7 +48,7 @@ const retryMs = 500;
 
 export class EtcdReadQueue implements ReadQueue {
   readonly #options: EtcdReadQueueOptions;
-  #waiting: ReadResolver[] = [];
+  #waiting: PendingRead[] = [];
   #request: ReadIndexRequest | undefined;
   /** The ID (`round`) of the last ReadIndex request that finished. */
   #lastRound: number | undefined;
@@ -54,7 +59,7 @@ export class EtcdReadQueue implements ReadQueue {
 
   wait(): Promise<ReadOutcome> {
     return new Promise((resolve) => {
-      this.#waiting.push(resolve);
+      this.#waiting.push({ resolve, startedAt: this.#options.clock.now() });
     });
   }
 
@@ -102,8 +107,13 @@ export class EtcdReadQueue implements ReadQueue {
 
   expire(): void {
     const request = this.#request;
-    if (request === undefined || request.index !== undefined) return;
-    const { clock, timeoutMs, requestReadIndex } = this.#options;
+    if (request === undefined) return;
+    const { clock, timeoutMs, requestReadIndex, hasDiskProblem } = this.#options;
+    if (hasDiskProblem()) {
+      request.reads = this.#failExpired(request.reads);
+      this.#waiting = this.#failExpired(this.#waiting);
+    }
+    if (request.index !== undefined) return;
     const now = clock.now();
     if (now - request.startedAt >= timeoutMs) {
       this.#options.metrics?.readsSlow.add();
@@ -114,11 +124,25 @@ export class EtcdReadQueue implements ReadQueue {
     }
   }
 
+  failConfirmed(failure: RequestFailure): void {
+    if (this.#request?.index !== undefined)
+      this.#finishRequest(this.#request.reads, { ok: false, failure });
+  }
+
   failAll(failure: RequestFailure): void {
     const reads = [...(this.#request?.reads ?? []), ...this.#waiting];
     this.#request = undefined;
     this.#waiting = [];
-    for (const resolve of reads) resolve({ ok: false, failure });
+    resolveAll(reads, { ok: false, failure });
+  }
+
+  /** Fails those of `reads` that have waited for `timeoutMs`, and returns the others. */
+  #failExpired(reads: readonly PendingRead[]): PendingRead[] {
+    const { clock, timeoutMs } = this.#options;
+    const now = clock.now();
+    const isExpired = ({ startedAt }: PendingRead): boolean => now - startedAt >= timeoutMs;
+    resolveAll(reads.filter(isExpired), { ok: false, failure: 'E_RAFT_TIMEOUT' });
+    return reads.filter((read) => !isExpired(read));
   }
 
   #fail({ reads, failCount }: ReadIndexRequest, failure: RequestFailure): void {
@@ -127,10 +151,10 @@ export class EtcdReadQueue implements ReadQueue {
   }
 
   /** Resolves `reads`, then starts one request for all waiting reads. */
-  #finishRequest(reads: readonly ReadResolver[], outcome: ReadOutcome): void {
+  #finishRequest(reads: readonly PendingRead[], outcome: ReadOutcome): void {
     this.#lastRound = this.#request?.round;
     this.#request = undefined;
-    for (const resolve of reads) resolve(outcome);
+    resolveAll(reads, outcome);
     this.#startRequest(Infinity);
   }
 }

@@ -33,10 +33,12 @@ export interface ReadQueue {
    * returns the error for a read that started at the given time.
    */
   expire(classifyTimeout: (startedAt: number) => RequestFailure): void;
+  /** Fails the reads that know their index, and wait for this member to apply it. */
+  failConfirmed(failure: RequestFailure): void;
   failAll(failure: RequestFailure): void;
 }
 
-type PendingRead = { readonly resolve: (outcome: ReadOutcome) => void; readonly startedAt: number };
+export type PendingRead = { readonly resolve: (outcome: ReadOutcome) => void; readonly startedAt: number };
 type Round = { reads: PendingRead[]; readonly sentAt: number };
 type ConfirmedRound = { readonly index: number; reads: readonly PendingRead[] };
 
@@ -153,14 +155,17 @@ export class ReadBarrier implements ReadQueue {
     this.flush();
   }
 
+  failConfirmed(failure: RequestFailure): void {
+    for (const { reads } of this.#confirmed.splice(0)) resolveAll(reads, { ok: false, failure });
+  }
+
   failAll(failure: RequestFailure): void {
     this.failAllRounds();
-    const confirmed = this.#confirmed.splice(0).flatMap(({ reads }) => reads);
-    const reads = [...this.#waiting.splice(0), ...this.#lost.splice(0), ...confirmed];
-    resolveAll(reads, { ok: false, failure });
+    resolveAll([...this.#waiting.splice(0), ...this.#lost.splice(0)], { ok: false, failure });
+    this.failConfirmed(failure);
   }
 }
 
-function resolveAll(reads: readonly PendingRead[], outcome: ReadOutcome): void {
+export function resolveAll(reads: readonly PendingRead[], outcome: ReadOutcome): void {
   for (const read of reads) read.resolve(outcome);
 }

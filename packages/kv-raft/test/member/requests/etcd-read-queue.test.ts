@@ -13,6 +13,7 @@ class Fixture {
   readonly outcomes: string[] = [];
   readonly metrics = new MemberMetrics();
   appliedIndex = 5;
+  hasDiskProblem = false;
   #round = 0;
   readonly reads = new EtcdReadQueue({
     clock: this.clock,
@@ -20,6 +21,7 @@ class Fixture {
     nextRound: () => (this.#round += 1),
     requestReadIndex: (round) => this.requestedRounds.push(round) > 0,
     appliedIndex: () => this.appliedIndex,
+    hasDiskProblem: () => this.hasDiskProblem,
     metrics: this.metrics,
   });
 
@@ -83,6 +85,27 @@ describe('EtcdReadQueue', () => {
 
     expect(await fixture.takeOutcomes()).toEqual(['a ok']);
   });
+
+  it.each([true, false])(
+    'times out each read from its arrival if the disk has a problem (index known: %s)',
+    async (isConfirmed) => {
+      const fixture = new Fixture();
+      fixture.hasDiskProblem = true;
+      fixture.read('a');
+      if (isConfirmed) fixture.reads.confirm(1, 7);
+      await fixture.clock.advance(1_000);
+      fixture.read('b');
+
+      const outcomes = [];
+      for (const ms of [5_999, 1, 999, 1]) {
+        await fixture.clock.advance(ms);
+        fixture.reads.expire();
+        outcomes.push(await fixture.takeOutcomes());
+      }
+
+      expect(outcomes).toEqual([[], ['a E_RAFT_TIMEOUT'], [], ['b E_RAFT_TIMEOUT']]);
+    },
+  );
 
   it('resends an unanswered ReadIndex request every 500 ms until it times out', async () => {
     const fixture = new Fixture();
