@@ -26,11 +26,15 @@ const goCodeNames: ReadonlyMap<number, string> = new Map([
 ]);
 
 export function raftError(failure: RequestFailure, detail?: string): GrpcError {
+  // etcd exits on a full disk, so its clients get UNAVAILABLE and try another member. The error
+  // `noSpace` would make them look for an alarm, and compact the store.
+  if (failure === 'E_DISK_FULL')
+    return new GrpcError(grpcStatus.unavailable, 'etcdserver: the disk of this member is full');
   const error = etcdError(failureNamesByRaftCode[failure]);
   return detail === undefined ? error : new GrpcError(error.code, `${error.message}: ${detail}`);
 }
 
-const failureNamesByRaftCode: Readonly<Record<RequestFailure, FailureName>> = {
+const failureNamesByRaftCode: Readonly<Record<Exclude<RequestFailure, 'E_DISK_FULL'>, FailureName>> = {
   E_RAFT_TIMEOUT: 'timedOut',
   E_RAFT_TIMEOUT_LEADER_FAILED: 'timedOutLeaderFailed',
   E_RAFT_TIMEOUT_CONNECTION_LOST: 'timedOutConnectionLost',
@@ -42,6 +46,5 @@ const failureNamesByRaftCode: Readonly<Record<RequestFailure, FailureName>> = {
   E_RAFT_REMOVED: 'serverStopped',
   E_RAFT_CANCELLED: 'requestCanceled',
   E_RAFT_TOO_MANY_REQUESTS: 'tooManyRequests',
-  E_DISK_FULL: 'noSpace',
   E_V3_MEMBERS: 'notCapable',
 };
