@@ -232,6 +232,64 @@ describe.concurrent('a proxy', () => {
     );
   }
 
+  for (const [api, role] of [
+    ['v2', 'leader'],
+    ['v3', 'follower'],
+  ] as const) {
+    test.extend('apis', [api])(
+      `keeps ${api} clients away from a ${role} with a full disk, until it has space`,
+      async ({ cluster, client, proxy, expect }) => {
+        await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(3);
+        const { leader, followers } = await cluster.waitFor.roles();
+        const [full, ...others] =
+          role === 'leader' ? [leader, ...followers] : [...followers, leader];
+        const options = { api, directory: client.directory };
+        using first = await RecordedWatch.open(cluster, 'w1', options);
+        using second = await RecordedWatch.open(cluster, 'w1', options);
+        using third = await RecordedWatch.open(cluster, 'w1', options);
+
+        await cluster.fillDisk(full);
+        // A member notices a full disk at its next write.
+        await client.via(others[0]!, { timeoutMs: 1_000 }).put('color', 'red');
+        await cluster.waitFor.leader({ not: full });
+        await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(2);
+        for (const node of others) await client.via(node).put('color', 'green');
+
+        for (const { send } of writes.filter((write) => write.api === api))
+          expect(Math.max(...(await repeat(() => send(proxy, `/full-${role}`))))).toBeLessThan(300);
+        const isStuck = (watch: RecordedWatch): boolean =>
+          watch.endReason === undefined && !watch.values.includes('green');
+        await expect.poll(() => [first, second, third].filter(isStuck).length).toBe(0);
+
+        await cluster.heal();
+        await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(3);
+      },
+    );
+  }
+
+  v3Test(
+    "passes on the members' error when every disk is full",
+    async ({ cluster, proxy, expect }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      await expect.poll(() => sendJson(`${proxy}/v3/kv/put`, toMessage('a'))).toBe(200);
+      await cluster.fillDisk([leader, ...followers]);
+      const put = async (): Promise<string> => {
+        const body = JSON.stringify(toMessage('a'));
+        // The write that reveals the full disks waits until its timeout.
+        const request = { method: 'POST', body, signal: AbortSignal.timeout(1_000) };
+        return fetch(`${proxy}/v3/kv/put`, request).then((response) => response.text(), String);
+      };
+      const error = { code: 14, message: 'etcdserver: the disk of this member is full' };
+
+      await expect.poll(() => repeat(put)).toEqual([expect.stringContaining(error.message)]);
+
+      using connection = await connectGrpc(cluster, 'w1');
+      await expect(connection.call('put', { key: 'a' })).rejects.toMatchObject(error);
+      await cluster.heal();
+      await cluster.waitFor.healthy();
+    },
+  );
+
   test('follows membership changes, and remembers them across its restart', async ({
     cluster,
     client,
@@ -268,6 +326,14 @@ describe.concurrent('a proxy', () => {
 async function listEndpoints(proxy: string): Promise<readonly string[]> {
   const response = await fetch(`${proxy}/v2/config/local/proxy`);
   return ((await response.json()) as { endpoints: string[] }).endpoints;
+}
+
+/** The IDs of the members that respond to a series of requests through the proxy. */
+function listRespondingMembers(proxy: string): Promise<readonly string[]> {
+  return repeat(async () => {
+    const response = await fetch(`${proxy}/debug/member`);
+    return ((await response.json()) as { id: string }).id;
+  });
 }
 
 /** Sends one request after another, and returns the distinct results. */

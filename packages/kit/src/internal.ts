@@ -32,6 +32,7 @@ export {
   toLocalEtcdVariables,
 } from './net/local-etcd.js';
 export type { LocalEtcd, Redirection } from './net/local-etcd.js';
+export { closeOnChangeHeader } from './net/member-probe.js';
 export { connectTls, createHttpsAgent } from './net/tls-connect.js';
 export { errorFields, stackSuffix } from './errors/stacks.js';
 export {

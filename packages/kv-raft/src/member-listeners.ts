@@ -13,7 +13,7 @@ import {
 import type { Clock, DialOptions, TlsFiles } from '@corral/kit';
 import { parseListenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
 import { ClientListeners } from './api/listeners.js';
-import { handleProbe } from './api/probe.js';
+import { ProbeSubscribers, handleProbe } from './api/probe.js';
 import { sendPlainError } from './api/v2/http/responses.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
@@ -102,18 +102,22 @@ export async function bindListeners(
     },
     serveProbes({ server, v3 }) {
       const httpListeners = httpClients ?? clients;
-      httpListeners.serveEarly(memberProbePath, (_request, response) =>
+      const subscribers = new ProbeSubscribers();
+      server.onShouldAvoidChange = () => subscribers.closeAll();
+      httpListeners.serveEarly(memberProbePath, (request, response) => {
+        subscribers.addIfRequested(request);
         handleProbe(
           {
             backend: server.backend,
             v3: v3?.routes,
             serves: httpListeners.isServing,
             disk: server.diskProblem,
+            shouldAvoid: server.shouldAvoid,
             isCatchingUp: server.isCatchingUp,
           },
           response,
-        ),
-      );
+        );
+      });
     },
     serveClients({ app, v3 }, clock) {
       const fastPath = { fastPathHandler: app, clock };

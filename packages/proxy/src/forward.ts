@@ -20,7 +20,10 @@ export type ForwardOptions = {
   readonly onPathNotFound: (url: string) => void;
   readonly metrics: ProxyMetrics;
   readonly pool: ConnectionPool;
-  readonly prober: Pick<MemberProber, 'areAllServing' | 'sortServingFirst' | 'recheck'>;
+  readonly prober: Pick<
+    MemberProber,
+    'areAllServing' | 'sortServingFirst' | 'recheck' | 'registerStream'
+  >;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Identifies this proxy in Via headers. A request that arrives with this token is in a forwarding loop. */
@@ -151,7 +154,7 @@ function tryEndpoint(
   connection: MemberConnection,
 ): Promise<AttemptResult> {
   const { options, url, request, client, wireRequest, startedAt } = context;
-  const { metrics, clock, onPathNotFound } = options;
+  const { metrics, clock, prober, onPathNotFound } = options;
   return new Promise((resolve) => {
     const timeoutMs = responseTimeoutMs(request);
     const timer =
@@ -160,6 +163,12 @@ function tryEndpoint(
         : clock.setTimer(timeoutMs, () =>
             connection.cancel(listener, `no response within ${timeoutMs} ms`),
           );
+    const unregister =
+      timeoutMs === undefined
+        ? prober.registerStream(url, () =>
+            connection.cancel(listener, 'it cannot write to its disk'),
+          )
+        : undefined;
     // Abandon the request if the client disconnects.
     client.onDisconnect = () =>
       connection.cancel(listener, 'the client closed the request prematurely');
@@ -167,7 +176,10 @@ function tryEndpoint(
     let hasResponseStarted = false;
     const onChunk = (chunk: ResponseChunk): void => {
       const { head, isLast } = chunk;
-      if (isLast) client.onDisconnect = undefined;
+      if (isLast) {
+        client.onDisconnect = undefined;
+        unregister?.();
+      }
       if (head !== undefined) {
         hasResponseStarted = true;
         timer?.cancel();
@@ -180,6 +192,7 @@ function tryEndpoint(
     };
     const onAbort = (reason: string, isStale: boolean): void => {
       timer?.cancel();
+      unregister?.();
       client.onDisconnect = undefined;
       if (!hasResponseStarted) {
         resolve({ kind: 'failed', sent: connection.hasSent, stale: isStale, reason });

@@ -3,7 +3,11 @@
 // restart, and a restart closes its connections. A "serving" result therefore stays valid while the
 // probe's connection is open. A member that freezes keeps its connections, so a request that gets no
 // response causes another probe.
+//
+// A member with a bad disk asks to be avoided. It closes the probe's connection when that starts or
+// ends, so an "avoided" result stays valid in the same way.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
+import { closeOnChangeHeader } from '@corral/kit/internal';
 import { ConnectionPool } from './connection-pool.js';
 import type {
   ResponseListener,
@@ -17,6 +21,8 @@ const probeIntervalMs = 500;
 
 type ProbeResult =
   | { readonly kind: 'serving'; readonly connection: MemberConnection }
+  /** The member responds, but cannot save writes. */
+  | { readonly kind: 'avoided'; readonly connection: MemberConnection }
   /**
    * The member delays client requests until it has a quorum. A probe timeout also counts, because a
    * real etcd in that state delays the probe too, and so does a frozen member.
@@ -25,24 +31,38 @@ type ProbeResult =
   /** The probe failed. The endpoint is marked as failed later, when a forwarded request fails too. */
   | { readonly kind: 'unreachable' };
 
+/**
+ * The order in which members are tried. An unreachable member fails at once, and an avoided one
+ * responds with its error, whereas a holding one makes the client wait.
+ */
+const ranks: Readonly<Record<ProbeResult['kind'], number>> = {
+  serving: 0,
+  unreachable: 0,
+  avoided: 1,
+  holding: 2,
+};
+
 export type MemberProberOptions = Pick<
   ConnectionPoolOptions,
   'clock' | 'dialling' | 'onMemberDisconnect'
 > & {
   /** Called when a member that was serving does not respond to a probe in time. */
   readonly onUnresponsive: (url: string) => void;
+  /** Called when a member starts to ask to be avoided. */
+  readonly onAvoided: (url: string) => void;
 };
 
 export class MemberProber {
-  readonly #onUnresponsive: (url: string) => void;
+  readonly #options: MemberProberOptions;
   /** Probes use their own pool, because a forwarded request's connection is closed when its client disconnects. */
   readonly #pool: ConnectionPool;
   readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
   readonly #busyConnections = new Set<MemberConnection>();
+  readonly #streams = new Set<{ readonly url: string; readonly close: () => void }>();
 
   constructor(options: MemberProberOptions) {
-    this.#onUnresponsive = options.onUnresponsive;
+    this.#options = options;
     // Only the probe's own timeout applies. A shorter one would make a silent member "unreachable",
     // and every request would then wait for another probe.
     const timeouts = { dialTimeoutMs: 0, writeTimeoutMs: 0, readTimeoutMs: 0 };
@@ -58,9 +78,9 @@ export class MemberProber {
   }
 
   /**
-   * Returns `urls` with the members that are holding requests moved to the end. Members whose state
-   * is unknown are probed before this returns. Members that are holding requests are probed again
-   * in the background.
+   * Returns `urls` with the avoided members and those that are holding requests moved to the end.
+   * Members whose state is unknown are probed before this returns. Members that are holding
+   * requests are probed again in the background.
    */
   async sortServingFirst(urls: readonly string[]): Promise<readonly string[]> {
     const now = this.#pool.options.clock.now();
@@ -69,16 +89,28 @@ export class MemberProber {
       const result = this.#results.get(url);
       if (result?.kind === 'holding') {
         if (now - result.probedAt >= probeIntervalMs) void this.#probe(url);
-      } else if (!this.#isServing(url)) probes.push(this.#probe(url));
+      } else if (!this.#isKnown(url)) probes.push(this.#probe(url));
     }
     await Promise.all(probes);
-    const isHolding = (url: string): boolean => this.#results.get(url)?.kind === 'holding';
-    return [...urls.filter((url) => !isHolding(url)), ...urls.filter(isHolding)];
+    const rank = (url: string): number => ranks[this.#results.get(url)?.kind ?? 'unreachable'];
+    return urls.toSorted((a, b) => rank(a) - rank(b));
   }
 
   /** Keeps a probe connection open to each of `urls`, so that even an idle proxy notices a member's exit. */
   connect(urls: readonly string[]): void {
-    for (const url of urls) if (!this.#isServing(url)) void this.#probe(url);
+    for (const url of urls) if (!this.#isKnown(url)) void this.#probe(url);
+    this.#closeAvoidedStreams();
+  }
+
+  /**
+   * Registers a tunnel or a long poll, whose client would otherwise stay with its member forever.
+   * `close` is called when that member is avoided and another one is serving. Returns a function
+   * that unregisters the stream.
+   */
+  registerStream(url: string, close: () => void): () => void {
+    const stream = { url, close };
+    this.#streams.add(stream);
+    return () => void this.#streams.delete(stream);
   }
 
   /**
@@ -86,7 +118,7 @@ export class MemberProber {
    * its client may have been impatient. The member keeps receiving requests until the probe fails.
    */
   recheck(url: string): void {
-    if (this.#isServing(url)) void this.#probe(url);
+    if (this.#isKnown(url)) void this.#probe(url);
   }
 
   close(): void {
@@ -99,13 +131,37 @@ export class MemberProber {
     return result?.kind === 'serving' && result.connection.isAlive;
   }
 
+  /** Whether the result of the last probe is still valid. */
+  #isKnown(url: string): boolean {
+    const result = this.#results.get(url);
+    return result !== undefined && 'connection' in result && result.connection.isAlive;
+  }
+
+  #isAvoided(url: string): boolean {
+    return this.#results.get(url)?.kind === 'avoided' && this.#isKnown(url);
+  }
+
+  #closeAvoidedStreams(): void {
+    const urls = [...this.#results.keys()];
+    const avoidedUrls = urls.filter((url) => this.#isAvoided(url));
+    if (avoidedUrls.length === 0 || !urls.some((url) => this.#isServing(url))) return;
+    for (const stream of this.#streams) {
+      if (!avoidedUrls.includes(stream.url)) continue;
+      this.#streams.delete(stream);
+      stream.close();
+    }
+  }
+
   /** Probes a member and stores the result. Concurrent calls for the same URL share one probe. */
   #probe(url: string): Promise<void> {
     const probe =
       this.#pending.get(url) ??
       this.#sendProbe(url).then((result) => {
+        if (result.kind === 'avoided' && this.#results.get(url)?.kind !== 'avoided')
+          this.#options.onAvoided(url);
         this.#results.set(url, result);
         this.#pending.delete(url);
+        this.#closeAvoidedStreams();
       });
     this.#pending.set(url, probe);
     return probe;
@@ -117,7 +173,7 @@ export class MemberProber {
     this.#busyConnections.add(connection);
     return new Promise<ProbeResult>((resolve) => {
       const timeout = clock.setTimer(probeTimeoutMs, () => {
-        if (this.#isServing(url)) this.#onUnresponsive(url);
+        if (this.#isServing(url)) this.#options.onUnresponsive(url);
         resolve({ kind: 'holding', probedAt: clock.now() });
         connection.close('the probe timed out');
       });
@@ -127,20 +183,17 @@ export class MemberProber {
           text += body.toString();
           if (!isLast) return;
           timeout.cancel();
-          const isHolding = parseMemberProbe(text)?.serves === false;
-          resolve(
-            isHolding
-              ? { kind: 'holding', probedAt: clock.now() }
-              : { kind: 'serving', connection },
-          );
+          const probe = parseMemberProbe(text);
+          if (probe?.serves === false) resolve({ kind: 'holding', probedAt: clock.now() });
+          else resolve({ kind: probe?.shouldAvoid === true ? 'avoided' : 'serving', connection });
         },
         onAbort() {
           timeout.cancel();
           resolve({ kind: 'unreachable' });
         },
       };
-      const head = `GET ${memberProbePath} HTTP/1.1\r\nhost: ${new URL(url).host}\r\n\r\n`;
-      connection.send(listener, 'GET', head);
+      const headers = `host: ${new URL(url).host}\r\n${closeOnChangeHeader}: true\r\n`;
+      connection.send(listener, 'GET', `GET ${memberProbePath} HTTP/1.1\r\n${headers}\r\n`);
     }).finally(() => this.#busyConnections.delete(connection));
   }
 }

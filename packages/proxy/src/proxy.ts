@@ -86,6 +86,11 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
       logger.warn('proxy: a member does not respond, and is tried last until it does', { url });
       directory.refreshSoon();
     },
+    onAvoided(url) {
+      logger.warn('proxy: a member cannot write to its disk, and is tried last until it can', {
+        url,
+      });
+    },
   });
   const handler = new RequestHandler(options, { directory, endpoints, clients, pool, prober });
   try {

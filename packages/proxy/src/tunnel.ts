@@ -67,6 +67,10 @@ export async function tunnelToMember(
       if (member.bytesRead === 0) prober.recheck(url);
     };
     for (const event of ['end', 'close']) client.once(event, onClientGone);
+    member.once(
+      'close',
+      prober.registerStream(url, () => member.destroy()),
+    );
     member.write(firstBytes);
     pipeSocket(client, member);
     pipeSocket(member, client);

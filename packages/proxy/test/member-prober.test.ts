@@ -1,5 +1,6 @@
-// Tests that the proxy avoids a member that is still waiting for its first quorum or is frozen,
-// as long as another member is serving.
+// Tests that the proxy avoids a member that is still waiting for its first quorum, is frozen or
+// has a bad disk, as long as another member is serving.
+import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -161,5 +162,99 @@ describe('a request that gets no response', () => {
     await clock.advance(5_000);
 
     expect(await respondingMembers(url)).toBe('b');
+  });
+});
+
+describe('a member that asks to be avoided', () => {
+  /** Starts a fake member that responds with its name, and never ends the response to a watch. */
+  async function startMemberWithDisk(name: string) {
+    let shouldAvoid = false;
+    const probeSockets = new Set<Socket>();
+    const respondToProbe = (socket: Socket): string => {
+      probeSockets.add(socket);
+      return okResponse(JSON.stringify({ serves: true, shouldAvoid }));
+    };
+    const respond = (socket: Socket): void =>
+      void socket.on('data', (request: Buffer) => {
+        const isWatch = /wait=true|watch/.test(request.toString());
+        const start = `HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n${name}\r\n`;
+        socket.write(isWatch ? start : okResponse(name));
+      });
+    const { url } = await startRawMember(respond, { respondToProbe });
+    /** Resolves once the proxy has seen the probe's connection close. */
+    const setAvoided = async (value: boolean): Promise<void> => {
+      shouldAvoid = value;
+      const sockets = [...probeSockets];
+      probeSockets.clear();
+      await Promise.all(sockets.map((socket) => once(socket.end(), 'close')));
+    };
+    return { url, setAvoided };
+  }
+
+  async function startTwoMembers() {
+    const [a, b] = [await startMemberWithDisk('<a>'), await startMemberWithDisk('<b>')];
+    const { url, log } = await startProxyFor([a.url, b.url]);
+    expect(await respondingMembers(url)).toBe('<a>,<b>');
+    return { a, b, url, log };
+  }
+
+  it('gets no requests until its disk works again', async () => {
+    const { a, url, log } = await startTwoMembers();
+
+    await a.setAvoided(true);
+    expect(await respondingMembers(url)).toBe('<b>');
+    expect(await respondingMembers(url, 'GET')).toBe('<b>');
+    expect(log.lines.filter(({ message }) => message.includes('its disk'))).toHaveLength(1);
+
+    await a.setAvoided(false);
+    expect(await respondingMembers(url)).toBe('<a>,<b>');
+  });
+
+  it('responds itself if no other member is serving', async () => {
+    const { a, b, url } = await startTwoMembers();
+
+    await Promise.all([a.setAvoided(true), b.setAvoided(true)]);
+
+    expect(await respondingMembers(url)).toBe('<a>,<b>');
+  });
+
+  describe.each([
+    ['a gRPC connection', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'],
+    ['a v2 watch', 'GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: x\r\n\r\n'],
+    ['a v3 watch', 'POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n'],
+  ])('with %s', (_label, request) => {
+    /** Opens one stream to each member, and returns them in the order of the members' names. */
+    async function openStreams(url: string): Promise<readonly RawClient[]> {
+      const clients = [new RawClient(url), new RawClient(url)];
+      for (const client of clients) {
+        client.socket.write(request);
+        await waitUntil(() => client.text.includes('>'));
+      }
+      return clients[0]!.text.includes('<a>') ? clients : clients.toReversed();
+    }
+
+    it('loses that client, even if the proxy gets no other request', async () => {
+      const { a, url } = await startTwoMembers();
+      const [atA, atB] = await openStreams(url);
+
+      await a.setAvoided(true);
+
+      await expect.poll(() => atA!.isClosed, { timeout: 10_000 }).toBe(true);
+      expect(atB!.isClosed).toBe(false);
+    });
+
+    it('keeps that client until another member is serving', async () => {
+      const { a, b, url } = await startTwoMembers();
+      const [atA, atB] = await openStreams(url);
+      await Promise.all([a.setAvoided(true), b.setAvoided(true)]);
+      await respondingMembers(url);
+      expect([atA!.isClosed, atB!.isClosed]).toEqual([false, false]);
+
+      await b.setAvoided(false);
+      await respondingMembers(url);
+
+      await expect.poll(() => atA!.isClosed, { timeout: 10_000 }).toBe(true);
+      expect(atB!.isClosed).toBe(false);
+    });
   });
 });

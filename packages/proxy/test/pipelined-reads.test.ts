@@ -26,6 +26,7 @@ function sendBatch(url: string, paths: readonly string[], method = 'GET', header
   onTestFinished(() => pool.close());
   const prober = {
     recheck: () => undefined,
+    registerStream: () => () => undefined,
     areAllServing: () => true,
     sortServingFirst: () => Promise.resolve([]),
   };

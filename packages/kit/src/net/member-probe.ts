@@ -4,6 +4,12 @@
 
 export const memberProbePath = '/debug/member';
 
+/**
+ * With this request header, the member closes the connection when `shouldAvoid` changes. The response
+ * then stays valid while the connection is open, and a proxy need not poll.
+ */
+export const closeOnChangeHeader = 'x-corral-close-on-change';
+
 /** The response of GET /debug/member. IDs are hexadecimal. */
 export type MemberProbe = {
   readonly id: string;
@@ -18,6 +24,8 @@ export type MemberProbe = {
   readonly alarms: readonly { readonly alarm: string; readonly memberId: string }[];
   /** Why the member cannot save writes. Omitted if its disk works. */
   readonly disk?: 'full' | 'stalled' | undefined;
+  /** Whether proxies should prefer other members, because of `disk`. */
+  readonly shouldAvoid?: boolean;
   /** Whether the member is working on a snapshot or a large entry, so that `applied` may not advance. */
   readonly isCatchingUp?: boolean;
 };

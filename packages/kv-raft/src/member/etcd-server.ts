@@ -50,6 +50,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly memberId: NodeId;
   readonly stats: RaftStats;
   readonly transport: Transport;
+  onShouldAvoidChange: (() => void) | undefined;
   readonly #options: EtcdServerOptions;
   readonly #core: RaftNode;
   readonly #applier: Applier;
@@ -75,6 +76,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #connectedSince = new Map<NodeId, number>();
   readonly #connectionUptime: ConnectionUptime;
   readonly #exitedPeers = new Set<NodeId>();
+  #shouldAvoid = false;
   #isStarted = false;
   #isStopping = false;
 
@@ -149,8 +151,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       metrics,
     };
     const reads = new ReadBarrier({ ...readOptions, retryMs: timing.readRetryMs });
-    const hasDiskProblem = (): boolean => this.diskProblem !== undefined || this.#host.isSavingSlowly;
-    const etcdReads = emulatesEtcd ? new EtcdReadQueue({ ...readOptions, hasDiskProblem }) : undefined;
+    const hasDiskProblem = (): boolean =>
+      this.diskProblem !== undefined || this.#host.isSavingSlowly;
+    const etcdReads = emulatesEtcd
+      ? new EtcdReadQueue({ ...readOptions, hasDiskProblem })
+      : undefined;
     const v3Reads = etcdReads ?? reads;
     this.#readQueues = new Set([reads, v3Reads]);
     this.#readIndexRouter = new ReadIndexRouter({ core, transport, reads: this.#readQueues });
@@ -285,6 +290,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     return this.#host.isDiskStalled ? 'stalled' : undefined;
   }
 
+  /** Whether proxies should prefer other members. Each change calls `onShouldAvoidChange`. */
+  get shouldAvoid(): boolean {
+    return this.#shouldAvoid;
+  }
+
   /** Whether an overdue save blocks the Raft loop, and with it the election timer. */
   get isBlocked(): boolean {
     return this.#host.isBlocked;
@@ -341,6 +351,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#memberChanges.expire();
     this.#housekeeping.tick(this.#core);
     this.#diskFullHandler.tick();
+    this.#updateShouldAvoid();
     this.#campaignEarly();
   }
 
@@ -540,6 +551,18 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     if (this.#host.isClosed) this.#failAll();
     else this.#host.schedule();
   };
+
+  /**
+   * etcd exits on a full disk, so its proxies move on to other members. They keep using a member with
+   * a stalled disk, and therefore only the `quick` failover mode hides that fault.
+   */
+  #updateShouldAvoid(): void {
+    const isQuick = this.#options.failover === 'quick';
+    const shouldAvoid = this.#diskFullHandler.isFull || (isQuick && this.#host.keepsStalling);
+    if (shouldAvoid === this.#shouldAvoid) return;
+    this.#shouldAvoid = shouldAvoid;
+    this.onShouldAvoidChange?.();
+  }
 
   #failAll(): void {
     const queues = [this.#proposals, ...this.#readQueues, this.#memberChanges];

@@ -415,3 +415,51 @@ describe.each(['etcd', 'quick'] as const)('linearizable reads with --failover %s
     expect(await cluster.waitFor(leader.server.backend.readBarrierV3())).toEqual({ ok: true });
   });
 });
+
+describe('a member asks proxies to avoid it', () => {
+  async function recordChanges(failover: FailoverMode) {
+    const { cluster, leader, follower } = await startIdleCluster(failover);
+    const { server, storage } = follower;
+    const changes: boolean[] = [];
+    server.onShouldAvoidChange = () => changes.push(server.shouldAvoid);
+    return { cluster, leader, storage, changes };
+  }
+
+  it.each(['etcd', 'quick'] as const)(
+    'while its disk is full, with --failover %s',
+    async (failover) => {
+      const { cluster, storage, changes } = await recordChanges(failover);
+
+      for (const state of ['full', 'ok'] as const) {
+        storage.reportSpace(state);
+        await runFor(cluster, 2 * tickMs);
+      }
+
+      expect(changes).toEqual([true, false]);
+    },
+  );
+
+  it.each([
+    ['quick', [true, false]],
+    ['etcd', []],
+  ] as const)(
+    'from its first stalled save to its last, only with quick failover (%s)',
+    async (failover, expected) => {
+      const { cluster, leader, storage, changes } = await recordChanges(failover);
+
+      storage.hold();
+      for (const key of ['first', 'second']) {
+        void cluster.write(leader, key);
+        await runFor(cluster, stallTimeoutMs);
+        void cluster.write(leader, 'next');
+        await runFor(cluster, tickMs);
+        storage.release();
+        storage.hold();
+      }
+      storage.release();
+      await runFor(cluster, tickMs);
+
+      expect(changes).toEqual(expected);
+    },
+  );
+});

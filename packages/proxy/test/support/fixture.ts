@@ -31,7 +31,7 @@ export type FakeServer = {
 type MemberBehavior = (response: ServerResponse, request: RecordedRequest) => void;
 
 /** Returns the raw response to a probe, or undefined to stay silent. */
-type ProbeResponder = () => string | undefined;
+type ProbeResponder = (socket: Socket) => string | undefined;
 const probeNotFound: ProbeResponder = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
 
 /**
@@ -58,7 +58,7 @@ async function startFakeServer(
       // Detect a direct probe by its first header, `host`. A probe that another proxy has forwarded
       // starts with `via`, and is treated as a normal request.
       if (first.toString('latin1', 0, 64).startsWith(`GET ${memberProbePath} HTTP/1.1\r\nhost:`)) {
-        socket.on('data', () => socket.write(respondToProbe() ?? ''));
+        socket.on('data', () => socket.write(respondToProbe(socket) ?? ''));
         return;
       }
       accepted += 1;

@@ -173,6 +173,11 @@ export class RaftHost {
     return this.#watchdog.isStalled;
   }
 
+  /** Whether the save in flight is stalled, or follows one that was. */
+  get keepsStalling(): boolean {
+    return this.#watchdog.keepsStalling;
+  }
+
   get isClosed(): boolean {
     return this.#isClosed;
   }

@@ -17,6 +17,8 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
   /** How many consecutive ticks have found the current sync in progress. */
   #syncTicks = 0;
   #wasOverdue = false;
+  /** Whether the previous save was stalled, and the disk has been busy since. */
+  #wasStalled = false;
   #fsyncsAtLastTick = 0;
   #hasJustSynced = false;
 
@@ -28,6 +30,11 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
 
   get isStalled(): boolean {
     return this.#waitedMs >= stallTimeoutMs;
+  }
+
+  /** Like `isStalled`, but stays true from one stalled save to the next. */
+  get keepsStalling(): boolean {
+    return this.isStalled || this.#wasStalled;
   }
 
   /**
@@ -58,6 +65,7 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
 
   tick(): void {
     if (this.#pendingSaves > 0) this.#waitedMs += this.#tickMs;
+    else this.#wasStalled = false;
     const { fsyncs } = this.#storage.stats;
     this.#hasJustSynced = fsyncs !== this.#fsyncsAtLastTick;
     this.#fsyncsAtLastTick = fsyncs;
@@ -69,6 +77,7 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
 
   readonly #onSettled = (): void => {
     this.#pendingSaves -= 1;
+    this.#wasStalled = this.isStalled;
     this.#waitedMs = 0;
     this.#wasOverdue = this.isOverdue;
     this.#syncTicks = 0;

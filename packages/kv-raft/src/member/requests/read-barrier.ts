@@ -38,7 +38,10 @@ export interface ReadQueue {
   failAll(failure: RequestFailure): void;
 }
 
-export type PendingRead = { readonly resolve: (outcome: ReadOutcome) => void; readonly startedAt: number };
+export type PendingRead = {
+  readonly resolve: (outcome: ReadOutcome) => void;
+  readonly startedAt: number;
+};
 type Round = { reads: PendingRead[]; readonly sentAt: number };
 type ConfirmedRound = { readonly index: number; reads: readonly PendingRead[] };
 

@@ -34,7 +34,9 @@ export function raftError(failure: RequestFailure, detail?: string): GrpcError {
   return detail === undefined ? error : new GrpcError(error.code, `${error.message}: ${detail}`);
 }
 
-const failureNamesByRaftCode: Readonly<Record<Exclude<RequestFailure, 'E_DISK_FULL'>, FailureName>> = {
+const failureNamesByRaftCode: Readonly<
+  Record<Exclude<RequestFailure, 'E_DISK_FULL'>, FailureName>
+> = {
   E_RAFT_TIMEOUT: 'timedOut',
   E_RAFT_TIMEOUT_LEADER_FAILED: 'timedOutLeaderFailed',
   E_RAFT_TIMEOUT_CONNECTION_LOST: 'timedOutConnectionLost',
