@@ -250,3 +250,19 @@ describe('a lease renewal with --failover=etcd', () => {
     expect(elapsedMs).toBeGreaterThanOrEqual(7_000);
   });
 });
+
+it('does not make a renewal wait for the timeout of an earlier one on a stalled disk', async () => {
+  const fixture = new LeaseCluster();
+  const [{ id, storage }] = await fixture.cluster.followers();
+  await fixture.grant(id, 5n, 60);
+  storage.hold();
+  const errors: string[] = [];
+
+  for (let i = 0; i < 2; i += 1) {
+    fixture.leaseManagers.get(id)!.renew(5n).catch((error: Error) => errors.push(error.message));
+    await fixture.advance(100);
+  }
+  await fixture.advance(8_100);
+
+  expect(errors).toEqual(['etcdserver: request timed out', 'etcdserver: request timed out']);
+});

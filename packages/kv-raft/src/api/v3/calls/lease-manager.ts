@@ -31,8 +31,10 @@ export class LeaseManager {
   /** Sends requests to the leader with etcd's retry behavior. Undefined in the 'quick' failover mode. */
   readonly #leaderRequester: LeaderRequester | undefined;
   readonly #keepAliveStreams = new WaitingCalls();
-  #queuedRenewals: Renewal[] = [];
+  readonly #queuedRenewals: Renewal[] = [];
   #isRenewing = false;
+  /** The first queued renewal at the previous check. */
+  #oldestRenewal: Renewal | undefined;
   #isExpiring = false;
   /** The term of the last leader that this member observed. */
   #term = 0;
@@ -44,9 +46,11 @@ export class LeaseManager {
     const { backend } = member;
     this.#leaderRequester =
       backend.failover === 'etcd' ? new LeaderRequester(backend, clock, electionMs) : undefined;
-    this.#timer = clock.every(expiryCheckIntervalMs, () => this.#checkExpiry(), {
-      background: true,
-    });
+    const check = (): void => {
+      this.#checkExpiry();
+      this.#renewOverdue();
+    };
+    this.#timer = clock.every(expiryCheckIntervalMs, check, { background: true });
   }
 
   /** Resets a lease to its full TTL. Resolves to the TTL in seconds, or 0 if the lease does not exist. */
@@ -86,19 +90,28 @@ export class LeaseManager {
 
   /**
    * Proposes the queued renewals in batches, one log entry per batch. In the 'quick' failover mode,
-   * only one batch is in flight at a time.
+   * each batch waits for the previous one.
    */
   async #renewAll(): Promise<void> {
     this.#isRenewing = true;
     // Yield, so that other renewals that arrived at the same time can join the batch.
     await Promise.resolve();
     while (this.#queuedRenewals.length > 0) {
-      const batch = this.#queuedRenewals;
-      this.#queuedRenewals = [];
-      const sendPromise = this.#renewBatch(batch);
+      const sendPromise = this.#renewBatch(this.#queuedRenewals.splice(0));
       if (this.#leaderRequester === undefined) await sendPromise;
     }
     this.#isRenewing = false;
+  }
+
+  /**
+   * Proposes the renewals that have been queued since the previous check. On a stalled disk, they
+   * would otherwise wait for the timeout of the batch in flight, and then for their own.
+   */
+  #renewOverdue(): void {
+    const [oldest] = this.#queuedRenewals;
+    if (oldest !== undefined && oldest === this.#oldestRenewal)
+      void this.#renewBatch(this.#queuedRenewals.splice(0));
+    this.#oldestRenewal = oldest;
   }
 
   async #renewBatch(batch: readonly Renewal[]): Promise<void> {
