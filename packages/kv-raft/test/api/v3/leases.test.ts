@@ -259,7 +259,10 @@ it('does not make a renewal wait for the timeout of an earlier one on a stalled 
   const errors: string[] = [];
 
   for (let i = 0; i < 2; i += 1) {
-    fixture.leaseManagers.get(id)!.renew(5n).catch((error: Error) => errors.push(error.message));
+    fixture.leaseManagers
+      .get(id)!
+      .renew(5n)
+      .catch((error: Error) => errors.push(error.message));
     await fixture.advance(100);
   }
   await fixture.advance(8_100);
