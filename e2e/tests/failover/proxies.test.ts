@@ -250,13 +250,15 @@ describe.concurrent('a proxy', () => {
 
         await cluster.fillDisk(full);
         // A member notices a full disk at its next write.
-        await client.via(others[0]!, { timeoutMs: 1_000 }).put('color', 'red');
+        await client.via(others[0], { timeoutMs: 1_000 }).put('color', 'red');
         await cluster.waitFor.leader({ not: full });
         await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(2);
         for (const node of others) await client.via(node).put('color', 'green');
 
-        for (const { send } of writes.filter((write) => write.api === api))
-          expect(Math.max(...(await repeat(() => send(proxy, `/full-${role}`))))).toBeLessThan(300);
+        for (const [i, { name, send }] of writes.filter((write) => write.api === api).entries()) {
+          const statuses = await repeat(() => send(proxy, `/full-${i}`));
+          expect(Math.max(...statuses), name).toBeLessThan(300);
+        }
         const isStuck = (watch: RecordedWatch): boolean =>
           watch.endReason === undefined && !watch.values.includes('green');
         await expect.poll(() => [first, second, third].filter(isStuck).length).toBe(0);

@@ -1,6 +1,6 @@
 // Tests leases in a three-member cluster on a manual clock. No lease may expire early, and every
 // lease must expire eventually.
-import { seededPrng } from '@corral/kit';
+import { errorMessage, seededPrng } from '@corral/kit';
 import { onTestFinished, describe, expect, it } from 'vitest';
 import { commandType, encodeInt64List } from '../../../src/api/v3/machine/commands.js';
 import { leaseCalls } from '../../../src/api/v3/calls/lease-calls.js';
@@ -262,7 +262,7 @@ it('does not make a renewal wait for the timeout of an earlier one on a stalled 
     fixture.leaseManagers
       .get(id)!
       .renew(5n)
-      .catch((error: Error) => errors.push(error.message));
+      .catch((error: unknown) => errors.push(errorMessage(error)));
     await fixture.advance(100);
   }
   await fixture.advance(8_100);
