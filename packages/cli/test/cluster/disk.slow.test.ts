@@ -45,7 +45,7 @@ describe.runIf(canMount)('a cluster whose disk', () => {
     const position = () => post('maintenance/status', {});
 
     await fill();
-    await expect.poll(put).toContain('database space exceeded');
+    await expect.poll(put).toContain('the disk of this member is full');
     const before = await position();
 
     expect(await status()).toMatchObject({
