@@ -3,15 +3,14 @@
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
-import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
+import type { Entry, HardState } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';
 import { createPidLock, lockName } from './pid-lock.js';
-import type { DiskFs, ReaderFs } from './disk-fs.js';
+import type { DiskFs } from './disk-fs.js';
 import { realDiskFs } from './disk-fs.js';
-import { DiskError, accessError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
+import { DiskError, accessError, isOutOfSpace } from './errors.js';
 import { FileStorage } from './file-storage.js';
 import { encodeBatch, encodeRecord, recordType } from './record.js';
 import { replayLog } from './replay.js';
@@ -25,12 +24,9 @@ import {
   firstVersionWithV3,
 } from './format-level.js';
 import { hasExtraSections } from './state-snapshot.js';
-import {
-  createSnapshotFile,
-  parseSnapshotName,
-  readSnapshotFile,
-  snapshotName,
-} from './snapshot-file.js';
+import { createSnapshotFile } from './snapshot-file.js';
+import { readStoredState, resolveMemberPaths } from './stored-state.js';
+import type { StoredState } from './stored-state.js';
 import { removeUnfinishedMember, unfinishedMemberName } from './unfinished-member.js';
 import { Wal } from './wal.js';
 import type { WalOptions } from './wal.js';
@@ -260,14 +256,11 @@ async function openFiles(
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
   const { dataDir, clock, logger, reserveBytes, fs = realDiskFs } = options;
   const segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
-  const memberDir = join(dataDir, 'member');
-  const walDir = options.walDir ?? join(memberDir, 'wal');
-  const snapDir = join(memberDir, 'snap');
-  const { replay, snapshot, entries } = await recoverLogAndSnapshot(
-    fs,
-    { walDir, snapDir },
-    logger,
-  );
+  const paths = resolveMemberPaths(options);
+  const { memberDir, walDir, snapDir } = paths;
+  const stored = await readStoredState(fs, paths, logger);
+  await repairFiles(fs, snapDir, stored, logger);
+  const { replay, snapshot } = stored;
   const { identity, tail, hardState, markers, segments } = replay;
   const snapshotIndex = snapshot?.meta.index ?? 0;
   // Sync the directories, in case the previous process was killed before it did. A file can be lost
@@ -317,34 +310,23 @@ async function openFiles(
     identity,
     hardState: { ...hardState, commit: Math.max(hardState.commit, snapshotIndex) },
     snapshot,
-    entries,
+    // The log files hold more old entries than needed. Keep only as many as a running member keeps
+    // in memory for lagging followers.
+    entries: replay.entries.after(snapshotIndex, retentionLimits),
   };
   return { recovered, storage };
 }
 
-/** Reads the log and the snapshot that it continues from, and cleans up any partial writes left by a crash. */
-async function recoverLogAndSnapshot(
+/** Cleans up the partial writes of a crash, and moves damaged snapshots aside. */
+async function repairFiles(
   fs: DiskFs,
-  { walDir, snapDir }: { readonly walDir: string; readonly snapDir: string },
+  snapDir: string,
+  { replay, damagedSnapshots }: StoredState,
   logger: Logger,
-): Promise<Pick<RecoveredState, 'snapshot' | 'entries'> & { readonly replay: ReplayResult }> {
-  const newestIndex = await newestSnapshotIndex(fs, snapDir);
-  let replay = await replayLog(fs, walDir, newestIndex);
+): Promise<void> {
   if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);
   await removeTempFiles(fs, snapDir);
-  let snapshot = await loadNewestSnapshot(fs, snapDir, replay, logger);
-  if ((snapshot?.meta.index ?? 0) < newestIndex) {
-    // The newest snapshot is unusable. Replay the entire log, because an older snapshot needs
-    // earlier entries.
-    replay = await replayLog(fs, walDir);
-    snapshot = await loadNewestSnapshot(fs, snapDir, replay, logger);
-  }
-  if (snapshot === undefined && replay.entries.baseIndex > 0)
-    throw snapshotMissingError(walDir, snapDir, replay);
-  // The log files hold more old entries than needed. Keep only as many as a running member keeps in
-  // memory for lagging followers.
-  const entries = replay.entries.after(snapshot?.meta.index ?? 0, retentionLimits);
-  return { replay, snapshot, entries };
+  for (const path of damagedSnapshots) await fs.rename(path, `${path}.broken`);
 }
 
 /**
@@ -382,16 +364,6 @@ async function removeTempFiles(fs: DiskFs, dir: string): Promise<void> {
   }
 }
 
-function snapshotMissingError(walDir: string, snapDir: string, replay: ReplayResult): DiskError {
-  return new DiskError(
-    'E_SNAPSHOT_MISSING',
-    `the log in ${walDir} starts at entry ${replay.entries.baseIndex + 1} and no valid ` +
-      `snapshot in ${snapDir} covers the earlier entries. This member cannot start: ` +
-      `remove it ${replaceMemberAdvice}`,
-    { details: { folder: walDir, snapFolder: snapDir, baseIndex: replay.entries.baseIndex } },
-  );
-}
-
 /**
  * Copies the segment to a `.broken` file, then zeroes the partially written record at its end. Such
  * a torn tail is the normal result of a crash, not corruption.
@@ -416,74 +388,4 @@ async function clearTornTail(
     bytes,
     copy: `${path}.broken`,
   });
-}
-
-/** Returns the highest index among the snapshot file names, without verifying the files. */
-async function newestSnapshotIndex(fs: DiskFs, dir: string): Promise<number> {
-  const indexes = (await fs.list(dir)).map((name) => parseSnapshotName(name)?.index ?? 0);
-  return Math.max(0, ...indexes);
-}
-
-/**
- * Loads the newest usable snapshot. It must be recorded in the WAL and intact, and the log must
- * continue from it without a gap.
- */
-export async function loadNewestSnapshot(
-  fs: ReaderFs,
-  dir: string,
-  replay: ReplayResult,
-  logger: Logger,
-): Promise<RecoveredState['snapshot']> {
-  const { baseIndex } = replay.entries;
-  const usableMarkers = replay.markers.filter(({ index }) => index >= baseIndex);
-  const markedNames = new Set(usableMarkers.map(snapshotName));
-  // Snapshot file names sort by term and index.
-  const candidates = (await fs.list(dir))
-    .filter((name) => markedNames.has(name))
-    .sort()
-    .reverse();
-  for (const name of candidates) {
-    const path = join(dir, name);
-    try {
-      const snapshot = await verifySnapshot(fs, path, replay.identity);
-      if (snapshot !== undefined) return snapshot;
-    } catch (error) {
-      if (!(error instanceof DiskError) || error.code === 'E_WAL_FOREIGN') throw error;
-      await fs.rename(path, `${path}.broken`);
-      logger.error('a snapshot is damaged; trying the previous one', {
-        path,
-        ...errorFields(error),
-      });
-    }
-  }
-  return undefined;
-}
-
-/** Verifies an entire snapshot file, and returns a snapshot that reads its chunks lazily. */
-async function verifySnapshot(
-  fs: ReaderFs,
-  path: string,
-  identity: Identity,
-): Promise<RecoveredState['snapshot']> {
-  let meta: SnapshotMeta | undefined;
-  const chunkRanges: { readonly length: number; readonly position: number }[] = [];
-  let bytes = 0;
-  for await (const item of readSnapshotFile(fs, path, identity)) {
-    if ('meta' in item) {
-      meta = item.meta;
-      continue;
-    }
-    const { length } = item.chunk;
-    chunkRanges.push({ length, position: item.position });
-    bytes += length;
-  }
-  if (meta === undefined) return undefined;
-  const chunks = {
-    // Chunks are read again when the state is restored, so that a large snapshot is never in memory
-    // twice.
-    *[Symbol.iterator]() {
-      for (const { length, position } of chunkRanges) yield fs.readNow(path, length, position);
-    },
-  };
-  return { meta, chunks, bytes };
 }

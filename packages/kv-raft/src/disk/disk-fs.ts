@@ -32,13 +32,12 @@ export interface ReaderFs {
   readFile(path: string): Promise<FileContent>;
   readNow(path: string, length: number, position: number): Buffer;
   list(path: string): Promise<string[]>;
-  /** Readers use this to move a corrupt file aside. */
-  rename(from: string, to: string): Promise<void>;
 }
 
 export interface DiskFs extends ReaderFs {
   /** Opens for reading and writing. */
   open(path: string, mode: OpenMode): Promise<DiskFile>;
+  rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   makeDirectory(path: string): Promise<void>;
   copy(from: string, to: string): Promise<void>;

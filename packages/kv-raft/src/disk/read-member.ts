@@ -1,14 +1,12 @@
 // Reads a member's data directory without modifying it, so the member may be running.
-import { join } from 'node:path';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import { loadNewestSnapshot } from './data-dir.js';
 import type { MemberDirs } from './data-dir.js';
 import { realDiskFs } from './disk-fs.js';
 import type { DiskFs, ReaderFs } from './disk-fs.js';
 import { DiskError } from './errors.js';
-import { replayLog } from './replay.js';
 import type { RecoveredState } from './storage.js';
+import { readStoredState, resolveMemberPaths } from './stored-state.js';
 
 /** A failed read is retried, because a running member may have deleted a file or been in the middle of a write. */
 const attemptsMax = 3;
@@ -19,20 +17,10 @@ export async function readMember(
   logger: Logger,
 ): Promise<Omit<RecoveredState, 'identity'>> {
   const readerFs = createReadOnlyFs(fs);
-  const snapDir = join(from.dataDir, 'member', 'snap');
-  const walDir = from.walDir ?? join(from.dataDir, 'member', 'wal');
+  const paths = resolveMemberPaths(from);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const replay = await replayLog(readerFs, walDir);
-      const snapshot = await loadNewestSnapshot(readerFs, snapDir, replay, logger);
-      if (snapshot === undefined && replay.entries.baseIndex > 0) {
-        throw new DiskError(
-          'E_SNAPSHOT_MISSING',
-          `the log in ${walDir} starts at entry ${replay.entries.baseIndex + 1} and ` +
-            `no valid snapshot in ${snapDir} covers the earlier entries. Back up ` +
-            'another member',
-        );
-      }
+      const { replay, snapshot } = await readStoredState(readerFs, paths, logger);
       return { hardState: replay.hardState, snapshot, entries: replay.entries.after(0) };
     } catch (error) {
       if (attempt < attemptsMax) continue;
@@ -50,7 +38,7 @@ export async function readMember(
   }
 }
 
-/** Wraps `fs` so that the repairs made during a normal startup have no effect. */
+/** Wraps `fs` so that files are opened without write access. */
 function createReadOnlyFs(fs: DiskFs): ReaderFs {
   // The contents of the last opened snapshot file. They stay in memory because the running member
   // may delete the file after it has been verified.
@@ -67,7 +55,5 @@ function createReadOnlyFs(fs: DiskFs): ReaderFs {
     readFile: (path) => fs.readFile(path),
     readNow: (_path, length, position) => lastOpened.subarray(position, position + length),
     list: (path) => fs.list(path),
-    // A corrupt snapshot is skipped without being renamed.
-    rename: () => Promise.resolve(),
   };
 }

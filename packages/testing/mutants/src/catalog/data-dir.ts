@@ -40,7 +40,7 @@ export const dataDirMutants: readonly Mutant[] = [
     name: 'snapshot-without-marker',
     rule: 'S8',
     does: 'starts from a snapshot that the log has no marker for',
-    file: 'kv-raft/src/disk/data-dir.ts',
+    file: 'kv-raft/src/disk/stored-state.ts',
     from: '.filter((name) => markedNames.has(name))',
     to: ".filter((name) => name.endsWith('.snap'))",
     judge: 'tests',
