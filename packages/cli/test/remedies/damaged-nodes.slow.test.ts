@@ -187,6 +187,22 @@ describe.runIf(canExec)('a cluster of process nodes', () => {
     expect(await run('corral etcdctl get key')).toContain('last-value');
   });
 
+  it('reports the lost end of its only log, and can be salvaged', async () => {
+    const { home, run, exec } = await boot(
+      '--central 1 --workers 0 --runtime process --set snapshot-count=1',
+    );
+    await exec('n1', 'systemctl stop etcd2 && rm $(ls /var/lib/etcd2/member/wal/*.wal | tail -1)');
+    await run('corral stop');
+
+    expect(await run('corral start', 7)).toMatch(/n1 is damaged \(.*segment 1 is missing/);
+
+    const salvaged = join(home, 'salvaged');
+    await exec('n1', 'etcd2 backup --salvage --data-dir /var/lib/etcd2 --backup-dir /var/lib/new');
+    await run(`corral cp n1:/var/lib/new ${salvaged} && corral down`);
+    await run(`corral up --from ${salvaged} --runtime process --central 1 --workers 0`);
+    expect(await run('corral etcdctl get key')).toContain('-value');
+  });
+
   it('starts although its member demands a client certificate', async () => {
     const { home, cluster, run, exec } = await boot('--runtime process --central 1 --workers 0');
     const { address } = await cluster.resolve('n1');

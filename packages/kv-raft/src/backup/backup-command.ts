@@ -18,6 +18,7 @@ export async function runBackup(
   stderr: (text: string) => void,
 ): Promise<number> {
   const flagSpecs = new Map(flagNames.map((name) => [name, { boolean: false }]));
+  flagSpecs.set('salvage', { boolean: true });
   const parsed = parseGoFlags(args, flagSpecs);
   const [extraArg] = parsed.ok ? parsed.flags.rest : [];
   if (!parsed.ok || extraArg !== undefined) {
@@ -25,7 +26,7 @@ export async function runBackup(
       ? `unexpected argument ${extraArg ?? ''}`
       : goFlagsMessage(parsed.problem);
     stderr(
-      `${reason}\nusage: etcd2 backup ${flagNames.map((name) => `--${name} DIR`).join(' ')}\n`,
+      `${reason}\nusage: etcd2 backup ${flagNames.map((name) => `--${name} DIR`).join(' ')} [--salvage]\n`,
     );
     return 2;
   }
@@ -42,6 +43,7 @@ export async function runBackup(
     await backUp({
       from: { dataDir, walDir: flagValue('wal-dir') },
       to: { dataDir: backupDir, walDir: flagValue('backup-wal-dir') },
+      salvage: flagValue('salvage') === 'true',
       clock: systemClock,
       prng: randomPrng(),
       logger,

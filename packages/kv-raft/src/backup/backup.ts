@@ -18,6 +18,8 @@ import { formatEtcdName, readEtcdData } from '../etcd-data/state.js';
 export type BackupOptions = Omit<DataDirOptions, 'dataDir' | 'walDir'> & {
   readonly from: MemberDirs;
   readonly to: MemberDirs;
+  /** Whether to copy what is readable of a damaged member. The backup may then lack acknowledged writes. */
+  readonly salvage?: boolean;
   /** Generates the new cluster and member IDs. */
   readonly prng: Prng;
 };

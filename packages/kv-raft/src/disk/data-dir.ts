@@ -1,6 +1,6 @@
 // Inspects and locks a data directory, creates a new member in it, and reopens an existing one. The
 // layout matches etcd's: member/wal and member/snap, with mode 0700.
-import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -12,6 +12,9 @@ import type { DiskFs } from './disk-fs.js';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError, accessError, isOutOfSpace } from './errors.js';
 import { FileStorage } from './file-storage.js';
+import { LogEndMarker } from './log-end-marker.js';
+import { resolveMemberPaths } from './member-paths.js';
+import type { MemberDirs } from './member-paths.js';
 import { encodeBatch, encodeRecord, recordType } from './record.js';
 import { replayLog } from './replay.js';
 import type { ReplayResult } from './replay.js';
@@ -25,14 +28,13 @@ import {
 } from './format-level.js';
 import { hasExtraSections } from './state-snapshot.js';
 import { createSnapshotFile } from './snapshot-file.js';
-import { readStoredState, resolveMemberPaths } from './stored-state.js';
+import { readStoredState } from './stored-state.js';
 import type { StoredState } from './stored-state.js';
 import { removeUnfinishedMember, unfinishedMemberName } from './unfinished-member.js';
 import { Wal } from './wal.js';
 import type { WalOptions } from './wal.js';
 
-/** A member's directories. `walDir` (--wal-dir) overrides the WAL location, which defaults to member/wal. */
-export type MemberDirs = { readonly dataDir: string; readonly walDir?: string | undefined };
+export type { MemberDirs } from './member-paths.js';
 
 export type DataDirOptions = MemberDirs & {
   readonly clock: Clock;
@@ -94,6 +96,24 @@ export function inspectDataDir(dataDir: string): {
   const content =
     hasMember && hasProxy ? 'both' : hasMember ? 'member' : hasProxy ? 'proxy' : 'empty';
   return { content, unknownFiles };
+}
+
+/**
+ * Throws DiskError if a data directory without a member shows that it once had one. Call this before
+ * founding an empty cluster there, which would hide the loss.
+ */
+export function rejectLostMember(dataDir: string): void {
+  const path = join(dataDir, versionMarkerName);
+  // An interrupted creation can leave the version marker too.
+  if (!existsSync(path) || existsSync(join(dataDir, unfinishedMemberName))) return;
+  throw new DiskError(
+    'E_WAL_DAMAGED',
+    `${join(dataDir, 'member')} is missing, but ${path} shows that a member has stored data ` +
+      'there. Restore the directory or a backup, or add this member to its cluster again and ' +
+      'start it with --initial-cluster-state existing. To found an empty cluster instead, ' +
+      `delete ${path}`,
+    { details: { path } },
+  );
 }
 
 /** Creates the directory (mode 0700) and takes its PID-based lock. Throws DiskError. */
@@ -285,6 +305,7 @@ async function openFiles(
     lastIndex: replay.entries.lastIndex,
     hardState,
     markers,
+    logEndMarker: new LogEndMarker(fs, memberDir, stored.logEnd),
     reserve,
     reserveBytes,
     onSpace: (state) => storage?.reportSpace(state),
@@ -325,6 +346,7 @@ async function repairFiles(
   logger: Logger,
 ): Promise<void> {
   if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);
+  if (!(await fs.exists(snapDir))) await fs.makeDirectory(snapDir);
   await removeTempFiles(fs, snapDir);
   for (const path of damagedSnapshots) await fs.rename(path, `${path}.broken`);
 }

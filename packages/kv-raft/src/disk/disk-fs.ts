@@ -2,6 +2,7 @@
 // a fake that loses unsynced writes, tears sectors and runs out of space.
 import { closeSync, constants, promises as fs, openSync, readSync, write } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import { systemErrorCode } from '@corral/kit';
 
 /** An open file. All reads and writes are positional, and a write that cannot be completed is an error. */
 export interface DiskFile {
@@ -122,6 +123,16 @@ export const realDiskFs: DiskFs = {
       () => false,
     ),
 };
+
+/** Lists a directory. A missing one counts as empty. */
+export async function listIfExists(reader: ReaderFs, dir: string): Promise<string[]> {
+  try {
+    return await reader.list(dir);
+  } catch (error) {
+    if (systemErrorCode(error) === 'ENOENT') return [];
+    throw error;
+  }
+}
 
 /**
  * Wraps `bytes` as a FileContent. If all bytes from some offset on are known to be zero, pass that

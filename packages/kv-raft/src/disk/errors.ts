@@ -11,7 +11,7 @@ export type DiskErrorCode =
   | 'E_WAL_FOREIGN'
   /** The log was written in a newer format. */
   | 'E_WAL_VERSION'
-  /** The log has a gap or is corrupt before its tail, so acknowledged entries may be lost. */
+  /** The log has a gap, is corrupt before its tail or has lost its end, so acknowledged entries may be lost. */
   | 'E_WAL_DAMAGED'
   /** The log does not start at the first entry, and no valid snapshot covers the earlier ones. */
   | 'E_SNAPSHOT_MISSING';
@@ -24,7 +24,9 @@ export class DiskError extends CodedError<DiskErrorCode> {}
  */
 export const replaceMemberAdvice =
   'from the cluster, delete its data directory, and add it again. Copy the directory ' +
-  'first: it may contain data that no other member has';
+  'first: it may contain data that no other member has. If no other member is left, restore ' +
+  'a backup, or copy what is readable with "etcd2 backup --salvage --data-dir DIR --backup-dir ' +
+  'NEW", and start once on NEW with --force-new-cluster';
 
 export function accessError(action: string, path: string, error: unknown): DiskError {
   return new DiskError(

@@ -5,15 +5,24 @@ import type { MemberDirs } from './data-dir.js';
 import { realDiskFs } from './disk-fs.js';
 import type { DiskFs, ReaderFs } from './disk-fs.js';
 import { DiskError } from './errors.js';
+import { resolveMemberPaths } from './member-paths.js';
+import { salvageState } from './salvage.js';
 import type { RecoveredState } from './storage.js';
-import { readStoredState, resolveMemberPaths } from './stored-state.js';
+import { readStoredState } from './stored-state.js';
 
 /** A failed read is retried, because a running member may have deleted a file or been in the middle of a write. */
 const attemptsMax = 3;
 
+type ReadOptions = {
+  readonly from: MemberDirs;
+  readonly fs?: DiskFs | undefined;
+  /** Whether to return what is readable of a damaged member, instead of rejecting. */
+  readonly salvage?: boolean | undefined;
+};
+
 /** Returns the hard state, snapshot and log entries of a possibly running member. Rejects with DiskError. */
 export async function readMember(
-  { from, fs = realDiskFs }: { readonly from: MemberDirs; readonly fs?: DiskFs | undefined },
+  { from, fs = realDiskFs, salvage = false }: ReadOptions,
   logger: Logger,
 ): Promise<Omit<RecoveredState, 'identity'>> {
   const readerFs = createReadOnlyFs(fs);
@@ -24,7 +33,10 @@ export async function readMember(
       return { hardState: replay.hardState, snapshot, entries: replay.entries.after(0) };
     } catch (error) {
       if (attempt < attemptsMax) continue;
-      if (error instanceof DiskError) throw error;
+      if (error instanceof DiskError) {
+        if (!salvage) throw error;
+        return salvageState(readerFs, paths, logger);
+      }
       const reason =
         systemErrorCode(error) === 'ENOENT' ? 'it contains no member' : 'it is not readable';
       throw new DiskError(

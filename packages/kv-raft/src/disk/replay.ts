@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { HardState } from '@corral/raft';
 import type { Identity } from './storage.js';
+import { listIfExists } from './disk-fs.js';
 import type { FileContent, ReaderFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice } from './errors.js';
 import { ReplayedEntries } from './replayed-entries.js';
@@ -83,8 +84,48 @@ export async function replayLog(
   coveredIndex = 0,
 ): Promise<ReplayResult> {
   const allSegments = await listSegments(fs, walDir);
-  const firstNeeded = allSegments.findLastIndex(({ firstIndex }) => firstIndex <= coveredIndex + 1);
+  rejectMissingSegment(walDir, allSegments);
+  const firstNeeded = findFirstNeeded(allSegments, coveredIndex);
   const segments = allSegments.slice(Math.max(0, firstNeeded - coveredSegmentsMax));
+  return { ...(await replaySegments(fs, walDir, segments)), segments: allSegments };
+}
+
+/**
+ * Replays the log after `coveredIndex` as far as it is intact. Returns undefined if the first
+ * segment that is needed has no valid header.
+ */
+export async function replayUntilDamage(
+  fs: ReaderFs,
+  walDir: string,
+  coveredIndex: number,
+): Promise<Pick<ReplayResult, 'hardState' | 'entries'> | undefined> {
+  const allSegments = await listSegments(fs, walDir);
+  const segments = allSegments.slice(findFirstNeeded(allSegments, coveredIndex));
+  let partialState: ReplayState | undefined;
+  try {
+    return await replaySegments(fs, walDir, segments, (state) => {
+      partialState = state;
+    });
+  } catch (error) {
+    if (!(error instanceof DiskError) || error.code === 'E_WAL_VERSION') throw error;
+    return partialState;
+  }
+}
+
+function findFirstNeeded(segments: readonly SegmentInfo[], coveredIndex: number): number {
+  return Math.max(
+    0,
+    segments.findLastIndex(({ firstIndex }) => firstIndex <= coveredIndex + 1),
+  );
+}
+
+/** `onState` receives the state that the replay updates, which stays valid if the replay fails. */
+async function replaySegments(
+  fs: ReaderFs,
+  walDir: string,
+  segments: readonly SegmentInfo[],
+  onState?: (state: ReplayState) => void,
+): Promise<Omit<ReplayResult, 'segments'>> {
   let state: ReplayState | undefined;
   let format = 0;
   let file: FileContent = { bytes: Buffer.alloc(0), used: 0 };
@@ -103,6 +144,7 @@ export async function replayLog(
       sequence: header.firstSequence,
       crc: header.previousCrc,
     };
+    onState?.(state);
     const name = segmentName(header.number, header.firstIndex);
     if (name !== segment.name)
       throw corruptionError(path, 0, state, `its original name was ${name}`);
@@ -118,13 +160,18 @@ export async function replayLog(
     end = readSegment(path, file.bytes, state);
   }
   if (state === undefined) {
-    throw new DiskError('E_WAL_DAMAGED', `${walDir} contains no log segment`);
+    throw new DiskError(
+      'E_WAL_DAMAGED',
+      `${walDir} contains no log segment, so this member cannot start. If the log is stored ` +
+        `elsewhere, pass --wal-dir. Otherwise restore it, or remove this member ${replaceMemberAdvice}`,
+      { details: { folder: walDir } },
+    );
   }
   const { identity, hardState, entries, markers, sequence, crc } = state;
   const { offset, lastRecordOffset } = end;
   const tail = { offset, sequence, crc, lastRecordOffset };
   const torn = findTornTail(end, file, state);
-  return { identity, format, hardState, entries, markers, segments: allSegments, tail, torn };
+  return { identity, format, hardState, entries, markers, tail, torn };
 }
 
 function checkSameIdentity(path: string, actual: Identity, expected: Identity): void {
@@ -139,10 +186,14 @@ function checkSameIdentity(path: string, actual: Identity, expected: Identity): 
 
 async function listSegments(fs: ReaderFs, walDir: string): Promise<SegmentInfo[]> {
   const segments: SegmentInfo[] = [];
-  for (const name of (await fs.list(walDir)).sort()) {
+  for (const name of (await listIfExists(fs, walDir)).sort()) {
     const parsed = parseSegmentName(name);
     if (parsed !== undefined) segments.push({ name, ...parsed });
   }
+  return segments;
+}
+
+function rejectMissingSegment(walDir: string, segments: readonly SegmentInfo[]): void {
   for (const [i, segment] of segments.entries()) {
     const previous = segments[i - 1];
     if (previous === undefined || segment.number === previous.number + 1) continue;
@@ -153,7 +204,6 @@ async function listSegments(fs: ReaderFs, walDir: string): Promise<SegmentInfo[]
         `the file, or remove this member ${replaceMemberAdvice}`,
     );
   }
-  return segments;
 }
 
 function readSegment(path: string, bytes: Buffer, state: ReplayState): SegmentEnd {

@@ -59,6 +59,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
 
 /** Throws DiskError if the header is corrupt or has an unsupported format. */
 export function decodeSegmentHeader(bytes: Buffer, path: string): SegmentHeader {
+  if (bytes.length === 0) throw corruptionError(path, 'it is empty');
   if (bytes.length < segmentHeaderBytes || bytes.readUInt32BE(0) !== segmentMagic) {
     throw foreignFileError(path, bytes);
   }

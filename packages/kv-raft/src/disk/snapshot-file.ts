@@ -4,7 +4,8 @@ import { basename, join } from 'node:path';
 import type { Clock, DurationHistogram } from '@corral/kit';
 import type { SnapshotMeta } from '@corral/raft';
 import { extendCrc } from './checksum.js';
-import type { Identity, SnapshotWriter } from './storage.js';
+import type { Identity, RecoveredState, SnapshotWriter } from './storage.js';
+import { listIfExists } from './disk-fs.js';
 import type { DiskFile, DiskFs, ReaderFs } from './disk-fs.js';
 import { DiskError, NoSpaceError, isOutOfSpace } from './errors.js';
 
@@ -27,6 +28,15 @@ export function parseSnapshotName(
   if (match === null) return undefined;
   const [, term = '', index = ''] = match;
   return { term: parseInt(term, 16), index: parseInt(index, 16) };
+}
+
+/** Returns the snapshots in `dir`, newest first, without verifying the files. */
+export async function listSnapshots(
+  fs: ReaderFs,
+  dir: string,
+): Promise<readonly { readonly term: number; readonly index: number }[]> {
+  const names = await listIfExists(fs, dir);
+  return names.flatMap((name) => parseSnapshotName(name) ?? []).sort((a, b) => b.index - a.index);
 }
 
 export async function createSnapshotFile(options: {
@@ -74,11 +84,14 @@ type SnapshotItem =
   /** `position` is the offset of the chunk's data in the file. */
   | { readonly chunk: Buffer; readonly position: number };
 
-/** Reads and verifies a snapshot file. Throws DiskError if it is corrupt. */
+/**
+ * Reads and verifies a snapshot file. Throws DiskError if it is corrupt, or belongs to a cluster other
+ * than that of `identity`.
+ */
 export async function* readSnapshotFile(
   fs: Pick<ReaderFs, 'open'>,
   path: string,
-  identity: Identity,
+  identity: Identity | undefined,
 ): AsyncGenerator<SnapshotItem, void, undefined> {
   const file = await fs.open(path, 'existing');
   const read = createBufferedReader(file);
@@ -108,6 +121,35 @@ export async function* readSnapshotFile(
   } finally {
     await file.close();
   }
+}
+
+/** Verifies an entire snapshot file, and returns a snapshot that reads its chunks lazily. */
+export async function verifySnapshot(
+  fs: ReaderFs,
+  path: string,
+  identity: Identity | undefined,
+): Promise<RecoveredState['snapshot']> {
+  let meta: SnapshotMeta | undefined;
+  const chunkRanges: { readonly length: number; readonly position: number }[] = [];
+  let bytes = 0;
+  for await (const item of readSnapshotFile(fs, path, identity)) {
+    if ('meta' in item) {
+      meta = item.meta;
+      continue;
+    }
+    const { length } = item.chunk;
+    chunkRanges.push({ length, position: item.position });
+    bytes += length;
+  }
+  if (meta === undefined) return undefined;
+  const chunks = {
+    // Chunks are read again when the state is restored, so that a large snapshot is never in memory
+    // twice.
+    *[Symbol.iterator]() {
+      for (const { length, position } of chunkRanges) yield fs.readNow(path, length, position);
+    },
+  };
+  return { meta, chunks, bytes };
 }
 
 /**
@@ -161,14 +203,14 @@ class ChunkWriter {
   }
 }
 
-function readMeta(path: string, body: Buffer, identity: Identity): SnapshotMeta {
+function readMeta(path: string, body: Buffer, identity: Identity | undefined): SnapshotMeta {
   let content: { readonly identity: Identity; readonly meta: SnapshotMeta };
   try {
     content = JSON.parse(body.toString('utf8')) as typeof content;
   } catch {
     throw corruptionError(path, 'its metadata is not readable');
   }
-  if (content.identity.clusterId !== identity.clusterId) {
+  if (identity !== undefined && content.identity.clusterId !== identity.clusterId) {
     throw new DiskError(
       'E_WAL_FOREIGN',
       `${path} belongs to cluster ${content.identity.clusterId}, not to ${identity.clusterId}`,

@@ -3,35 +3,24 @@
 import { join } from 'node:path';
 import { errorFields } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
-import type { SnapshotMeta } from '@corral/raft';
+import { listIfExists } from './disk-fs.js';
 import type { ReaderFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice } from './errors.js';
+import type { LogEnd } from './log-end-marker.js';
+import { collectTailEvidence, rejectLostTail } from './lost-tail.js';
+import type { MemberPaths } from './member-paths.js';
 import { replayLog } from './replay.js';
 import type { ReplayResult } from './replay.js';
-import { parseSnapshotName, readSnapshotFile, snapshotName } from './snapshot-file.js';
-import type { Identity, RecoveredState } from './storage.js';
-
-export type MemberPaths = {
-  readonly memberDir: string;
-  readonly walDir: string;
-  readonly snapDir: string;
-};
+import { snapshotName, verifySnapshot } from './snapshot-file.js';
+import type { RecoveredState } from './storage.js';
 
 export type StoredState = {
   readonly replay: ReplayResult;
   readonly snapshot: RecoveredState['snapshot'];
   /** The paths of the snapshots that were skipped because they are corrupt. */
   readonly damagedSnapshots: ReadonlySet<string>;
+  readonly logEnd: LogEnd | undefined;
 };
-
-export function resolveMemberPaths(dirs: {
-  readonly dataDir: string;
-  readonly walDir?: string | undefined;
-}): MemberPaths {
-  const memberDir = join(dirs.dataDir, 'member');
-  const walDir = dirs.walDir ?? join(memberDir, 'wal');
-  return { memberDir, walDir, snapDir: join(memberDir, 'snap') };
-}
 
 /** Rejects with DiskError if the files show that acknowledged data is gone. */
 export async function readStoredState(
@@ -40,10 +29,11 @@ export async function readStoredState(
   logger: Logger,
 ): Promise<StoredState> {
   const { walDir, snapDir } = paths;
-  const snapshots = (await fs.list(snapDir)).flatMap((name) => parseSnapshotName(name) ?? []);
-  const newestIndex = Math.max(0, ...snapshots.map(({ index }) => index));
+  const evidence = await collectTailEvidence(fs, paths);
+  const newestIndex = evidence.snapshots[0]?.index ?? 0;
   const damagedSnapshots = new Set<string>();
   let replay = await replayLog(fs, walDir, newestIndex);
+  await rejectLostTail(fs, paths, evidence, replay, logger);
   let snapshot = await loadNewestSnapshot(fs, snapDir, replay, damagedSnapshots, logger);
   if ((snapshot?.meta.index ?? 0) < newestIndex) {
     // The newest snapshot is unusable. Replay the entire log, because an older snapshot needs
@@ -53,7 +43,7 @@ export async function readStoredState(
   }
   if (snapshot === undefined && replay.entries.baseIndex > 0)
     throw snapshotMissingError(paths, replay);
-  return { replay, snapshot, damagedSnapshots };
+  return { replay, snapshot, damagedSnapshots, logEnd: evidence.logEnd };
 }
 
 /**
@@ -71,7 +61,7 @@ async function loadNewestSnapshot(
   const usableMarkers = replay.markers.filter(({ index }) => index >= baseIndex);
   const markedNames = new Set(usableMarkers.map(snapshotName));
   // Snapshot file names sort by term and index.
-  const candidates = (await fs.list(dir))
+  const candidates = (await listIfExists(fs, dir))
     .filter((name) => markedNames.has(name))
     .sort()
     .reverse();
@@ -91,35 +81,6 @@ async function loadNewestSnapshot(
     }
   }
   return undefined;
-}
-
-/** Verifies an entire snapshot file, and returns a snapshot that reads its chunks lazily. */
-async function verifySnapshot(
-  fs: ReaderFs,
-  path: string,
-  identity: Identity,
-): Promise<RecoveredState['snapshot']> {
-  let meta: SnapshotMeta | undefined;
-  const chunkRanges: { readonly length: number; readonly position: number }[] = [];
-  let bytes = 0;
-  for await (const item of readSnapshotFile(fs, path, identity)) {
-    if ('meta' in item) {
-      meta = item.meta;
-      continue;
-    }
-    const { length } = item.chunk;
-    chunkRanges.push({ length, position: item.position });
-    bytes += length;
-  }
-  if (meta === undefined) return undefined;
-  const chunks = {
-    // Chunks are read again when the state is restored, so that a large snapshot is never in memory
-    // twice.
-    *[Symbol.iterator]() {
-      for (const { length, position } of chunkRanges) yield fs.readNow(path, length, position);
-    },
-  };
-  return { meta, chunks, bytes };
 }
 
 function snapshotMissingError({ walDir, snapDir }: MemberPaths, replay: ReplayResult): DiskError {

@@ -7,6 +7,7 @@ import type { HardState } from '@corral/raft';
 import type { Identity, SaveBatch, StorageStats, StorageMetrics } from './storage.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';
 import { NoSpaceError, StorageFailure } from './errors.js';
+import type { LogEndMarker } from './log-end-marker.js';
 import { encodeBatch, encodeMarker, encodeRecord, recordType } from './record.js';
 import type { EncodedRecord, SnapshotMarker } from './record.js';
 import type { SegmentInfo } from './replay.js';
@@ -35,6 +36,7 @@ export type WalOptions = {
   readonly hardState: HardState | undefined;
   /** The committed snapshots. The latest ones are repeated at the start of each new segment. */
   readonly markers: readonly SnapshotMarker[];
+  readonly logEndMarker: LogEndMarker;
   readonly reserve: ReserveFile;
   /** The size of the reserve file. On a full disk, an emergency segment can be at most this large. */
   readonly reserveBytes: number;
@@ -123,6 +125,7 @@ export class Wal {
       // and the log keeps the entries that it covers.
       await this.#write('fail', recordType.snapshotMarker, encodeMarker(marker));
       this.#addRecentMarker(marker);
+      this.#markLogEnd({ sync: true });
     });
   }
 
@@ -153,7 +156,11 @@ export class Wal {
   async close(): Promise<void> {
     this.#spaceManager.close();
     await this.#lastWrite;
-    if (this.#hasWritten && this.#failure === undefined) await this.#writeCloseRecord();
+    if (this.#hasWritten && this.#failure === undefined) {
+      this.#markLogEnd({ sync: false });
+      await this.#writeCloseRecord();
+    }
+    await this.#options.logEndMarker.close();
     await this.#preallocator.close().catch(() => undefined);
     await this.#file.close();
   }
@@ -186,13 +193,23 @@ export class Wal {
       await this.#rotateSegment('wait');
     }
     await this.#write('wait', recordType.batch, encodeBatch(batch));
-    this.#hardState = batch.hardState ?? this.#hardState;
+    const previous = this.#hardState;
+    this.#hardState = batch.hardState ?? previous;
+    // No sync, which would compete with the writes of the election.
+    if (this.#hardState?.term !== previous?.term || this.#hardState?.vote !== previous?.vote)
+      this.#markLogEnd({ sync: false });
     if (batch.installed !== undefined) {
+      this.#markLogEnd({ sync: true });
       this.#lastIndex = batch.installed.index;
       this.#addRecentMarker({ index: batch.installed.index, term: batch.installed.term });
     }
     const lastEntry = batch.runs.at(-1)?.at(-1);
     if (lastEntry !== undefined) this.#lastIndex = lastEntry.index;
+  }
+
+  #markLogEnd(options: { readonly sync: boolean }): void {
+    const segment = this.#segments.at(-1)?.number ?? 0;
+    this.#options.logEndMarker.advance({ segment, records: this.#sequence }, options);
   }
 
   #addRecentMarker(marker: SnapshotMarker): void {
@@ -294,6 +311,7 @@ export class Wal {
     this.#offset = bytes.length;
     this.#sequence = chain.sequence;
     this.#crc = chain.crc;
+    this.#markLogEnd({ sync: true });
     await previousFile.close();
     this.#preallocator.prepareNext();
   }

@@ -3,7 +3,7 @@
 import { CodedError, errorMessage } from '@corral/kit';
 import type { Entry } from '@corral/raft';
 import type { ServerConfig } from '../config/config.js';
-import { createMember } from '../disk/data-dir.js';
+import { createMember, rejectLostMember } from '../disk/data-dir.js';
 import type { DataDirOptions, NewMember } from '../disk/data-dir.js';
 import { encodeChangeContext, bootstrapTerm } from '../member/state/members.js';
 import type { BootstrapPlan } from '../bootstrap/plan.js';
@@ -29,6 +29,7 @@ export async function initializeMember(
   if (initialData !== undefined) {
     options.logger.warn('-initial-data has no effect: this member is joining an existing cluster');
   }
+  if (plan.kind === 'new') rejectLostMember(options.dataDir);
   await createMember(options, buildInitialLog(plan));
 }
 

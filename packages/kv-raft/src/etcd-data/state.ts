@@ -198,6 +198,11 @@ async function readFiles(
   const version = toMajorMinor(state.members.clusterVersion);
   rejectNewerVersion(dirs, version);
   const database = findDatabase(snap, snapshot?.index ?? 0);
+  // The IDs of a backup match no member. etcdctl writes a backup without the database.
+  const isLiveV3Member =
+    Number.parseInt(version ?? '') >= 3 && state.members.get(log.memberId) !== undefined;
+  if (readV3 !== undefined && snapshot !== undefined && isLiveV3Member)
+    rejectOutdatedDatabase(database, snapshot.index);
   const hasV3 = state.v3RequestCount > 0 || hasV3Data(database);
   if (hasV3 && readV3 === undefined) {
     logger.warn(
@@ -229,6 +234,24 @@ function findDatabase(snapDir: string, snapshotIndex: number): string {
   return existsSync(receivedPath) && readAppliedIndex(defaultPath) < snapshotIndex
     ? receivedPath
     : defaultPath;
+}
+
+/**
+ * Throws if the database lacks entries that the snapshot covers, because the log is only read from
+ * there on. etcd commits its database before it saves a snapshot, and refuses such files too.
+ */
+function rejectOutdatedDatabase(path: string, snapshotIndex: number): void {
+  const isMissing = !existsSync(path);
+  const appliedIndex = readAppliedIndex(path);
+  // etcd 3.0 leaves the index at 0 until the v3 API is used.
+  if (!isMissing && (appliedIndex === 0 || appliedIndex >= snapshotIndex)) return;
+  const problem = isMissing ? 'is missing' : `ends at entry ${appliedIndex}`;
+  throw new EtcdDataError(
+    'E_ETCD_DAMAGED',
+    `the database ${path} ${problem}, but the newest snapshot is of entry ${snapshotIndex}, so ` +
+      `v3 keys may be lost${corruptionAdvice}`,
+    { details: { path } },
+  );
 }
 
 function readAppliedIndex(path: string): number {

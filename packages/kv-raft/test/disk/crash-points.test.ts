@@ -78,7 +78,7 @@ async function runScript(disk: MemoryDisk, run: Run): Promise<void> {
     () => (snapshotContent = 'local again'),
     () => saveSnapshot(storage, { index: 13, term: 3 }, 'local again'),
   );
-  const meta = { index: 40, term: 4, voters: ['a1'] };
+  const meta = { index: 40, term: 4, voters: ['a1', 'b2'] };
   const snapshotWriter = await storage.createSnapshot(meta);
   await snapshotWriter.write(Buffer.from('of the leader'));
   await snapshotWriter.finish();

@@ -72,7 +72,9 @@ describe('the WAL format level', () => {
   it('is raised with syncs that the storage reports, so that a slow disk blocks the Raft loop', async () => {
     const { disk, storage } = await openNewStorage();
     const syncs: string[] = [];
-    disk.intercept = ({ kind }) => {
+    disk.intercept = ({ kind, path }) => {
+      // The log end marker is synced in the background.
+      if (path === '/data/member') return;
       if (storage.isSyncing() && kind.startsWith('sync')) syncs.push(kind);
     };
 

@@ -100,6 +100,9 @@ describe('importData', () => {
   it('imports v2 keys and users', async () => {
     const dataDir = createTestDir();
     unpackFixture(dataDir);
+    // The fixture has no database, which only a log without snapshots can do without.
+    rmSync(join(dataDir, 'member/snap'), { recursive: true });
+    mkdirSync(join(dataDir, 'member/snap'));
 
     const { facts: summary } = await importData(dataDir, deps);
 
@@ -230,6 +233,38 @@ describe('importData errors', () => {
       'E_ETCD_DAMAGED PATH has no write-ahead log: PATH/member/wal does not exist',
     ],
     [
+      'a member without its database',
+      () => {
+        const { dataDir } = createEtcdDataDir();
+        rmSync(join(dataDir, 'member/snap/db'));
+        return dataDir;
+      },
+      expect.stringMatching(/^E_ETCD_DAMAGED the database PATH.member.snap.db is missing/),
+    ],
+    [
+      'a member with an empty database',
+      () => {
+        const { dataDir } = createEtcdDataDir();
+        writeFileSync(join(dataDir, 'member/snap/db'), '');
+        return dataDir;
+      },
+      expect.stringMatching(/^E_ETCD_DAMAGED Cannot read PATH.member.snap.db/),
+    ],
+    [
+      'a member whose database is older than its snapshot',
+      () => {
+        const { dataDir } = createEtcdDataDir();
+        const path = join(dataDir, 'member/snap/db');
+        const bytes = readFileSync(path);
+        const key = 'consistent_index';
+        for (let at = bytes.indexOf(key); at >= 0; at = bytes.indexOf(key, at + 1))
+          bytes.writeBigUInt64BE(1n, at + key.length);
+        writeFileSync(path, bytes);
+        return dataDir;
+      },
+      expect.stringMatching(/^E_ETCD_DAMAGED the database \S+ ends at entry 1, but/),
+    ],
+    [
       'a member with a damaged database',
       () => {
         const { dataDir } = createEtcdDataDir();
@@ -239,7 +274,7 @@ describe('importData errors', () => {
       'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as an etcd database: it has no valid ' +
         'header. Nothing was changed. Use the data directory of another member, or a backup',
     ],
-  ])('rejects %s', async (_scenario, createSource, expected) => {
-    expect(await importError(createSource())).toBe(expected);
+  ])('rejects %s', async (_scenario, createSource, expected: unknown) => {
+    expect(await importError(createSource())).toEqual(expected);
   });
 });

@@ -2,6 +2,7 @@
 // checks that precede it.
 import {
   existsSync,
+  readdirSync,
   mkdirSync,
   readFileSync,
   renameSync,
@@ -179,7 +180,8 @@ describe('importing the data of a real etcd 3.4', () => {
     // renamed yet.
     const [memberDir, importedWalDir] = [join(`${dataDir}.corral`, 'member'), `${walDir}.corral`];
     renameSync(memberDir, `${memberDir}.tmp`);
-    rmSync(join(`${memberDir}.tmp`, 'reserve'), { force: true });
+    for (const name of readdirSync(`${memberDir}.tmp`))
+      if (name !== 'snap') rmSync(join(`${memberDir}.tmp`, name));
     rmSync(importedWalDir, { recursive: true });
     const data = await readEtcdData({ dataDir, walDir }, silentLogger);
     const diskOptions = {

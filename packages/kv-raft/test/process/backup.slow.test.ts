@@ -174,7 +174,7 @@ it('exits with 2 and prints the usage when etcd2 backup gets an invalid argument
   expect(await runBackup(['now'], (text) => (extraArgStderr += text))).toBe(2);
   expect(etcd2.stderr()).toBe(
     'flag provided but not defined: -data\nusage: etcd2 backup --data-dir DIR --wal-dir DIR ' +
-      '--backup-dir DIR --backup-wal-dir DIR\n',
+      '--backup-dir DIR --backup-wal-dir DIR [--salvage]\n',
   );
   expect(extraArgStderr).toContain('unexpected argument now\n');
 });

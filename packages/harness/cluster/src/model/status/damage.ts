@@ -79,7 +79,7 @@ export function restoreQuorumRemedy(status: Members, flag: NameFlag): Remedy {
     .filter((voter) => !hasLostData(voter))
     .sort((a, b) => (b.raft?.commit ?? 0) - (a.raft?.commit ?? 0));
   if (survivor === undefined)
-    return 'corral up OTHER-NAME --from BACKUP  # no member has sound data; this cluster keeps its files';
+    return 'corral up OTHER-NAME --from BACKUP  # no member has sound data; this cluster keeps its files. Without a backup, see "Damaged files" in docs/store.md';
   const { name, state } = survivor;
   if (state !== 'running') return `corral node start ${name}${flag}`;
   return `corral exec ${name}${flag} -- sh -c '${forceNewClusterScript}'  # makes ${name} the only member, without any writes that it has missed`;

@@ -7,11 +7,11 @@ const startPattern = /recognized and used environment variable/;
 const fatalTextPattern = /^(?:\S+ \S+ C \| |\S+ \S+ E \| etcdmain: |panic: |(?=flag provided))(.*)/;
 const dataDirPattern = /ETCD_DATA_DIR(?:=|","variable-value":")([^"\s]+)/;
 const lostDataPattern =
-  /ENOENT.*member\/wal'|previously registered|already been bootstrapped|tocommit\(\d+\) is out/;
+  /ENOENT.*member\/wal'|contains no log segment|member is missing, but|previously registered|already been bootstrapped|tocommit\(\d+\) is out/;
 /** Only a member without a log asks the others to let it join. */
 const failedJoinPattern = /error validating peerURLs|cannot fetch cluster info/;
 const corruptDataPattern =
-  /is damaged|may be lost|crc mismatch|\bwal(pb)?: |\bsnap: |(read|open) WAL|from snapshot|database snapshot|invalid database|open (backend|database)|checksum error/i;
+  /is damaged|may be lost|acknowledged are gone|no valid snapshot|crc mismatch|\bwal(pb)?: |\bsnap: |(read|open) WAL|from snapshot|database snapshot|invalid database|open (backend|database)|checksum error/i;
 const accessPattern = /permission denied|already locked|no space left|read-only file system/i;
 
 /**

@@ -49,9 +49,14 @@ it.each([
   expect(findExitCause(lines)).toBeUndefined();
 });
 
-it('takes a missing log directory for lost data', () => {
-  const error = "ENOENT: no such file or directory, scandir '/var/lib/etcd2/member/wal'";
-
+it.each([
+  "ENOENT: no such file or directory, scandir '/var/lib/etcd2/member/wal'",
+  '/d/member/wal contains no log segment, so this member cannot start',
+  '/d/member is missing, but /d/needs-corral-0.2.0 shows that a member has stored data there',
+  'the log in /d/member/wal is damaged: it ends at entry 4, but /d/member/log-end-1-9 shows that',
+  'the log in /d/member/wal starts at entry 9 and no valid snapshot in /d/member/snap covers',
+  'its log ends at 4: entries that it had acknowledged are gone',
+])('takes "%s" for lost data', (error) => {
   expect(findExitCause([start, entry('error', error)])?.kind).toBe('data');
 });
 
