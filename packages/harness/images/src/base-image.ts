@@ -8,7 +8,7 @@ import { followProgress } from './progress-stream.js';
 import { defaultBaseImage, loadImageRemedy } from './names.js';
 import { createBuildError } from './disk-space.js';
 import { inspectImage } from './local-images.js';
-import { canCopyHostNode } from './node-binary.js';
+import { isLinuxHost } from './engine/host-system.js';
 
 export type BaseImage = {
   readonly name: string;
@@ -25,9 +25,7 @@ export async function inspectBaseImage(engine: Engine, name: string): Promise<Ba
     throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
       remedies: [
         `corral image build --base ${shellQuote(name)} --pull`,
-        canCopyHostNode()
-          ? 'corral image build  # needs mmdebstrap, but no registry'
-          : loadImageRemedy,
+        isLinuxHost() ? 'corral image build  # needs mmdebstrap, but no registry' : loadImageRemedy,
       ],
     });
   }
@@ -84,7 +82,7 @@ export async function pullBaseImage(
     const reason = engineErrorMessage(error);
     throw createBuildError(`cannot pull ${name}: ${reason}`, reason, {
       cause: error,
-      remedies: canCopyHostNode()
+      remedies: isLinuxHost()
         ? [
             'sudo apt-get install mmdebstrap debian-archive-keyring  # on Debian or Ubuntu; builds then need no registry',
             loadImageRemedy,

@@ -9,7 +9,7 @@ import { listInstallationFiles } from './installation-files.js';
 import { includesInstallation, usesRootImage } from './names.js';
 import type { ImageTarget } from './names.js';
 import type { BaseImage } from './base-image.js';
-import { canCopyHostNode } from './node-binary.js';
+import { isLinuxHost } from './engine/host-system.js';
 import type { NodeBinary } from './node-binary.js';
 import { createBuildError } from './disk-space.js';
 import {
@@ -88,7 +88,7 @@ export async function writeBuildContext(
   const mtime = new Date();
   const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
     // A V8 code cache is valid only for the Node binary that wrote it.
-    if (path.endsWith('/main.compiled') && !canCopyHostNode()) return;
+    if (path.endsWith('/main.compiled') && !isLinuxHost()) return;
     pack.entry({ name: path, mode, mtime }, bytes as string);
   };
   addEntry('Dockerfile', readDockerfile(target, installDir));

@@ -20,7 +20,8 @@ import {
 } from './names.js';
 import type { ImageTarget } from './names.js';
 import { needsRegistry } from './needs-registry.js';
-import { canCopyHostNode, readNodeBinary } from './node-binary.js';
+import { isLinuxHost } from './engine/host-system.js';
+import { readNodeBinary } from './node-binary.js';
 import { checkDiskSpace } from './disk-space.js';
 import {
   findBootstrapper,
@@ -128,7 +129,7 @@ async function prepareBaseImage(
   const { targets = imageTargets, base: name = defaultBaseImage } = options;
   const pull = (text: string): Promise<void> =>
     runStep(options, 'pull', text, () => pullBaseImage(engine, name, options));
-  if (options.mirror !== undefined && !canCopyHostNode()) {
+  if (options.mirror !== undefined && !isLinuxHost()) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
       "--mirror works only on Linux: here, packages come from the base image's apt sources",
@@ -141,12 +142,12 @@ async function prepareBaseImage(
   if (options.pull === true || options.base !== undefined) return inspectBaseImage(engine, name);
 
   const mayPull = options.pull === undefined;
-  if (!mayPull && canCopyHostNode()) return undefined;
+  if (!mayPull && isLinuxHost()) return undefined;
   if (!(await needsRegistry(engine, targets, installDir, options))) return undefined;
   if ((await inspectImage(engine, name)) !== undefined) {
     await requireNativeImage(engine, name);
   } else if (mayPull) {
-    const reason = canCopyHostNode()
+    const reason = isLinuxHost()
       ? 'this machine has no tool to bootstrap Debian'
       : 'images need a Node for Linux';
     await pull(`${name}, because ${reason} (--no-pull prevents the download)`);

@@ -4,7 +4,7 @@
 import type { Engine } from './engine/engine.js';
 import { usesRootImage } from './names.js';
 import type { ImageTarget } from './names.js';
-import { canCopyHostNode } from './node-binary.js';
+import { isLinuxHost } from './engine/host-system.js';
 import { findBootstrapper, rootImageReference } from './root-image.js';
 import { readDebianPackages } from './sources.js';
 import { inspectCurrentImage, inspectImage } from './local-images.js';
@@ -20,7 +20,7 @@ export async function needsRegistry(
     readonly systemFolders?: readonly string[];
   },
 ): Promise<boolean> {
-  if (!canCopyHostNode()) {
+  if (!isLinuxHost()) {
     const images = await Promise.all(targets.map((target) => inspectCurrentImage(engine, target)));
     return images.includes(undefined);
   }

@@ -23,11 +23,6 @@ export type NodeBinary = {
   readonly libraries: readonly { readonly path: string; readonly file: string }[];
 };
 
-/** Only a Linux binary runs in a container. On macOS, every image gets its Node from a base image. */
-export function canCopyHostNode(): boolean {
-  return process.platform === 'linux';
-}
-
 /** Throws ClusterError E_IMAGE_BUILD if the binary needs a library that a minimal Debian lacks. */
 export async function readNodeBinary(binary: string = process.execPath): Promise<NodeBinary> {
   const output = await new Promise<string>((resolve, reject) => {

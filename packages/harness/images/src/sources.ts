@@ -14,7 +14,7 @@ import {
   listImagePrograms,
 } from './names.js';
 import type { ImageTarget } from './names.js';
-import { canCopyHostNode } from './node-binary.js';
+import { isLinuxHost } from './engine/host-system.js';
 import { pruneStages } from './dockerfile-stages.js';
 
 /** A file in an image or a build context. `path` has no leading slash. */
@@ -79,7 +79,7 @@ export function contentHash(target: ImageTarget, installDir: string): string {
   const add = (name: string, bytes: Buffer | string, mode = 0): void => {
     hash.update(`${name}\0${mode.toString(8)}\0${bytes.length}\0`).update(bytes);
   };
-  add('node', `${canCopyHostNode() ? process.version : defaultBaseImage} ${process.arch}`);
+  add('node', `${isLinuxHost() ? process.version : defaultBaseImage} ${process.arch}`);
   add('Dockerfile', readDockerfile(target, installDir));
   if (usesRootImage(target))
     add('packages.txt', readFileSync(join(installDir, 'docker', 'packages.txt')));

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError, homeDirectory, currentUserId, systemErrorCode } from '@corral/kit';
-import { readDockerCliFile } from './docker-cli-files.js';
+import { dockerConfigDir, readDockerCliFile } from './docker-cli-files.js';
 import { outerDockerHost } from './docker-host.js';
 import { isLinuxHost, processRuntimeRemedy } from './host-system.js';
 
@@ -95,7 +95,7 @@ function selectedContextEndpoint(
   environment: Environment,
   home: string,
 ): EngineEndpoint | undefined {
-  const configDir = environment['DOCKER_CONFIG'] || join(home, '.docker');
+  const configDir = dockerConfigDir(environment, home);
   const name = environment['DOCKER_CONTEXT'] || readCurrentContext(configDir) || 'default';
   if (name === 'default') return undefined;
   const selectedBy = environment['DOCKER_CONTEXT'] ? 'DOCKER_CONTEXT' : 'docker context use';
