@@ -277,6 +277,7 @@ describe('the source code', () => {
       'harness/cluster/src/nodes/dry-run/units.ts': 1,
       'coreos/fleet/src/fleetctl/connection/tunnel.ts': 1,
       'harness/images/src/build-context.ts': 1,
+      'harness/images/src/node-download.ts': 1,
       'harness/images/src/root-image.ts': 2,
       'kit/src/system/portable-unix-sockets.ts': 1,
       'kv-raft/src/etcd-data/import-data.ts': 1,

@@ -17,7 +17,7 @@ const linuxOnlyTests = [
   {
     reason: 'only Linux builds archives, and images without a base image',
     globs: [
-      'packages/harness/images/test/needs-registry.test.ts',
+      'packages/harness/images/test/{needs-registry,node-download}.test.ts',
       'e2e/tests/install/{archive,corral,dev-container,etcd2,npm-package,old-node,single-container}.test.ts',
     ],
   },

@@ -27,7 +27,7 @@ export function addImageCommands(program: Command, context: Context): void {
         .option('--mirror <url>', 'the Debian mirror to download packages from')
         .option('--base <image>', 'the base image; it must contain Node and apt')
         .option('--pull', 'pull the base image first (--base, or else node:24-bookworm-slim)')
-        .option('--no-pull', 'never contact a registry'),
+        .option('--no-pull', 'never pull a base image'),
     ),
   ).action(async (targets: readonly string[], flags: BuildFlags) =>
     (await import('../commands/image.js')).runImageBuild(targets, flags, context),

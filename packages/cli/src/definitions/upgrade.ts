@@ -22,7 +22,7 @@ export function addUpgradeCommand(program: Command, context: Context): void {
           '--plan',
           'show the plan, or the progress of a running upgrade, without changing anything',
         )
-        .option('--no-pull', 'never contact a registry when building the image')
+        .option('--no-pull', 'never pull a base image when building the image')
         .option(
           '--timeout <duration>',
           'fail after this long; the node in progress is finished first',

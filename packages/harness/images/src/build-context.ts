@@ -45,6 +45,8 @@ export async function bundlePrograms(
   names: readonly string[],
   options: {
     readonly installDir: string;
+    /** The Node that runs the bundler, and so the only one that can use the code caches. Defaults to this Node. */
+    readonly node?: string | undefined;
     readonly environment?: Environment | undefined;
     readonly signal?: AbortSignal | undefined;
   },
@@ -56,7 +58,8 @@ export async function bundlePrograms(
   const remove = (): void => rmSync(outDir, { recursive: true, force: true });
   const bundlerPath = join(options.installDir, 'tools/build/bundle.js');
   const args = [bundlerPath, '--out', join(outDir, programsDirName), ...names];
-  const { code, log } = await startTool({ ...options, program: process.execPath, args }).exited;
+  const program = options.node ?? process.execPath;
+  const { code, log } = await startTool({ ...options, program, args }).exited;
   if (code === 0) return { dir: outDir, [Symbol.dispose]: remove };
   remove();
   options.signal?.throwIfAborted();
@@ -68,7 +71,7 @@ export async function bundlePrograms(
 
 /**
  * Writes the build context to `pack` and finalizes it. A `base` image provides its own Node.
- * Otherwise the host's Node binary is added, along with its shared libraries for images that are
+ * Otherwise `binary` is added, along with its shared libraries for images that are
  * built from scratch.
  */
 export async function writeBuildContext(

@@ -21,7 +21,15 @@ import {
 import type { ImageTarget } from './names.js';
 import { needsRegistry } from './needs-registry.js';
 import { isLinuxHost } from './engine/host-system.js';
-import { readNodeBinary } from './node-binary.js';
+import { readPortableNode } from './node-binary.js';
+import type { NodeBinary } from './node-binary.js';
+import {
+  downloadNode,
+  downloadReason,
+  findNodePackage,
+  otherNodeRemedies,
+} from './node-download.js';
+import type { DownloadedNode } from './node-download.js';
 import { checkDiskSpace } from './disk-space.js';
 import {
   findBootstrapper,
@@ -67,7 +75,7 @@ export type BuildOptions = {
   readonly base?: string | undefined;
   /**
    * Whether to pull the base image (`base`, or node:24-bookworm-slim) from a registry. If true, it
-   * is always pulled. If false, no registry is contacted. If unset, it is pulled only when it is
+   * is always pulled. If false, no image is pulled. If unset, it is pulled only when it is
    * missing, and the host is a Mac or has no tool to bootstrap Debian.
    */
   readonly pull?: boolean | undefined;
@@ -82,6 +90,10 @@ type BuildState = {
   readonly installDir: string;
   readonly options: BuildOptions;
   readonly base: BaseImage | undefined;
+  /** `undefined` if the host's Node cannot be copied into an image. */
+  readonly hostNode: NodeBinary | undefined;
+  /** Set by the first image that needs a download, and shared by the others. */
+  downloadedNode?: DownloadedNode;
 };
 
 /** Returns `corral/node:HASH`, where HASH is the content hash of the current source tree. */
@@ -110,12 +122,17 @@ export async function buildImages(
 ): Promise<readonly BuiltImage[]> {
   const { targets = imageTargets, signal } = options;
   const installDir = findInstallDir();
-  const base = await prepareBaseImage(engine, installDir, options);
-  const state: BuildState = { engine, installDir, options, base };
+  const hostNode = isLinuxHost() ? await readPortableNode(process.execPath, options) : undefined;
+  const base = await prepareBaseImage(engine, installDir, options, hostNode !== undefined);
+  const state: BuildState = { engine, installDir, options, base, hostNode };
   const images: BuiltImage[] = [];
-  for (const target of targets) {
-    signal?.throwIfAborted();
-    images.push(await buildImage(state, target));
+  try {
+    for (const target of targets) {
+      signal?.throwIfAborted();
+      images.push(await buildImage(state, target));
+    }
+  } finally {
+    state.downloadedNode?.[Symbol.dispose]();
   }
   return images;
 }
@@ -125,6 +142,7 @@ async function prepareBaseImage(
   engine: Engine,
   installDir: string,
   options: BuildOptions,
+  hasPortableNode: boolean,
 ): Promise<BaseImage | undefined> {
   const { targets = imageTargets, base: name = defaultBaseImage } = options;
   const pull = (text: string): Promise<void> =>
@@ -143,7 +161,8 @@ async function prepareBaseImage(
 
   const mayPull = options.pull === undefined;
   if (!mayPull && isLinuxHost()) return undefined;
-  if (!(await needsRegistry(engine, targets, installDir, options))) return undefined;
+  if (!(await needsRegistry(engine, targets, installDir, { ...options, hasPortableNode })))
+    return undefined;
   if ((await inspectImage(engine, name)) !== undefined) {
     await requireNativeImage(engine, name);
   } else if (mayPull) {
@@ -167,14 +186,15 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
     return { target, reference, id: existing.id, bytes: existing.bytes, cached: true };
   }
   // Check the prerequisites first, so that a build that cannot succeed creates nothing.
-  const binary = base === undefined ? await readNodeBinary() : undefined;
   const root = usesRootImage(target) ? await planRootImage(state, target) : undefined;
   const buildsRoot = root?.create !== undefined;
   await checkDiskSpace(engine, { buildsRoot });
   if (buildsRoot && base === undefined) requireKeyring(options.keyring);
+  const binary = base === undefined ? await provideNode(state, target) : undefined;
+  const node = state.downloadedNode?.libraries === undefined ? undefined : binary?.path;
   const programs = listImagePrograms(target);
   const bundle = (): Promise<Bundles> =>
-    bundlePrograms(programs, { installDir, environment, signal });
+    bundlePrograms(programs, { installDir, node, environment, signal });
   using bundles =
     programs.length === 0
       ? undefined
@@ -200,6 +220,26 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   if (existing !== undefined) await removeIfUntagged(engine, existing.id);
   const image = await engine.docker.getImage(reference).inspect();
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };
+}
+
+/** Returns the Node for an image without a base image: the host's if it is portable, or else a download. */
+async function provideNode(state: BuildState, target: ImageTarget): Promise<NodeBinary> {
+  const { hostNode, options } = state;
+  if (hostNode !== undefined) return hostNode;
+  const nodePackage = findNodePackage();
+  const text = `Node ${nodePackage.version} from npm, because ${downloadReason}`;
+  state.downloadedNode ??= await runStep(options, 'download', text, () =>
+    downloadNode(nodePackage, options),
+  );
+  const { path, libraries } = state.downloadedNode;
+  // A root image has the libraries. The other images get them from the host.
+  if (libraries !== undefined || usesRootImage(target)) return { path, libraries: libraries ?? [] };
+  throw new ClusterError(
+    'E_IMAGE_BUILD',
+    `cannot build the ${target} image: ${downloadReason}, and this machine cannot provide the ` +
+      'libraries of a standard Node build, because it cannot run one or has no ldd',
+    { remedies: [...otherNodeRemedies] },
+  );
 }
 
 /**

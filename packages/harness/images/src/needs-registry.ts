@@ -1,47 +1,46 @@
-// Decides whether a build needs a registry. It does if a requested image needs a Debian root image
-// that does not exist, and the host has no tool to bootstrap one. On macOS, every missing image
-// needs the registry's base image.
+// Decides whether a build needs a base image from a registry. On macOS, every missing image does.
+// On Linux, only a host without a tool to bootstrap Debian needs one: for a missing root image, or
+// for any missing image if the host's Node is not portable.
 import type { Engine } from './engine/engine.js';
+import { isLinuxHost } from './engine/host-system.js';
 import { usesRootImage } from './names.js';
 import type { ImageTarget } from './names.js';
-import { isLinuxHost } from './engine/host-system.js';
+import type { ToolSearch } from './node-binary.js';
 import { findBootstrapper, rootImageReference } from './root-image.js';
 import { readDebianPackages } from './sources.js';
 import { inspectCurrentImage, inspectImage } from './local-images.js';
-import type { Environment } from './tool.js';
 
 export async function needsRegistry(
   engine: Engine,
   targets: readonly ImageTarget[],
   installDir: string,
-  options: {
+  options: ToolSearch & {
     readonly mirror?: string | undefined;
-    readonly environment?: Environment | undefined;
-    readonly systemFolders?: readonly string[];
+    /** Whether the host's Node can be copied into an image. */
+    readonly hasPortableNode: boolean;
   },
 ): Promise<boolean> {
-  if (!isLinuxHost()) {
-    const images = await Promise.all(targets.map((target) => inspectCurrentImage(engine, target)));
-    return images.includes(undefined);
-  }
   // If the user named a Debian mirror, do not fall back to a registry. The registry's base image
   // would ignore the mirror when it installs packages.
-  if (options.mirror !== undefined) return false;
-  const missingByTarget = await Promise.all(
-    targets.filter(usesRootImage).map(async (target) => {
+  if (isLinuxHost() && (options.mirror !== undefined || canBootstrap(options))) return false;
+  const needsByTarget = await Promise.all(
+    targets.map(async (target) => {
       if ((await inspectCurrentImage(engine, target)) !== undefined) return false;
+      if (!options.hasPortableNode) return true;
+      if (!usesRootImage(target)) return false;
       const packages = readDebianPackages(target, installDir);
-      return (
-        (await inspectImage(engine, rootImageReference({ packages, mirror: undefined }))) ===
-        undefined
-      );
+      const root = rootImageReference({ packages, mirror: undefined });
+      return (await inspectImage(engine, root)) === undefined;
     }),
   );
-  if (!missingByTarget.includes(true)) return false;
+  return needsByTarget.includes(true);
+}
+
+function canBootstrap({ environment, systemFolders }: ToolSearch): boolean {
   try {
-    findBootstrapper(options.environment, undefined, options.systemFolders);
-    return false;
-  } catch {
+    findBootstrapper(environment, undefined, systemFolders);
     return true;
+  } catch {
+    return false;
   }
 }

@@ -1,15 +1,17 @@
-// Inspects the Node binary that is copied into images, which is the one running this process. It
-// may depend only on shared libraries that Corral's root image has.
+// Inspects a Node binary with ldd(1), to learn whether it is portable: whether it needs only the
+// shared libraries that Corral's root image has. A distribution's Node is not. It needs further
+// libraries, and often its own loader or data files, so copying it would not give a working Node.
 import { execFile } from 'node:child_process';
 import { realpathSync } from 'node:fs';
-import { ClusterError } from '@corral/kit';
+import { findTool } from '@corral/kit';
+import type { Environment } from './tool.js';
 
 /**
- * Matches the shared libraries that ldd(1) lists for a Node build from nodejs.org. A minimal Debian
- * with `nodeLibraryPackages` has all of them.
+ * Matches what ldd lists for a Node build from nodejs.org. A minimal Debian with
+ * `nodeLibraryPackages` has all of it. Only the loader is listed by its path.
  */
 const standardLibraryPattern =
-  /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread|atomic))\.so(\.\d+)*$/;
+  /^(linux-vdso|linux-gate|(\/lib(64)?\/)?ld-linux[^/]*|lib(c|stdc\+\+|gcc_s|m|dl|pthread|atomic))\.so(\.\d+)*$/;
 
 /** The Debian packages that Node needs on top of a minimal system. Node 26 links libatomic. */
 export const nodeLibraryPackages = ['libatomic1'] as const;
@@ -23,52 +25,45 @@ export type NodeBinary = {
   readonly libraries: readonly { readonly path: string; readonly file: string }[];
 };
 
-/** Throws ClusterError E_IMAGE_BUILD if the binary needs a library that a minimal Debian lacks. */
-export async function readNodeBinary(binary: string = process.execPath): Promise<NodeBinary> {
-  const output = await new Promise<string>((resolve, reject) => {
-    execFile('ldd', [binary], (error, stdout, stderr) => {
-      const isStatic = /not a dynamic executable|statically linked/.test(`${stdout}${stderr}`);
-      if (error === null || isStatic) resolve(isStatic ? '' : stdout);
-      else {
-        const message = `cannot list the shared libraries of ${binary}: ${stderr.trim() || error.message}`;
-        reject(new ClusterError('E_IMAGE_BUILD', message, { remedies: [...baseImageRemedies] }));
-      }
+export type ToolSearch = {
+  readonly environment?: Environment | undefined;
+  readonly systemFolders?: readonly string[];
+};
+
+/** Returns `undefined` if the binary is not portable, or if ldd is missing or fails. */
+export async function readPortableNode(
+  path: string,
+  { environment, systemFolders }: ToolSearch,
+): Promise<NodeBinary | undefined> {
+  // Prefer the system's ldd, because that of Nix or Homebrew would report its own C library.
+  const ldd = findTool('ldd', undefined, systemFolders) ?? findTool('ldd', environment, []);
+  if (ldd === undefined) return undefined;
+  const output = await new Promise<string | undefined>((resolve) => {
+    // An empty environment keeps out translations, and LD_PRELOAD and LD_LIBRARY_PATH, which an image lacks.
+    execFile(ldd, [path], { env: {} }, (error, stdout, stderr) => {
+      if (/not a dynamic executable|statically linked/.test(`${stdout}${stderr}`)) resolve('');
+      else resolve(error === null ? stdout : undefined);
     });
   });
-  const libraries = parseLddOutput(output, binary);
+  const libraries = output === undefined ? undefined : parseLddOutput(output);
+  if (libraries === undefined) return undefined;
   return {
-    path: binary,
-    libraries: libraries.map((path) => ({ path, file: realpathSync(path) })),
+    path,
+    libraries: libraries.map((library) => ({ path: library, file: realpathSync(library) })),
   };
 }
 
-const baseImageRemedies = [
-  'corral image build --pull  # uses a Node image from the registry',
-] as const;
-
-/** Returns the library paths. Throws ClusterError E_IMAGE_BUILD for a missing or nonstandard library. */
-export function parseLddOutput(output: string, binary: string): readonly string[] {
+/** Returns the library paths, or `undefined` if a library is missing or nonstandard. */
+export function parseLddOutput(output: string): readonly string[] | undefined {
   const paths: string[] = [];
-  const unsupported: string[] = [];
   for (const line of output.split('\n')) {
     const entry = line.trim().replace(/ \(0x[0-9a-f]+\)$/, '');
     if (entry === '') continue;
     const [name = '', path = name] = entry.split(' => ');
-    const file = name.slice(name.lastIndexOf('/') + 1);
-    if (!standardLibraryPattern.test(file) || path === 'not found') unsupported.push(file);
+    if (!standardLibraryPattern.test(name) || path === 'not found') return undefined;
+    // The kernel looks for the loader at its listed name, even if ldd found it elsewhere.
+    if (name.startsWith('/')) paths.push(name);
     else if (path.startsWith('/')) paths.push(path);
   }
-  if (unsupported.length === 0) return paths;
-  throw new ClusterError(
-    'E_IMAGE_BUILD',
-    `cannot copy ${binary} into an image: it needs ` +
-      `${unsupported.join(', ')}, which a minimal Debian does not have`,
-    {
-      details: { foreign: unsupported },
-      remedies: [
-        'use a Node build from nodejs.org, which needs few shared libraries',
-        ...baseImageRemedies,
-      ],
-    },
-  );
+  return paths;
 }

@@ -9,6 +9,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 export type ToolCommand = {
   readonly program: string;
   readonly args: readonly string[];
+  readonly cwd?: string;
   /** Defaults to `process.env`. */
   readonly environment?: Environment | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -40,6 +41,7 @@ export function startTool(
   // Use a separate process group, so that Ctrl-C reaches only this process, which handles the abort.
   const child = spawn(command.program, [...command.args], {
     ...(command.environment && { env: { ...command.environment } }),
+    cwd: command.cwd,
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
   });

@@ -25,7 +25,7 @@ function createEmptyDir(): string {
 it('needs a registry for the `node` image only if there is no bootstrap tool and no mirror', async () => {
   await using fake = await FakeEngine.start({});
   const PATH = createEmptyDir();
-  const options = { environment: { PATH }, systemFolders: [] };
+  const options = { environment: { PATH }, systemFolders: [], hasPortableNode: true };
 
   const withoutTool = await needsRegistry(fake.engine, ['node'], installDir, options);
   const withMirror = await needsRegistry(fake.engine, ['node'], installDir, {
@@ -44,12 +44,28 @@ it('needs a registry for the `node` image only if there is no bootstrap tool and
 it('needs no registry for images built `FROM scratch`, or when the root image exists', async () => {
   const json = { Id: 'sha256:a', Size: 1, Config: { Labels: {} } };
   await using fake = await FakeEngine.start({ [`GET /images/${nodeRootImage}/json`]: { json } });
-  const options = { environment: { PATH: createEmptyDir() }, systemFolders: [] };
+  const options = {
+    environment: { PATH: createEmptyDir() },
+    systemFolders: [],
+    hasPortableNode: true,
+  };
 
   expect(await needsRegistry(fake.engine, ['etcd2'], installDir, options)).toBe(false);
   expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
   // The `cli` image needs a different root image, which does not exist.
   expect(await needsRegistry(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
+});
+
+it("needs a registry for every image if the host has a distribution's Node and no bootstrap tool", async () => {
+  await using fake = await FakeEngine.start({});
+  const PATH = createEmptyDir();
+  const options = { environment: { PATH }, systemFolders: [], hasPortableNode: false };
+
+  const withoutTool = await needsRegistry(fake.engine, ['etcd2'], installDir, options);
+  writeFileSync(join(PATH, 'mmdebstrap'), '', { mode: 0o755 });
+
+  expect(withoutTool).toBe(true);
+  expect(await needsRegistry(fake.engine, ['etcd2', 'node'], installDir, options)).toBe(false);
 });
 
 it('pulls the default base image if no bootstrap tool is installed, unless `pull` is false', async () => {

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { parseLddOutput } from '../src/node-binary.js';
-import { catchClusterError } from './errors.js';
 
 const officialLddOutput = `	linux-vdso.so.1 (0x00007fc6ca304000)
 	libdl.so.2 => /lib/x86_64-linux-gnu/libdl.so.2 (0x00007fc6ca2ee000)
@@ -14,7 +13,7 @@ const officialLddOutput = `	linux-vdso.so.1 (0x00007fc6ca304000)
 
 describe('parsing the ldd output of the Node binary', () => {
   it('returns the loader and six libraries for a build from nodejs.org', () => {
-    const paths = parseLddOutput(officialLddOutput, '/usr/bin/node');
+    const paths = parseLddOutput(officialLddOutput);
 
     expect(paths).toEqual([
       '/lib/x86_64-linux-gnu/libdl.so.2',
@@ -31,31 +30,22 @@ describe('parsing the ldd output of the Node binary', () => {
     const path = '/lib/x86_64-linux-gnu/libatomic.so.1';
     const output = `${officialLddOutput}\tlibatomic.so.1 => ${path} (0x00007f5ebbbd5000)\n`;
 
-    expect(parseLddOutput(output, '/usr/bin/node')).toContain(path);
+    expect(parseLddOutput(output)).toContain(path);
   });
 
-  it('rejects and names libraries that a minimal Debian lacks', async () => {
-    const debianLddOutput = `${officialLddOutput}	libuv.so.1 => /lib/x86_64-linux-gnu/libuv.so.1 (0x00007f)
-	libicui18n.so.72 => not found
-`;
+  it('returns the loader at the path that the binary names, wherever ldd found it', () => {
+    const loader = '/lib64/ld-linux-x86-64.so.2';
 
-    const error = await catchClusterError(() => parseLddOutput(debianLddOutput, '/usr/bin/node'));
-
-    expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.exitCode).toBe(5);
-    expect(error.message).toContain('cannot copy /usr/bin/node into an image');
-    expect(error.details['foreign']).toEqual(['libuv.so.1', 'libicui18n.so.72']);
-    expect(error.remedies.join('\n')).toContain('corral image build --pull');
+    expect(parseLddOutput(`\t${loader} => /usr${loader} (0x00007f)\n`)).toEqual([loader]);
   });
 
-  it('rejects a standard library that is not found', async () => {
-    const missingLibmOutput = officialLddOutput.replace(
-      /libm\.so\.6 => \S+/,
-      'libm.so.6 => not found',
-    );
-
-    const error = await catchClusterError(() => parseLddOutput(missingLibmOutput, '/n'));
-
-    expect(error.details['foreign']).toEqual(['libm.so.6']);
+  it.each([
+    ["Debian's libnode", 'libnode.so.115 => /lib/x86_64-linux-gnu/libnode.so.115 (0x00007f)'],
+    ["Homebrew's libuv", 'libuv.so.1 => /home/linuxbrew/.linuxbrew/lib/libuv.so.1 (0x00007f)'],
+    ["Nix's loader", '/nix/store/a-glibc-2.40/lib/ld-linux-x86-64.so.2 (0x00007f)'],
+    ["Alpine's loader", '/lib/ld-musl-x86_64.so.1 (0x7f)'],
+    ['a standard library that is missing', 'libatomic.so.1 => not found'],
+  ])('does not take a binary for portable if it needs %s', (_, line) => {
+    expect(parseLddOutput(`${officialLddOutput}\t${line}\n`)).toBeUndefined();
   });
 });

@@ -186,7 +186,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
       'No registry is reachable, and neither mmdebstrap nor debootstrap is installed, or you lack the permission to run them.',
       'No package mirror is reachable.',
       "Debian's keyring is missing or outdated, so the packages cannot be verified.",
-      'The node binary needs libraries that the image does not contain.',
+      'Your Node needs libraries that an image lacks, and npm cannot download a standard build in its place.',
       'The message ends with the last output of the failed step.',
     ],
     remedies: [
