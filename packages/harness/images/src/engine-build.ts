@@ -4,6 +4,8 @@ import { pack as newPack } from './tar.js';
 import type { Pack } from './tar.js';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage } from './engine/engine.js';
+import type { BuildProxy } from './build-proxy.js';
+import { hideProxyCredentials } from './proxy-variables.js';
 import { followProgress } from './progress-stream.js';
 import { createBuildError } from './disk-space.js';
 import { removeIfUntagged } from './local-images.js';
@@ -14,6 +16,7 @@ export type EngineBuildOptions = {
   readonly tags: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly buildArguments: Readonly<Record<string, string>>;
+  readonly proxy?: BuildProxy | undefined;
   /** Writes the build context to `pack` and finalizes it. */
   readonly writeContext: (pack: Pack) => Promise<void>;
   readonly signal?: AbortSignal | undefined;
@@ -27,7 +30,7 @@ const logLinesMax = 20;
  * aborted build.
  */
 export async function buildOnEngine(engine: Engine, options: EngineBuildOptions): Promise<void> {
-  const { target, tags, signal } = options;
+  const { target, tags, proxy, signal } = options;
   const [primaryTag = '', ...extraTags] = tags;
   const pack = newPack();
   // If writing the context fails, report that error. The Docker daemon's complaint about the
@@ -37,25 +40,28 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
     contextError = error;
     pack.destroy(error as Error);
   });
-  const buildLog = new BuildLog(options.onLine);
+  const buildLog = new BuildLog(options);
   try {
     const response = await engine.docker.buildImage(pack as unknown as NodeJS.ReadableStream, {
       t: primaryTag,
       target,
       labels: { ...options.labels },
-      buildargs: { ...options.buildArguments },
+      buildargs: { ...proxy?.variables, ...options.buildArguments },
+      ...(proxy?.usesHostNetwork === true && { networkmode: 'host' }),
       forcerm: true,
       ...(signal && { abortSignal: signal }),
     });
     await followProgress(response, ({ stream = '' }) => buildLog.append(stream));
+    buildLog.flush();
     await contextWritten;
   } catch (error) {
+    buildLog.flush();
     pack.destroy();
     await contextWritten;
     await buildLog.removePartialImage(engine);
     signal?.throwIfAborted();
     if (contextError instanceof ClusterError) throw contextError;
-    throw toBuildError(target, contextError ?? error, buildLog.lines);
+    throw toBuildError(options, contextError ?? error, buildLog.lines);
   }
   const image = engine.docker.getImage(primaryTag);
   for (const name of extraTags) {
@@ -66,22 +72,31 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
 
 class BuildLog {
   readonly lines: string[] = [];
-  readonly #onLine: ((line: string) => void) | undefined;
+  readonly #options: EngineBuildOptions;
+  #partialLine = '';
   #lastLayerId: string | undefined;
 
-  constructor(onLine: ((line: string) => void) | undefined) {
-    this.#onLine = onLine;
+  constructor(options: EngineBuildOptions) {
+    this.#options = options;
   }
 
+  /** Logs only complete lines, because `output` may end in the middle of a proxy's password. */
   append(output: string): void {
     // Strip the ANSI color codes that Docker adds to the stderr of a step.
-    for (const text of output.replace(/\u001b\[[\d;]*m/g, '').split('\n')) {
-      if (text.trim() === '') continue;
-      this.#lastLayerId = /^ ---> ([0-9a-f]{12})$/.exec(text)?.[1] ?? this.#lastLayerId;
+    const lines = (this.#partialLine + output.replace(/\u001b\[[\d;]*m/g, '')).split('\n');
+    this.#partialLine = lines.pop() ?? '';
+    for (const line of lines) {
+      if (line.trim() === '') continue;
+      this.#lastLayerId = / ---> ([0-9a-f]{12})$/.exec(line)?.[1] ?? this.#lastLayerId;
+      const text = hideProxyCredentials(line, this.#options.proxy?.variables);
       this.lines.push(text);
       if (this.lines.length > logLinesMax) this.lines.shift();
-      this.#onLine?.(text);
+      this.#options.onLine?.(text);
     }
+  }
+
+  flush(): void {
+    this.append('\n');
   }
 
   /** Removes the untagged image in which the Docker daemon keeps the layers of a failed build. */
@@ -90,12 +105,25 @@ class BuildLog {
   }
 }
 
-function toBuildError(target: string, error: unknown, log: readonly string[]): ClusterError {
-  const reason = engineErrorMessage(error);
+function toBuildError(
+  { target, proxy }: EngineBuildOptions,
+  error: unknown,
+  log: readonly string[],
+): ClusterError {
+  const message = engineErrorMessage(error);
+  const reason = hideProxyCredentials(message, proxy?.variables);
   const output = `${reason}\n${log.join('\n')}`;
+  const proxyRemedy =
+    "check that a container can reach the proxy that your environment or Docker's config.json names";
+  const hasProxy = Object.keys(proxy?.variables ?? {}).some((name) => !/^no_/i.test(name));
   return createBuildError(`building the ${target} image failed: ${reason}`, output, {
-    cause: error,
+    // The original error would reveal the credentials.
+    ...(reason === message && { cause: error }),
     details: { log },
-    remedies: ['read the output above', 'corral image build --verbose  # shows the full output'],
+    remedies: [
+      'read the output above',
+      ...(hasProxy ? ([proxyRemedy] as const) : []),
+      'corral image build --verbose  # shows the full output',
+    ],
   });
 }

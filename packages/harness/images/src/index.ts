@@ -7,6 +7,8 @@ import { pullBaseImage, inspectBaseImage, requireNativeImage } from './base-imag
 import type { BaseImage } from './base-image.js';
 import { bundlePrograms, writeBuildContext } from './build-context.js';
 import type { Bundles } from './build-context.js';
+import { findBuildProxy } from './build-proxy.js';
+import type { BuildProxy } from './build-proxy.js';
 import { buildOnEngine } from './engine-build.js';
 import {
   baseLabel,
@@ -63,7 +65,10 @@ export type BuiltImage = {
 export type BuildOptions = {
   /** The images to build. Defaults to all of them. */
   readonly targets?: readonly ImageTarget[];
-  /** The environment of the build tools (PATH, TMPDIR, http_proxy). Defaults to `process.env`. */
+  /**
+   * The environment of the build tools (PATH, TMPDIR, http_proxy), which otherwise inherit
+   * `process.env`. A build on a base image takes its proxy variables and DOCKER_CONFIG only from here.
+   */
   readonly environment?: Environment;
   /** Where to search for tools besides PATH. Defaults to the system's bin directories. */
   readonly systemFolders?: readonly string[];
@@ -90,6 +95,8 @@ type BuildState = {
   readonly installDir: string;
   readonly options: BuildOptions;
   readonly base: BaseImage | undefined;
+  /** `undefined` without a base image, when no step of a Dockerfile needs the network. */
+  readonly proxy: BuildProxy | undefined;
   /** `undefined` if the host's Node cannot be copied into an image. */
   readonly hostNode: NodeBinary | undefined;
   /** Set by the first image that needs a download, and shared by the others. */
@@ -124,7 +131,8 @@ export async function buildImages(
   const installDir = findInstallDir();
   const hostNode = isLinuxHost() ? await readPortableNode(process.execPath, options) : undefined;
   const base = await prepareBaseImage(engine, installDir, options, hostNode !== undefined);
-  const state: BuildState = { engine, installDir, options, base, hostNode };
+  const proxy = base === undefined ? undefined : await prepareProxy(engine, options);
+  const state: BuildState = { engine, installDir, options, base, proxy, hostNode };
   const images: BuiltImage[] = [];
   try {
     for (const target of targets) {
@@ -174,8 +182,17 @@ async function prepareBaseImage(
   return inspectBaseImage(engine, name);
 }
 
+/** Reports the names of the proxy variables as a step, along with the settings that were ignored. */
+async function prepareProxy(engine: Engine, options: BuildOptions): Promise<BuildProxy> {
+  const proxy = await findBuildProxy(engine, options.environment);
+  const names = Object.keys(proxy.variables).filter((name) => name === name.toLowerCase());
+  const text = [names.join(', '), ...proxy.notes].filter((part) => part !== '').join(' · ');
+  if (text !== '') await runStep(options, 'proxy', text, () => Promise.resolve());
+  return proxy;
+}
+
 async function buildImage(state: BuildState, target: ImageTarget): Promise<BuiltImage> {
-  const { engine, installDir, options, base } = state;
+  const { engine, installDir, options, base, proxy } = state;
   const { environment, signal } = options;
   const hash = contentHash(target, installDir);
   const reference = `${repositoryName(target)}:${hash}`;
@@ -209,6 +226,7 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
         ...(base === undefined ? {} : { BASE: base.name }),
         ...(root === undefined ? {} : { ROOT: root.reference }),
       },
+      proxy,
       writeContext: (pack) =>
         writeBuildContext(pack, { target, installDir, bundlesDir: bundles?.dir, binary, base }),
       signal,
@@ -247,7 +265,7 @@ async function provideNode(state: BuildState, target: ImageTarget): Promise<Node
  * image already exists.
  */
 async function planRootImage(
-  { engine, installDir, options, base }: BuildState,
+  { engine, installDir, options, base, proxy }: BuildState,
   target: ImageTarget,
 ): Promise<{
   readonly reference: string;
@@ -270,7 +288,7 @@ async function planRootImage(
   const toolOptions = { environment, keyring, signal, onLine };
   if (base !== undefined) {
     const create = (): Promise<void> =>
-      installPackagesOnBase(engine, { packages, base, reference }, toolOptions);
+      installPackagesOnBase(engine, { packages, base, reference }, { ...toolOptions, proxy });
     return { reference, create: () => runStep(options, 'packages', description, create) };
   }
   const bootstrapper = findBootstrapper(environment, undefined, options.systemFolders);

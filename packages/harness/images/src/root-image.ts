@@ -14,6 +14,7 @@ import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage } from './engine/engine.js';
 import type { BaseImage } from './base-image.js';
+import type { BuildProxy } from './build-proxy.js';
 import { buildOnEngine } from './engine-build.js';
 import { followProgress } from './progress-stream.js';
 import { imageLabel, loadImageRemedy, repositoryName, rootImageName } from './names.js';
@@ -102,7 +103,7 @@ export async function installPackagesOnBase(
     readonly base: BaseImage;
     readonly reference: string;
   },
-  options: BootstrapOptions,
+  options: BootstrapOptions & { readonly proxy?: BuildProxy | undefined },
 ): Promise<void> {
   const { packages, base, reference } = image;
   const installCommand = `apt-get install -y --no-install-recommends ${packages.join(' ')}`;

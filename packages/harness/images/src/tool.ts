@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { systemClock } from '@corral/kit';
+import { hideProxyCredentials } from './proxy-variables.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -64,7 +65,8 @@ export function startTool(
       // A progress line overwrites itself with carriage returns, so only its final state is logged.
       const lines = (partialLine + text).split(/\r?\n/);
       partialLine = lines.pop() ?? '';
-      for (const line of lines) {
+      for (const rawLine of lines) {
+        const line = hideProxyCredentials(rawLine, command.environment);
         log.push(line.slice(line.lastIndexOf('\r') + 1));
         if (log.length > logLinesMax) log.shift();
         command.onLine?.(line);

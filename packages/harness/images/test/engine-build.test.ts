@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { ClusterError } from '@corral/kit';
 import { extract } from 'tar-stream';
 import { describe, expect, it } from 'vitest';
@@ -81,6 +82,29 @@ describe('building an image', () => {
       'useradd: no such group',
     ]);
     expect(fake.routes).toContain('DELETE /images/0123456789ab');
+  });
+
+  it("hides a proxy's credentials, even if they arrive in two pieces", async () => {
+    const url = 'http://ann:s%40cret@proxy:3128';
+    await using fake = await FakeEngine.start({
+      'POST /build': {
+        lines: [
+          { stream: `cannot use ${url.slice(0, 14)}` },
+          { stream: `${url.slice(14)}\nwrong password s@cret` },
+          { error: `bad argument ${url}` },
+        ],
+      },
+    });
+    const proxy = { variables: { http_proxy: url }, usesHostNetwork: false, notes: [] };
+    const lines: string[] = [];
+
+    const error = await catchClusterError(() =>
+      buildOnEngine(fake.engine, { ...buildOptions, proxy, onLine: (line) => lines.push(line) }),
+    );
+
+    expect(lines).toEqual(['cannot use http://***@proxy:3128', 'wrong password ***']);
+    expect(error.remedies[1]).toContain('a container can reach the proxy');
+    expect(inspect(error, { depth: null })).not.toContain('cret');
   });
 
   it('reports an error that Docker sends only in `errorDetail`', async () => {

@@ -99,6 +99,17 @@ it.each([
   },
 );
 
+it("hides a proxy's credentials in npm's output", async () => {
+  const { options } = createHost({ npm: 'echo "cannot reach $https_proxy"; exit 1' });
+  const environment = { ...options.environment, https_proxy: 'http://ann:secret@proxy' };
+
+  const error = await catchClusterError(() =>
+    downloadNode(findNodePackage('x64'), { environment }),
+  );
+
+  expect(error.details['log']).toEqual(['cannot reach http://***@proxy']);
+});
+
 it('suggests a base image on an architecture without a package', async () => {
   const error = await catchClusterError(() => findNodePackage('riscv64'));
 

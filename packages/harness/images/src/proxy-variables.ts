@@ -1,0 +1,25 @@
+// The variables that configure a proxy, and the removal of their credentials from output.
+import { unescape } from 'node:querystring';
+
+/** Docker's predefined build arguments. */
+export const proxyVariableNames: readonly string[] = ['http', 'https', 'ftp', 'no', 'all'].flatMap(
+  (prefix) => [`${prefix.toUpperCase()}_PROXY`, `${prefix}_proxy`],
+);
+
+/** Replaces the user names and passwords of the proxy URLs in `variables`, which tools quote in their errors. */
+export function hideProxyCredentials(
+  text: string,
+  variables: Readonly<Record<string, string | undefined>> = {},
+): string {
+  const secrets = proxyVariableNames.flatMap((name) => {
+    const [, userInfo] = /^(?:\w+:\/\/)?(.+)@/.exec(variables[name] ?? '') ?? [];
+    if (userInfo === undefined) return [];
+    const [, password] = /:(.+)/.exec(userInfo) ?? [];
+    const forms = password === undefined ? [`${userInfo}@`] : [`${userInfo}@`, password];
+    return forms.flatMap((form) => [form, unescape(form)]);
+  });
+  // Longest first, because one secret may contain another.
+  return secrets
+    .toSorted((a, b) => b.length - a.length)
+    .reduce((rest, secret) => rest.replaceAll(secret, secret.endsWith('@') ? '***@' : '***'), text);
+}
