@@ -18,7 +18,7 @@ home=/home/newcomer
 ip link set lo up
 
 # The caller's Node, npm and cache may be in a directory that other users cannot enter.
-mkdir -p "$dir"/{node/bin,node/npm,.npm/_cacache/content-v2}
+mkdir -p "$dir"/{node/bin,node/lib,node/npm,.npm/_cacache/content-v2}
 cache=$(npm config get cache)/_cacache
 # npm rewrites the index of its cache even when it only reads a package.
 cp -r "$cache/index-v5" "$dir/.npm/_cacache"
@@ -32,6 +32,9 @@ chmod -R g+w "$dir/clone"
 chown -R "$uid:$uid" "$dir"
 mkdir -m 1777 "$dir/tmp"
 mount --bind -o ro "$(dirname "$(readlink -f "$(command -v npm)")")/.." "$dir/node/npm"
+# A distribution's Node may look for its libraries relative to its own location.
+node_lib=$(dirname "$(readlink -f "$(command -v node)")")/../lib
+[ ! -d "$node_lib" ] || mount --bind -o ro "$node_lib" "$dir/node/lib"
 mount --bind -o ro "$cache/content-v2" "$dir/.npm/_cacache/content-v2"
 
 # The kernel denies user namespaces to every process in a chroot, so no setting of the host has to change.

@@ -1,19 +1,33 @@
 // Runs the README's commands word for word as a newcomer has them: as an unprivileged user with umask
-// 002, without user namespaces or Docker, and with the newest Node. The other tests usually run as root.
-import { execFile, spawnSync } from 'node:child_process';
+// 002, without user namespaces or Docker, and with a distribution's Node or else the newest one. The
+// other tests usually run as root, with a standard Node.
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { findTool } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { docker } from '../../support/docker.js';
+import { findEngineOrReport } from '../../support/images.js';
 import { listConfiguredNodeBinaries } from '../../support/node-binaries.js';
 import { testReadmeCommands } from '../../support/readme.js';
 
 const newcomerScript = join(import.meta.dirname, '../../support/newcomer.sh');
-const [nodeVersion, node] = listConfiguredNodeBinaries().reduce(
+const distributionNode = process.env['CORRAL_TEST_DISTRO_NODE'];
+if (distributionNode === undefined)
+  reportNotTested("a distribution's Node is not tested here: set CORRAL_TEST_DISTRO_NODE");
+const [, newestNode] = listConfiguredNodeBinaries().reduce(
   (newest, other) =>
     other[0].localeCompare(newest[0], 'en', { numeric: true }) > 0 ? other : newest,
   [process.version, process.execPath],
 );
+const node = distributionNode ?? newestNode;
+const nodeVersion = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
+const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env['PATH'] ?? ''}` };
+const canBuildImages =
+  distributionNode !== undefined &&
+  findTool('mmdebstrap', process.env) !== undefined &&
+  (await findEngineOrReport()) !== undefined;
 const canImitate =
   process.getuid?.() === 0 &&
   spawnSync('unshare', ['--mount', '--net', 'ip', 'link', 'set', 'lo', 'up']).status === 0;
@@ -44,11 +58,32 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
   });
 });
 
+// This stands in for the README's `image build`, which the newcomer omits. It runs as the caller.
+it.runIf(canBuildImages)(
+  "builds a working image with a distribution's Node",
+  async () => {
+    const corral = join(import.meta.dirname, '../../../node_modules/.bin/corral');
+    const latest = 'corral/kv-raft:latest';
+    const previousId = docker('images', '-q', latest);
+
+    const { stdout } = await promisify(execFile)(corral, ['image', 'build', 'kv-raft'], { env });
+
+    const [image = ''] = stdout.split(' ');
+    onTestFinished(() => {
+      docker('rmi', image, latest);
+      if (previousId !== '') docker('tag', previousId, latest);
+    });
+    expect(docker('run', '--rm', image, '--version')).toMatch(/\d+\.\d+\.\d+/);
+    expect(docker('run', '--rm', '--entrypoint=/usr/bin/node', image, '-v')).toMatch(/^v24\./);
+  },
+  300_000,
+);
+
 async function runScript(script: string, clone: string): Promise<string> {
   const describeMachine = 'echo "$(id -un) $(umask) $(node --version)"; unshare --user true 2>&1';
   const args = [dirname(clone), 'bash', '-c', `${describeMachine}\n${script}`];
   const running = promisify(execFile)(newcomerScript, args, {
-    env: { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env['PATH'] ?? ''}` },
+    env,
     maxBuffer: Infinity,
     timeout: 25 * 60_000,
     // `unshare` ignores SIGTERM while it waits for its child.
