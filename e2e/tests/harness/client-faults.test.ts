@@ -144,6 +144,20 @@ describeEachRuntime('faults between clients and a cluster on the %s runtime', (r
     expect(await get()).toBe('ok');
   });
 
+  it('a request that a `slow` fault has queued completes when it is healed', async ({
+    cluster,
+  }) => {
+    const { get } = await connectClients(cluster);
+
+    await cluster.slow('client', 'leader', { delayMs: 3_600_000 });
+    const pendingRequest = get();
+    // This call takes long enough for the request to be queued.
+    await cluster.status();
+    await cluster.heal();
+
+    expect(await pendingRequest).toBe('ok');
+  });
+
   it.runIf(runtime === 'docker')(
     'a request whose packets were dropped succeeds after the fault is healed',
     async ({ cluster }) => {

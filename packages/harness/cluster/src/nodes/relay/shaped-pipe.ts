@@ -1,6 +1,6 @@
 // Relays one direction of a connection, and applies a link rule to it. Delayed chunks wait in one
-// queue, so jitter never reorders them. When the queue is full, or during a cut, the pipe stops
-// reading and TCP backpressure slows the sender.
+// queue, so jitter never reorders them. A new rule also applies to the queued chunks. When the queue
+// is full, or during a cut, the pipe stops reading and TCP backpressure slows the sender.
 import type { Duplex } from 'node:stream';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
@@ -12,6 +12,15 @@ const queuedBytesMax = 4 * 1024 * 1024;
 /** A socket, or a stream that behaves like one. */
 export type Endpoint = Duplex & { resetAndDestroy(): unknown };
 
+type QueuedChunk = {
+  /** Undefined marks the end of the stream. */
+  readonly chunk: Buffer | undefined;
+  /** The chunk's share of the rule's `jitterMs`, from 0 to 1. */
+  readonly jitterShare: number;
+  /** When the chunk has passed the rate limit. Its delay counts from then. */
+  sentAt: number;
+};
+
 export class ShapedPipe {
   readonly #from: Endpoint;
   readonly #to: Endpoint;
@@ -19,8 +28,7 @@ export class ShapedPipe {
   readonly #prng: Prng;
   #rule: LinkRule = healthyLinkRule;
   #isPassthrough = true;
-  /** The chunks that are waiting for delivery. An undefined chunk marks the end of the stream. */
-  #queue: { readonly due: number; readonly chunk: Buffer | undefined }[] = [];
+  readonly #queue: QueuedChunk[] = [];
   #queuedBytes = 0;
   /** The time at which a throttled link finishes sending the bytes received so far. */
   #throttledUntil = 0;
@@ -45,6 +53,7 @@ export class ShapedPipe {
   }
 
   setRule(rule: LinkRule): void {
+    this.#rescheduleBacklog(rule);
     this.#rule = rule;
     this.#isPassthrough =
       !rule.cut && rule.delayMs === 0 && rule.jitterMs === 0 && rule.bytesPerSecond === undefined;
@@ -53,6 +62,17 @@ export class ShapedPipe {
 
   stop(): void {
     this.#timer?.cancel();
+  }
+
+  /** Makes the bytes that still wait for the current rate limit pass at the new rate. */
+  #rescheduleBacklog({ bytesPerSecond: newRate = Infinity }: LinkRule): void {
+    const oldRate = this.#rule.bytesPerSecond;
+    if (oldRate === undefined) return;
+    const now = this.#clock.now();
+    const reschedule = (time: number): number =>
+      time <= now ? time : now + ((time - now) * oldRate) / newRate;
+    for (const queued of this.#queue) queued.sentAt = reschedule(queued.sentAt);
+    this.#throttledUntil = reschedule(this.#throttledUntil);
   }
 
   #updateBackpressure(): void {
@@ -73,17 +93,15 @@ export class ShapedPipe {
       if (this.#isBlocked) this.#updateBackpressure();
       return;
     }
-    const { delayMs, jitterMs, bytesPerSecond } = this.#rule;
-    const now = this.#clock.now();
+    const { jitterMs, bytesPerSecond = Infinity } = this.#rule;
     const bytes = chunk?.length ?? 0;
-    if (bytesPerSecond !== undefined) {
-      const transmitMs = (bytes / bytesPerSecond) * 1000;
-      this.#throttledUntil = Math.max(now, this.#throttledUntil) + transmitMs;
-    }
-    const delay = delayMs + (jitterMs === 0 ? 0 : this.#prng.next() * jitterMs);
-    const sentAt = bytesPerSecond === undefined ? now : this.#throttledUntil;
-    const lastDue = this.#queue.at(-1)?.due ?? 0;
-    this.#queue.push({ due: Math.max(lastDue, sentAt + delay), chunk });
+    const transmitMs = (bytes / bytesPerSecond) * 1000;
+    this.#throttledUntil = Math.max(this.#clock.now(), this.#throttledUntil) + transmitMs;
+    this.#queue.push({
+      chunk,
+      jitterShare: jitterMs === 0 ? 0 : this.#prng.next(),
+      sentAt: this.#throttledUntil,
+    });
     this.#queuedBytes += bytes;
     this.#flush();
   }
@@ -93,7 +111,8 @@ export class ShapedPipe {
     while (!this.#rule.cut && !this.#isBlocked) {
       const [next] = this.#queue;
       if (next === undefined) break;
-      const waitMs = next.due - this.#clock.now();
+      const { delayMs, jitterMs } = this.#rule;
+      const waitMs = next.sentAt + delayMs + next.jitterShare * jitterMs - this.#clock.now();
       if (waitMs > 0.5) {
         this.#timer = this.#clock.setTimer(Math.ceil(waitMs), () => this.#flush());
         break;
