@@ -461,7 +461,7 @@ export class Controller {
     return killAsLeader({ status, kill }, url);
   }
 
-  /** Healing all faults also cancels pending request faults. */
+  /** Healing all faults also ends the request faults. */
   async heal(target: HealTarget): Promise<void> {
     if (this.faults.list().length > 0) this.#collector.markDisturbed();
     await this.#heal(target).catch((error: unknown) => {
@@ -715,7 +715,7 @@ export class Controller {
       await unregisterMember(handle.plan, await this.#membershipView(user), this.#store);
     }
     this.faults.forgetNode(name);
-    this.faults.forgetLinks(name);
+    await this.faults.releaseLinks(name);
     await this.faults.releaseMachine(name);
     // Stop gracefully, so that the node's units can still report their shutdown to the remaining
     // cluster.

@@ -167,13 +167,14 @@ export class FaultManager {
       const { id, spec } = record;
       if ('node' in spec && getAffectedNodes(spec).includes(node))
         return this.#healNodes(record, spec, [node]);
-      const healedLinks = this.#affectedLinks(spec).filter(involvesNode(node));
-      if (healedLinks.length === 0) return;
+      if (!this.#affectedLinks(spec).some(involvesNode(node))) return;
       // A `no-leader` fault cannot be healed partially, because reconnecting even one node may
       // allow an election.
       if (spec.kind === 'no-leader') return this.heal(id);
-      this.#filterLinks(id, (link) => !involvesNode(node)(link));
-      await this.#applyLinks(healedLinks);
+      await this.#healLinks(record, node).catch((error: unknown) => {
+        this.#reactivate(record, spec);
+        throw error;
+      });
     });
     await Promise.all(healings);
   }
@@ -205,11 +206,12 @@ export class FaultManager {
     return this.#machines.prepareStart(node);
   }
 
-  /** Drops the links of a removed node from all faults. */
-  forgetLinks(node: string): void {
-    for (const id of [...this.#active.keys()]) {
-      this.#filterLinks(id, (link) => !involvesNode(node)(link));
-    }
+  /** Heals the links of a node that is being removed, because a later node may get its name and address. */
+  async releaseLinks(node: string): Promise<void> {
+    const healings = this.list().map((record) => this.#healLinks(record, node));
+    await Promise.all(healings).catch((error: unknown) => {
+      this.#options.logger.error('cannot end the link faults', { node, ...errorFields(error) });
+    });
   }
 
   /** Cancels the timers without healing anything. */
@@ -295,6 +297,16 @@ export class FaultManager {
     throw errors[0];
   }
 
+  /** Heals those links of a link fault that involve `node`. */
+  async #healLinks({ id, spec }: FaultRecord, node: string): Promise<void> {
+    const fault = this.#active.get(id);
+    if (fault === undefined || !('links' in spec)) return;
+    const links = spec.links.filter((link) => !involvesNode(node)(link));
+    if (links.length === 0) this.#deactivate(id);
+    else fault.record = { ...fault.record, spec: { ...spec, links } };
+    await this.#applyLinks(spec.links.filter(involvesNode(node)));
+  }
+
   /** Keeps a fault whose healing failed, until it is healed again. */
   #reactivate({ id, ...fields }: FaultRecord, spec: Fault): void {
     const previous = this.#active.get(id);
@@ -364,14 +376,6 @@ export class FaultManager {
   #affectedLinks(spec: Fault): readonly DirectedLink[] {
     if (spec.kind === 'no-leader') return this.#options.listMemberLinks();
     return 'links' in spec ? spec.links : [];
-  }
-
-  #filterLinks(id: number, keep: (link: DirectedLink) => boolean): void {
-    const fault = this.#active.get(id);
-    if (fault === undefined || !('links' in fault.record.spec)) return;
-    const links = fault.record.spec.links.filter(keep);
-    if (links.length === 0) this.#deactivate(id);
-    else fault.record = { ...fault.record, spec: { ...fault.record.spec, links } };
   }
 
   #deactivate(id: number, replacedAt?: number): void {

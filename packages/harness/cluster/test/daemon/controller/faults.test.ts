@@ -392,12 +392,24 @@ describe('link faults', () => {
     expect(rule('n1>n2')?.cut).toBe(false);
   });
 
-  it('forgets the link faults of a removed node', async () => {
-    const { faults } = await createFixture();
+  it('heals the links of a removed node, so that a later node does not inherit their rules', async () => {
+    const { faults, rule } = await createFixture();
     await faults.inject({ kind: 'cut', links: linksBetween(['n1', 'n3'], ['n2']) }, 0);
 
-    faults.forgetLinks('n2');
+    await faults.releaseLinks('n2');
 
     expect(faults.list()).toEqual([]);
+    expect([rule('n1>n2')?.cut, rule('n2>n3')?.cut]).toEqual([false, false]);
+  });
+
+  it("keeps listing a node's link fault if healing the node fails", async () => {
+    const { faults, runtime } = await createFixture();
+    const spec = { kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) } as const;
+    await faults.inject(spec, 0);
+    runtime.setLink = () => Promise.reject(new Error('cannot apply the link rules'));
+
+    await expect(faults.healNode('n2')).rejects.toThrow('cannot apply the link rules');
+
+    expect(faults.list()).toMatchObject([{ id: 1, spec }]);
   });
 });
