@@ -100,7 +100,7 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     const remainingRules = await execOnNode(cluster, serverNode, [
       'sh',
       '-c',
-      'tc qdisc show dev eth0; iptables -S CORRAL',
+      'tc class show dev eth0; tc filter show dev eth0; iptables -S CORRAL',
     ]);
 
     expect(deliveredWithLoss).toBeGreaterThan(0);
@@ -109,7 +109,39 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     // 400 kB at 200 kB/s takes two seconds, minus the initial burst that the kernel allows.
     expect(throttledSeconds).toBeGreaterThan(1);
     expect(await timeDownload()).toBeLessThan(throttledSeconds);
-    expect(remainingRules.stdout).not.toMatch(/htb|netem|-j /);
+    expect(remainingRules.stdout).not.toMatch(/class|filter|-j /);
+  });
+
+  it('delivers the packets that a bandwidth limit has queued when it is healed', async ({
+    cluster,
+  }) => {
+    const [, sender = '', receiver = ''] = centralNodeNames(await cluster.status());
+    const limit = (bytesPerSecond: number) =>
+      cluster.inject({
+        kind: 'slow',
+        links: [{ from: sender, to: receiver }],
+        delayMs: 0,
+        jitterMs: 0,
+        bytesPerSecond,
+      });
+    const readBytes = async (): Promise<number> =>
+      Number((await execOnNode(cluster, receiver, ['sh', '-c', 'wc -c </tmp/received'])).stdout);
+    // UDP retransmits nothing, so it shows whether a queued packet was dropped.
+    const startReceiver = `: >/tmp/received
+      (socat -u -T 120 UDP4-RECV:7001,rcvbuf=1000000 - >>/tmp/received 2>/dev/null </dev/null &)
+      until ss -Hlun sport = :7001 | grep -q .; do sleep 0.05; done`;
+    await execOnNode(cluster, receiver, ['sh', '-c', startReceiver]);
+    await limit(200);
+    const strictFault = await limit(100);
+    const send = `head -c 50000 /dev/zero | socat -u -b 1000 - UDP4-SENDTO:${receiver}:7001`;
+    await execOnNode(cluster, sender, ['sh', '-c', send]);
+
+    await cluster.heal({ id: strictFault?.id ?? NaN });
+    const bytesWhileLimited = await readBytes();
+    await cluster.heal();
+
+    expect(bytesWhileLimited).toBeLessThan(50_000);
+    await expect.poll(readBytes, { timeout: 20_000 }).toBe(50_000);
   });
 
   it('enforces a partition that was injected while one of its nodes was paused', async ({

@@ -298,7 +298,11 @@ export class DockerNode implements NodeHandle {
     if (info === undefined) return cleanStop;
     await this.#setRestartPolicy('no');
     if (!info.State.Running) return cleanStop;
-    if (info.State.Paused) await this.#runIfPresent('continued', () => this.#container.unpause());
+    if (info.State.Paused) {
+      await this.#runIfPresent('continued', () => this.#container.unpause());
+      // Its units must not shut down behind a link fault that was healed during the pause.
+      await this.#options.onResumed(this.plan).catch(() => undefined);
+    }
     return halt(this.#container, this.#options.clock).catch((error: unknown) => {
       throw this.#wrapError('stopped', error);
     });

@@ -13,8 +13,9 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../exec/exec.js';
-import { filterScript, isDelayed, trafficScript } from './packet-filter.js';
+import { filterScript } from './packet-filter.js';
 import type { PeerRules } from './packet-filter.js';
+import { isDelayed, trafficScript } from './traffic-shaping.js';
 import { isCentral } from '../../../model/status/status.js';
 
 export type DockerLinksOptions = {
@@ -32,6 +33,12 @@ const curlTlsFailedCodes = [35, 60];
 export class DockerLinks {
   readonly #options: DockerLinksOptions;
   readonly #rules = new Map<string, LinkRule>();
+  /** The latest argument of `setRule` for each link. It enters `#rules` once the kernel is known to support it. */
+  readonly #requestedRules = new Map<string, LinkRule>();
+  /** The checks for netem that are running, by node. A second one on the same node would fail. */
+  readonly #delayChecks = new Map<string, Promise<ExecResult | undefined>>();
+  /** The nodes whose last update failed, so that their kernel may still have older rules. */
+  readonly #staleNodes = new Set<string>();
   /** The latest rule update of each node. A node's updates run one at a time. */
   readonly #lastUpdates = new Map<string, Promise<void>>();
   /**
@@ -56,15 +63,21 @@ export class DockerLinks {
 
   /** Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support the rule. */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
+    const key = linkKey(link);
+    this.#requestedRules.set(key, rule);
     if (isDelayed(rule)) await this.#checkDelaySupport(link);
-    if (rule === healthyLinkRule) this.#rules.delete(linkKey(link));
-    else this.#rules.set(linkKey(link), rule);
+    // The fault may have been healed during the check.
+    if (this.#requestedRules.get(key) === rule) {
+      if (rule === healthyLinkRule) this.#rules.delete(key);
+      else this.#rules.set(key, rule);
+    }
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
 
   /** The client proxy only relays bytes, so the node has to drop the packets. */
   async setClientLoss(link: DirectedLink, lossRatio: number): Promise<void> {
-    if (lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0)) return;
+    const isUnchanged = lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0);
+    if (isUnchanged && !this.#staleNodes.has(link.from) && !this.#staleNodes.has(link.to)) return;
     await this.setRule(link, lossRatio === 0 ? healthyLinkRule : { ...healthyLinkRule, lossRatio });
   }
 
@@ -80,7 +93,10 @@ export class DockerLinks {
     this.#queuedUpdates.set(node, update);
     this.#lastUpdates.set(
       node,
-      update.catch(() => undefined),
+      update.then(
+        () => void this.#staleNodes.delete(node),
+        () => void this.#staleNodes.add(node),
+      ),
     );
     return update;
   }
@@ -156,7 +172,7 @@ export class DockerLinks {
     // Run both scripts, even if the first one fails.
     const script = `(${filterScript(rules, node.address)})
 filter=$?
-(${trafficScript(rules)})
+(${trafficScript(rules, clusterNetwork(this.#plan.number).prefix)})
 [ $? = 0 ] || exit 1
 exit $filter`;
     const result = await this.#options.run(name, script);
@@ -189,7 +205,11 @@ exit $filter`;
   async #checkDelaySupport({ from, to }: DirectedLink): Promise<void> {
     const script =
       'tc qdisc add dev lo root netem delay 1ms 2>&1 && tc qdisc del dev lo root 2>/dev/null';
-    const result = await this.#options.run(from, script);
+    const check =
+      this.#delayChecks.get(from) ??
+      this.#options.run(from, script).finally(() => this.#delayChecks.delete(from));
+    this.#delayChecks.set(from, check);
+    const result = await check;
     if (result === undefined || result.code === 0) return;
     throw new ClusterError(
       'E_FAULT_UNAVAILABLE',

@@ -1,6 +1,5 @@
-// Translates a node's link rules into kernel configuration: iptables chains for cuts and refused
-// connections, and tc classes for rate limits and delays. Does no I/O. Each script sets all the
-// node's rules, so it is idempotent. (iptables-restore(8), tc-htb(8), tc-netem(8))
+// Translates a node's link rules into iptables chains, for cuts, packet loss and refused connections.
+// Does no I/O. The script sets all the node's rules, so it is idempotent. (iptables-restore(8))
 //
 // Containers inside nodes have their own IP addresses, and nodes may route between them. Such
 // packets are therefore matched by the MAC address of the node that forwards them.
@@ -27,7 +26,7 @@ export type PeerRules = {
   readonly forwarded?: { readonly subnet: string; readonly ports: readonly number[] } | undefined;
 };
 
-const device = 'eth0';
+export const device = 'eth0';
 const chain = 'CORRAL';
 /** The chain for rules that match on MAC addresses. iptables supports that only for incoming packets. */
 const inboundChain = 'CORRAL-IN';
@@ -140,55 +139,7 @@ export const hookScript = [
   )
   .join('\n');
 
-const unlimitedRate = '10gbit';
-
-/**
- * Returns a shell script that replaces all traffic shaping of a node's outgoing packets. It removes
- * the shaping if no rule needs it.
- */
-export function trafficScript(rules: readonly PeerRules[]): string {
-  const slowed = rules.filter(({ out }) => isSlowed(out));
-  const clear = `tc qdisc del dev ${device} root 2>/dev/null`;
-  if (slowed.length === 0) return `${clear}; true`;
-  const lines = [
-    `${clear} || true`,
-    'set -e',
-    `tc qdisc add dev ${device} root handle 1: htb default 1`,
-    `tc class add dev ${device} parent 1: classid 1:1 htb rate ${unlimitedRate} quantum 60000`,
-  ];
-  slowed.forEach(({ peer, out }, i) => {
-    const classId = (i + 16).toString(16);
-    const bytesPerSecond = out?.bytesPerSecond;
-    const rate =
-      bytesPerSecond === undefined
-        ? unlimitedRate
-        : `${Math.max(8, Math.round(bytesPerSecond * 8))}bit`;
-    const burst = bytesPerSecond === undefined ? '' : ' burst 16kb cburst 16kb';
-    lines.push(
-      `tc class add dev ${device} parent 1: classid 1:${classId} htb rate ${rate} quantum 60000${burst}`,
-      ...[`ip dst ${peer}/32`, `ether dst ${macAddress(peer)}`].map(
-        (match) =>
-          `tc filter add dev ${device} parent 1: protocol ip prio 1 u32 match ${match} flowid 1:${classId}`,
-      ),
-    );
-    if (out !== undefined && isDelayed(out)) {
-      lines.push(
-        `tc qdisc add dev ${device} parent 1:${classId} handle ${classId}: netem delay ${out.delayMs + out.jitterMs / 2}ms ${out.jitterMs / 2}ms limit 100000`,
-      );
-    }
-  });
-  return lines.join('\n');
-}
-
 /** Matches each packet independently with probability `ratio`. (iptables-extensions(8), statistic) */
 function lossMatch(ratio: number): string {
   return `-m statistic --mode random --probability ${ratio.toFixed(6)}`;
-}
-
-export function isDelayed({ delayMs, jitterMs }: LinkRule): boolean {
-  return delayMs > 0 || jitterMs > 0;
-}
-
-function isSlowed(rule: LinkRule | undefined): boolean {
-  return rule !== undefined && (rule.bytesPerSecond !== undefined || isDelayed(rule));
 }

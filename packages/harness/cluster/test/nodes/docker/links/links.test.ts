@@ -54,6 +54,55 @@ it("suggests process nodes, but not the host's modprobe, if a virtual machine on
   });
 });
 
+/** Returns links whose scripts all succeed, and the list of those scripts. */
+function createRecordingLinks(): readonly [DockerLinks, readonly string[]] {
+  const scripts: string[] = [];
+  const run: DockerLinksOptions['run'] = (_node, script) => {
+    scripts.push(script);
+    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+  };
+  return [new DockerLinks({ plan, run }), scripts];
+}
+
+it('leaves no delay behind if two delays on one link are healed together', async () => {
+  const [links, scripts] = createRecordingLinks();
+  const link = { from: 'n1', to: 'n2' };
+  await links.setRule(link, { ...healthyLinkRule, delayMs: 80 });
+
+  await Promise.all([
+    links.setRule(link, { ...healthyLinkRule, delayMs: 50 }),
+    links.setRule(link, healthyLinkRule),
+  ]);
+  await links.apply('n1');
+
+  expect(scripts.at(-1)).not.toContain('netem');
+});
+
+it("checks a node's support for delays once for concurrent rules, because two checks would collide", async () => {
+  const [links, scripts] = createRecordingLinks();
+
+  await Promise.all(
+    ['n2', 'n3'].map((to) => links.setRule({ from: 'n1', to }, { ...healthyLinkRule, delayMs: 5 })),
+  );
+
+  expect(scripts.filter((script) => script.includes('dev lo'))).toHaveLength(1);
+});
+
+it("retries the removal of a client's packet loss if it failed", async () => {
+  const codes = [0, 1, 0];
+  const links = new DockerLinks({
+    plan,
+    run: () => Promise.resolve({ code: codes.shift() ?? 0, stdout: '', stderr: '' }),
+  });
+  const link = { from: 'client', to: 'n1' };
+  await links.setClientLoss(link, 0.5);
+
+  await expect(links.setClientLoss(link, 0)).rejects.toThrow('cannot apply the link rules');
+  await links.setClientLoss(link, 0);
+
+  expect(codes).toEqual([]);
+});
+
 /**
  * Returns links whose scripts run on the host with a fake ss(8). It lists one connection before the
  * reset, and `connectionsAfter` afterwards.

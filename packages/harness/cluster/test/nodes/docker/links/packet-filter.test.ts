@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { filterTable, trafficScript } from '../../../../src/nodes/docker/links/packet-filter.js';
+import { filterTable } from '../../../../src/nodes/docker/links/packet-filter.js';
 import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import type { LinkRule } from '../../../../src/model/runtime/runtime.js';
 
@@ -68,36 +68,5 @@ describe('filterTable', () => {
       '-A CORRAL-IN -m conntrack --ctdir REPLY --ctrepldst 10.213.0.1/32 -j RETURN',
       `${matchSender} -m statistic --mode random --probability 0.250000 -j DROP`,
     ]);
-  });
-});
-
-describe('trafficScript', () => {
-  it('removes traffic shaping if no outgoing link is slowed', () => {
-    const rules = [{ peer, out: rule({ cut: true }), in: rule({ bytesPerSecond: 1 }) }];
-
-    expect(trafficScript(rules)).toBe('tc qdisc del dev eth0 root 2>/dev/null; true');
-  });
-
-  it('limits the rate to each peer separately, in bits per second', () => {
-    const script = trafficScript([
-      { peer, out: rule({ bytesPerSecond: 125_000 }), in: undefined },
-      { peer: '10.213.0.3', out: rule({ bytesPerSecond: 1_000 }), in: undefined },
-    ]);
-
-    expect(script).toContain('htb default 1');
-    expect(script).toContain('classid 1:10 htb rate 1000000bit');
-    expect(script).toContain('match ip dst 10.213.0.2/32 flowid 1:10');
-    expect(script).toContain('match ether dst 02:42:0a:d5:00:02 flowid 1:10');
-    expect(script).toContain('classid 1:11 htb rate 8000bit');
-    expect(script).toContain('match ip dst 10.213.0.3/32 flowid 1:11');
-    expect(script).not.toContain('netem');
-  });
-
-  it('centers the netem delay between `delayMs` and `delayMs + jitterMs`', () => {
-    const out = rule({ delayMs: 80, jitterMs: 20 });
-
-    const script = trafficScript([{ peer, out, in: undefined }]);
-
-    expect(script).toContain('parent 1:10 handle 10: netem delay 90ms 10ms');
   });
 });

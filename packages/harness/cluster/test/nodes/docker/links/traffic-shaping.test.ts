@@ -1,0 +1,92 @@
+// Runs the traffic script with a fake tc(8). e2e/tests/harness/container-links.ts tests it on a real kernel.
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
+import type { LinkRule } from '../../../../src/model/runtime/runtime.js';
+import { trafficScript } from '../../../../src/nodes/docker/links/traffic-shaping.js';
+import { createTempDir } from '../../../support/temp-dir.js';
+
+type Kernel = {
+  /** The kind of qdisc that already slows the link to peer 2. */
+  readonly leaf?: 'tbf' | 'netem';
+  readonly hasTbf?: boolean;
+};
+
+/** `rules` are for the packets to each peer, by its last octet. Returns the commands that changed something. */
+function runScript(
+  rules: Readonly<Record<number, Partial<LinkRule>>>,
+  { leaf, hasTbf = true }: Kernel = {},
+): readonly string[] {
+  const dir = createTempDir();
+  const [qdiscs, classes] =
+    leaf === undefined
+      ? ['qdisc noqueue 0: root', '']
+      : [`qdisc htb c0: root\nqdisc ${leaf} 2: parent c0:2`, 'class htb c0:2 root leaf 2:'];
+  const tc = `case "$*" in
+'qdisc show'*) echo '${qdiscs}' ;;
+*'class show'*) echo '${classes}' ;;
+*) case "$*" in *tbf*) ${hasTbf} || exit 2 ;; esac; echo "$*" >>"${dir}/log" ;;
+esac`;
+  for (const [name, text] of Object.entries({ tc, bash: `echo wake >>"${dir}/log"` }))
+    writeFileSync(join(dir, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  writeFileSync(join(dir, 'log'), '');
+  const peerRules = Object.entries(rules).map(([octet, rule]) => ({
+    peer: `10.213.0.${octet}`,
+    out: { ...healthyLinkRule, ...rule },
+    in: { ...healthyLinkRule, bytesPerSecond: 1 },
+  }));
+  execFileSync('sh', ['-c', trafficScript(peerRules, '10.213.0')], {
+    env: { PATH: `${dir}:${process.env['PATH'] ?? ''}` },
+  });
+  return readFileSync(join(dir, 'log'), 'utf8').trim().replaceAll(' dev eth0', '').split('\n');
+}
+
+it('adds nothing if no outgoing link is slowed', () => {
+  expect(runScript({ 2: { cut: true } })).toEqual(['qdisc del root']);
+});
+
+it('limits the rate to each peer separately, in bits per second', () => {
+  const log = runScript({ 2: { bytesPerSecond: 125_000 }, 13: { bytesPerSecond: 1_000 } }).join();
+
+  expect(log).toContain('parent c0:2 handle 2: tbf rate 1000000bit');
+  expect(log).toContain('match ip dst 10.213.0.2/32 flowid c0:2');
+  expect(log).toContain('match ether dst 02:42:0a:d5:00:02 flowid c0:2');
+  expect(log).toContain('parent c0:13 handle 13: tbf rate 8000bit');
+  expect(log).toContain('match ip dst 10.213.0.13/32 flowid c0:13');
+  expect(log).not.toContain('netem');
+});
+
+it('limits the rate with the class if the kernel lacks tbf', () => {
+  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, { hasTbf: false }).join()).toContain(
+    'classid c0:2 htb quantum 60000 rate 8000bit',
+  );
+});
+
+it('changes a rate limit in place, which keeps its queue', () => {
+  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, { leaf: 'tbf' })).toEqual([
+    expect.stringMatching(/^qdisc replace parent c0:2 handle 2: tbf rate 8000bit /),
+    'wake',
+  ]);
+});
+
+it('lifts a rate limit before it deletes the class', () => {
+  expect(runScript({}, { leaf: 'tbf' })).toEqual([
+    expect.stringMatching(/^qdisc replace parent c0:2 handle 2: tbf rate 10gbit /),
+    'wake',
+    'filter del parent c0: prio 2',
+    'class del classid c0:2',
+  ]);
+});
+
+it('replaces a delay, and centers it between `delayMs` and `delayMs + jitterMs`', () => {
+  const rule = { delayMs: 80, jitterMs: 20, bytesPerSecond: 1_000 };
+
+  expect(runScript({ 2: rule }, { leaf: 'netem' }).slice(0, 4)).toEqual([
+    'filter del parent c0: prio 2',
+    'class del classid c0:2',
+    expect.stringContaining('classid c0:2 htb quantum 60000 rate 8000bit'),
+    'qdisc add parent c0:2 handle 2: netem delay 90ms 10ms limit 100000',
+  ]);
+});
