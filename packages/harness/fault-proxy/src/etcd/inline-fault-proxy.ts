@@ -32,6 +32,11 @@ export class InlineFaultProxy {
     return this.#run.failNext(name, kind, count);
   }
 
+  /** Ends a `no-leader` or `unavailable` outage, and forwards the requests that `overtaken` delays. */
+  endOngoingFaults(): void {
+    this.#run.endOngoingFaults();
+  }
+
   /**
    * Puts the proxy in front of `member`, a socket connected to the member at `url`. Returns the
    * socket that the client should use instead.

@@ -55,6 +55,10 @@ export class RequestDelayer {
     this.#delayed.delete(request);
   }
 
+  releaseAll(): void {
+    for (const { release } of this.#delayed.values()) release(false);
+  }
+
   onRead(keys: readonly KeyRange[], connection: object): void {
     for (const {
       keys: delayedKeys,

@@ -115,6 +115,11 @@ export abstract class Run {
     this.#pendingFaults = new PendingFaults();
   }
 
+  /** Ends the faults that have started, and forwards the requests that they hold. */
+  endOngoingFaults(): void {
+    this.#delayer.releaseAll();
+  }
+
   /**
    * Clears the recorded requests and restarts the clock, while the application keeps running. The entries in `open`
    * are recorded again, as if their requests had just arrived.

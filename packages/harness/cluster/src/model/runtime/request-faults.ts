@@ -64,7 +64,10 @@ export interface RequestFaultInjector {
    * time any later call on this object resolves.
    */
   failNext(spec: RequestFaultSpec): Promise<RequestFaultOutcome>;
-  /** Cancels the pending faults. Their `failNext` calls then resolve with `problem` set. */
+  /**
+   * Cancels the pending faults, whose `failNext` calls then resolve with `problem` set. Also ends the
+   * outages and delays that earlier faults have started.
+   */
   cancelPending(): Promise<void>;
   /** Counts the open connections that faults cannot affect, because they were opened before `watch`. */
   countUnwatched(): Promise<number>;

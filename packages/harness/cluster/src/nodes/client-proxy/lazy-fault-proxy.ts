@@ -48,5 +48,6 @@ export class LazyFaultProxy {
 
   cancelAll(): void {
     this.#pendingFaults.cancelAll();
+    this.#faultProxy?.endOngoingFaults();
   }
 }

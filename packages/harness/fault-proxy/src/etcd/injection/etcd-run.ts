@@ -116,6 +116,12 @@ export class EtcdRun extends Run {
     return action === undefined ? [entry] : [entry, action];
   }
 
+  override endOngoingFaults(): void {
+    super.endOngoingFaults();
+    this.#leaderOutage.end();
+    this.restartOutage.end();
+  }
+
   /** Also called for etcd's own faults, just before a client can observe them. */
   override beforeFault(): void {
     this.#hold?.start();

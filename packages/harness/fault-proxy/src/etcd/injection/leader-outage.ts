@@ -12,6 +12,7 @@ export class LeaderOutage {
   readonly #clock: Clock;
   /** Resolves when the cluster has a leader again. Undefined outside of an outage. */
   #elected: Promise<void> | undefined;
+  #elect: (() => void) | undefined;
   /** The URLs of the members that have requested a read index during this outage. */
   readonly #membersWithReadIndex = new Set<string>();
 
@@ -24,10 +25,19 @@ export class LeaderOutage {
   }
 
   start(): void {
-    this.#elected ??= this.#clock.sleep(outageMs).then(() => {
-      this.#elected = undefined;
-      this.#membersWithReadIndex.clear();
+    this.#elected ??= new Promise((resolve) => {
+      const timer = this.#clock.setTimer(outageMs, () => this.end());
+      this.#elect = () => {
+        timer.cancel();
+        resolve();
+      };
     });
+  }
+
+  end(): void {
+    this.#elect?.();
+    this.#elected = undefined;
+    this.#membersWithReadIndex.clear();
   }
 
   /** Returns undefined if the member can serve the request normally. */

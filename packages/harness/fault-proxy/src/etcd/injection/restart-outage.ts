@@ -22,6 +22,10 @@ export class RestartOutage {
     for (const listener of this.#listeners) listener();
   }
 
+  end(): void {
+    this.#endsAt = -Infinity;
+  }
+
   /** Returns a function that removes the listener. */
   onStart(listener: () => void): () => void {
     this.#listeners.add(listener);
