@@ -46,6 +46,18 @@ export function describeMachine(
       expect(performance.now() - startedAt).toBeGreaterThanOrEqual(400);
     });
 
+    it('ends a sync that is already delayed when healed', async () => {
+      await setRule({ syncDelayMs: 3_600_000 });
+      const delayedWrite = put(node, '/stalled/delayed').catch(() => undefined);
+      // Confirming a rule takes long enough for the write to reach the disk.
+      await setRule({ syncDelayMs: 1_800_000 });
+
+      await setRule({});
+      await delayedWrite;
+
+      await waitUntil('a write', () => put(node, '/stalled/healed').then(Boolean, () => false));
+    });
+
     it('stops writing on a full disk, and continues in the same process when healed', async () => {
       const { pid } = await node.inspect();
       await setRule({ diskError: 'ENOSPC' });
