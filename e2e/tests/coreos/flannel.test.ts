@@ -100,7 +100,7 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     await cluster.inject({ kind: 'slow', links, ...rate });
     const sendScript = `head -c 100000 /dev/zero | socat -t 30 - TCP:${await fetchEchoAddress('w1')}:7 | wc -c`;
     const echoedBytes = await sh('n1', sendScript);
-    const shapingStats = await sh('n1', 'tc -s class show dev eth0 classid 1:10');
+    const shapingStats = await sh('n1', 'tc -s class show dev eth0');
     await cluster.heal();
 
     expect(echoedBytes).toBe('100000');

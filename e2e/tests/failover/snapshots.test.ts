@@ -116,7 +116,7 @@ failoverTest
 
       // At this rate, the transfer takes much longer than the time between two resets.
       await cluster.slow([leader, other], behind, { bytesPerSecond: 20_000 });
-      // In containers, each change of a link briefly lifts the rate limit, which would let the
+      // In containers, each change of a link allows a burst above the rate limit, which could let the
       // snapshot through. The leader sends none until the follower responds.
       faults.push(await cluster.pause(behind));
       for (const fault of faults) await cluster.heal({ id: fault?.id });
