@@ -90,7 +90,8 @@ export class DockerProvider implements ClusterProvider {
       return names.find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
     }
     if (mayBuild && (await findNodeImage(engine)) === undefined) {
-      await buildImages(engine, { targets: ['node'], onStep, ...options });
+      const environment = this.#environment;
+      await buildImages(engine, { targets: ['node'], environment, onStep, ...options });
     }
     return nodeImageReference();
   }
