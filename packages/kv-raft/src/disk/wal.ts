@@ -146,7 +146,11 @@ export class Wal {
     const { fs, dir } = this.#options;
     const firstNeeded = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
     const count = Math.max(0, Math.min(firstNeeded, this.#segments.length - keepCount));
-    for (const { name } of this.#segments.splice(0, count)) await fs.remove(join(dir, name));
+    for (const { name } of this.#segments.splice(0, count)) {
+      const path = join(dir, name);
+      if (await fs.exists(`${path}.broken`)) await fs.remove(`${path}.broken`);
+      await fs.remove(path);
+    }
   }
 
   /**

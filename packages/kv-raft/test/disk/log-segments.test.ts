@@ -38,6 +38,24 @@ describe('WAL segments', () => {
     expect(disk.bytes(`${walDir}/${await lastSegment(disk)}`)).toHaveLength(4096);
   });
 
+  it('purges the copy of a torn tail together with its segment', async () => {
+    const { disk, storage } = await openNewStorage({}, lowRetention);
+    const copyLastSegment = async (): Promise<string> => {
+      const name = await lastSegment(disk);
+      await disk.copy(`${walDir}/${name}`, `${walDir}/${name}.broken`);
+      return `${name}.broken`;
+    };
+    await copyLastSegment();
+    for (let i = 1; i <= 40; i += 1)
+      await save(storage, [[entry(i, 1, 'x'.repeat(500))]], makeHardState(1, i));
+    const newerCopy = await copyLastSegment();
+
+    for (const index of [30, 35]) await saveSnapshot(storage, { index, term: 1 }, 'state');
+
+    const copies = (await disk.list(walDir)).filter((name) => name.endsWith('.broken'));
+    expect(copies).toEqual([newerCopy]);
+  });
+
   it('accepts a batch that is larger than a segment', async () => {
     const { disk, storage } = await openNewStorage();
 
