@@ -2,6 +2,9 @@
 // 002, without user namespaces or Docker, and with a distribution's Node or else the newest one. The
 // other tests usually run as root, with a standard Node.
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { findTool } from '@corral/kit';
@@ -13,6 +16,7 @@ import { listConfiguredNodeBinaries } from '../../support/node-binaries.js';
 import { testReadmeCommands } from '../../support/readme.js';
 
 const newcomerScript = join(import.meta.dirname, '../../support/newcomer.sh');
+const corral = join(import.meta.dirname, '../../../node_modules/.bin/corral');
 const distributionNode = process.env['CORRAL_TEST_DISTRO_NODE'];
 if (distributionNode === undefined)
   reportNotTested("a distribution's Node is not tested here: set CORRAL_TEST_DISTRO_NODE");
@@ -62,7 +66,6 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
 it.runIf(canBuildImages)(
   "builds a working image with a distribution's Node",
   async () => {
-    const corral = join(import.meta.dirname, '../../../node_modules/.bin/corral');
     const latest = 'corral/kv-raft:latest';
     const previousId = docker('images', '-q', latest);
 
@@ -77,6 +80,23 @@ it.runIf(canBuildImages)(
     expect(docker('run', '--rm', '--entrypoint=/usr/bin/node', image, '-v')).toMatch(/^v24\./);
   },
   300_000,
+);
+
+// The newcomer has no namespaces, so that only here a node's root must contain Node's libraries.
+it.runIf(distributionNode !== undefined && canImitate)(
+  "runs Corral's tools inside a process node with a distribution's Node",
+  async () => {
+    const home = mkdtempSync(join(tmpdir(), 'corral-distro-node-'));
+    const run = (line: string) =>
+      promisify(execFile)(corral, line.split(' '), { env: { ...env, CORRAL_HOME: home } });
+    onTestFinished(async () => {
+      await run('down default --if-exists');
+      await rm(home, { recursive: true });
+    });
+    await run('up --runtime process --central 1 --workers 0');
+
+    expect((await run('exec n1 -- etcdctl set /a value')).stdout).toBe('value\n');
+  },
 );
 
 async function runScript(script: string, clone: string): Promise<string> {

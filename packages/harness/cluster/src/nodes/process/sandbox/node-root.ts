@@ -92,6 +92,7 @@ export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
       ),
       bindReadOnly(devDir, join(ensureDir(runtimeDir), 'dev')),
       ...codeMounts,
+      ...prepareNodeLibraryMounts(plan, sandboxDir, root),
       ...prepareEtcdMount(plan, sandboxDir, root),
     ],
     optional: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
@@ -213,6 +214,19 @@ function prepareCodeMounts(
       ),
     ],
   };
+}
+
+/** A shared build of Node looks for its libraries in `lib` beside the binary. Those in /usr are visible anyway. */
+function prepareNodeLibraryMounts(
+  { nodeBinary }: RootPlan,
+  sandboxDir: string,
+  root: string,
+): readonly Mount[] {
+  const libDir = join(nodeBinary, '../../lib');
+  if (libDir.startsWith('/usr/lib') || !existsSync(libDir)) return [];
+  if (!readdirSync(libDir).some((name) => name.startsWith('libnode.so'))) return [];
+  mkdirSync(join(sandboxDir, 'own', 'lib'), { recursive: true });
+  return [bindReadOnly(libDir, join(ensureDirInRoot(root, runtimeDir), 'lib'))];
 }
 
 /** The path on the node is fixed, because the binary can be anywhere on the host. */
