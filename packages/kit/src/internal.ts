@@ -1,5 +1,6 @@
 // Exports for Corral's other packages. They may change in any release.
 export { UsageError } from './errors/usage-error.js';
+export { runAfterIo } from './seams/clock.js';
 export { withUserPath } from './machine/user-path.js';
 export { readInteger, readPorts } from './text/option-values.js';
 export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';

@@ -7,7 +7,7 @@ import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { createHttpsAgent } from '@corral/kit/internal';
+import { createHttpsAgent, runAfterIo } from '@corral/kit/internal';
 import type { DialMap, Timer } from '@corral/kit';
 
 export type HttpRequest = {
@@ -299,7 +299,7 @@ const idleThresholdMs = 50;
  */
 async function waitForCloseEvents(): Promise<void> {
   for (let iteration = 0; iteration < 3; iteration += 1)
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise<void>((resolve) => runAfterIo(resolve));
 }
 
 /**
@@ -309,12 +309,12 @@ async function waitForCloseEvents(): Promise<void> {
  */
 function startTimeout(delayMs: number | undefined, onTimeout: () => void): Timer | undefined {
   if (delayMs === undefined) return undefined;
-  let immediate: NodeJS.Immediate | undefined;
-  const onTimer = (): void => void (immediate = setImmediate(onTimeout));
+  let immediate: Timer | undefined;
+  const onTimer = (): void => void (immediate = runAfterIo(onTimeout));
   const timer = systemClock.setTimer(Math.max(0, delayMs), onTimer, { background: true });
   const cancel = (): void => {
     timer.cancel();
-    clearImmediate(immediate);
+    immediate?.cancel();
   };
   return { cancel };
 }

@@ -3,6 +3,7 @@
 // receives that program's local connections. Linux rejects such a bind.
 import { systemErrorCode } from '../errors/errors.js';
 import { tryOrUndefined } from '../errors/try-or-undefined.js';
+import { runAfterIo } from '../seams/clock.js';
 import { isWildcardHost } from '../system/addresses.js';
 import type { SocketAddress } from '../system/addresses.js';
 import { currentSystem } from '../system/current-system.js';
@@ -22,7 +23,7 @@ export async function findWildcardConflict(
   if (platform === 'linux') return undefined;
   if (reading === undefined) {
     reading = { listeners: tryOrUndefined(listWildcardListeners) };
-    setImmediate(() => (reading = undefined));
+    runAfterIo(() => (reading = undefined));
   }
   if (reading.listeners === undefined) return tryWildcardBind(port);
   const address = reading.listeners.find((listener) => listener.port === port)?.host;

@@ -1,7 +1,7 @@
-// The only module that reads the machine's clocks or sets timers. All other code takes a `Clock`,
-// so that tests and the simulator can inject their own.
+// The only way to read the machine's clocks or set timers. All other code takes a `Clock`, so that
+// tests and the simulator can inject their own.
 import { uptime } from 'node:os';
-import { performance } from 'node:perf_hooks';
+import { realNow, realTimers, realWallTime } from './real-time.js';
 
 /** A pending timer. Canceling it twice is harmless. */
 export interface Timer {
@@ -63,31 +63,35 @@ export function setPauseAwareTimer(
 /** The longest delay that `setTimeout` supports. Node fires a longer timer immediately. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** The real clock. Delays can be arbitrarily long, including Infinity. */
+/** The real clock. Delays can be arbitrarily long, including Infinity. Fake timers do not affect it. */
 export const systemClock: Clock = {
-  now: () => performance.now(),
-  wallTime: () => Date.now(),
+  now: realNow,
+  wallTime: realWallTime,
   setTimer(delayMs, callback, options = {}) {
     let remainingMs = delayMs;
-    let handle: NodeJS.Timeout;
+    let cancel: () => void;
     const arm = (): void => {
       const stepMs = Math.min(remainingMs, timerMsMax);
       remainingMs -= stepMs;
-      handle = setTimeout(remainingMs > 0 ? arm : callback, stepMs);
-      if (options.background === true) handle.unref();
+      const onTimer = remainingMs > 0 ? arm : callback;
+      cancel = realTimers.setTimeout(onTimer, stepMs, options.background === true);
     };
     arm();
-    return { cancel: () => clearTimeout(handle) };
+    return { cancel: () => cancel() };
   },
   every(periodMs, callback, options = {}) {
-    const handle = setInterval(callback, Math.min(periodMs, timerMsMax));
-    if (options.background === true) handle.unref();
-    return { cancel: () => clearInterval(handle) };
+    const stepMs = Math.min(periodMs, timerMsMax);
+    return { cancel: realTimers.setInterval(callback, stepMs, options.background === true) };
   },
   sleep(delayMs, options = {}) {
     return sleepUsingTimer(systemClock, delayMs, options.signal);
   },
 };
+
+/** Calls `callback` after pending I/O, like `setImmediate`. Fake timers do not affect it. */
+export function runAfterIo(callback: () => void): Timer {
+  return { cancel: realTimers.setImmediate(callback) };
+}
 
 /**
  * Milliseconds since the machine booted, including time asleep. All processes on the machine see

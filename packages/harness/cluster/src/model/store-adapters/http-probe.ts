@@ -3,7 +3,7 @@
 import { Agent, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { systemClock } from '@corral/kit';
-import { createHttpsAgent } from '@corral/kit/internal';
+import { createHttpsAgent, runAfterIo } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 
 export type HttpResponse = {
@@ -107,7 +107,7 @@ function send(
     );
     // Node runs timers before it polls sockets. Defer the timeout, so that a response that arrived
     // while this process was busy still counts.
-    const onTimeout = (): void => void setImmediate(() => finish('late'));
+    const onTimeout = (): void => void runAfterIo(() => finish('late'));
     const timer = clock.setTimer(timeoutMs, onTimeout, { background: true });
     // With TLS 1.3, a server checks the client's certificate only after the client has finished its handshake.
     let hasShakenHands = false;

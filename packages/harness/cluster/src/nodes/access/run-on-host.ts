@@ -6,6 +6,7 @@ import { constants } from 'node:os';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
 import { ClusterError, toSpawnableArgs, systemClock, systemErrorCode } from '@corral/kit';
+import { runAfterIo } from '@corral/kit/internal';
 import type { Stdio } from './access.js';
 import { hostEnvironment } from '../../model/installation/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -90,10 +91,10 @@ export function closeOutputsWhenDrained(child: ChildProcess): void {
       scheduleCheck();
     else for (const output of outputs) output.destroy();
   };
-  // On a busy host the timer may fire before the pipes have been read. `setImmediate` runs the
+  // On a busy host the timer may fire before the pipes have been read. `runAfterIo` runs the
   // check after the pending reads.
   const scheduleCheck = (): void => {
-    const timer = systemClock.setTimer(drainCheckMs, () => setImmediate(closeIfDrained));
+    const timer = systemClock.setTimer(drainCheckMs, () => runAfterIo(closeIfDrained));
     child.once('close', () => timer.cancel());
   };
   scheduleCheck();
