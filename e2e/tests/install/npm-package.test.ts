@@ -6,30 +6,42 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
-import { expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { generateServiceVariants } from './support/service-variants.js';
 import { runOnOldNodeVersions } from './support/old-node-versions.js';
 import { createTempDir } from './support/distributions.js';
+import { failingTitles, vitestProjectFiles } from './support/vitest-project.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const run = promisify(execFile);
 const { runtime, why: reason } = await chooseRuntime(process.env);
 if (runtime !== 'docker')
   reportNotTested(`containers of the package are not tested here: ${reason}`);
+const vitestDirs = [join(repoRoot, 'node_modules/vitest')];
+const newerVitestDir = process.env['CORRAL_TEST_VITEST'];
+if (newerVitestDir !== undefined) vitestDirs.push(newerVitestDir);
+else reportNotTested('the package is not tested with vitest 5: set CORRAL_TEST_VITEST');
+
+type TestResult = {
+  readonly ancestorTitles: readonly string[];
+  readonly title: string;
+  readonly status: string;
+  readonly failureMessages: readonly string[];
+};
+
+const packDir = await createTempDir();
+// npm's lifecycle scripts are skipped, because they would rebuild files that other tests are using.
+beforeAll(async () => {
+  await run('npm', ['pack', '--ignore-scripts', '--pack-destination', packDir.path], {
+    cwd: repoRoot,
+  });
+});
+afterAll(() => packDir[Symbol.asyncDispose]());
 
 it('the npm package works in a project that installs it', async () => {
   await using tempDir = await createTempDir();
   const { npm: npmInstall, project } = await installPackage(tempDir.path);
-  const execOptions = {
-    cwd: project,
-    env: {
-      PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
-      HOME: tempDir.path,
-      CORRAL_HOME: join(tempDir.path, 'home'),
-      TMPDIR: tempDir.path,
-      NO_COLOR: '1',
-    },
-  };
+  const execOptions = createExecOptions(tempDir.path, project);
   const node = (...args: string[]) => run(process.execPath, args, execOptions);
   const corral = (...args: string[]) => run('node_modules/.bin/corral', args, execOptions);
   const packageDir = join(project, 'node_modules/corral');
@@ -114,38 +126,91 @@ it('the npm package works in a project that installs it', async () => {
   });
 }, 400_000);
 
-/**
- * Packs the package and installs it into a new project. npm's lifecycle scripts are skipped,
- * because they would rebuild files that other tests are using.
- */
-async function installPackage(dir: string) {
-  await run('npm', ['pack', '--ignore-scripts', '--pack-destination', dir], { cwd: repoRoot });
-  const file = (await readdir(dir)).find((name) => name.endsWith('.tgz')) ?? '';
+it.each(vitestDirs)(
+  'the types, fixtures and reproduce commands work with %s',
+  async (vitestDir) => {
+    await using tempDir = await createTempDir();
+    const { project } = await installPackage(tempDir.path, vitestDir);
+    const files = { ...vitestProjectFiles, 'tsconfig.json': JSON.stringify(strictTsconfig) };
+    for (const [name, text] of Object.entries(files)) await writeFile(join(project, name), text);
+    const shell = (command: string): Promise<string> =>
+      run('sh', ['-c', command], createExecOptions(tempDir.path, project)).then(
+        ({ stdout }) => stdout,
+        (error: unknown) => (error as { readonly stdout: string }).stdout,
+      );
+    const runTests = async (command: string, id: number): Promise<readonly TestResult[]> => {
+      await shell(`${command} --reporter json --outputFile report-${id}.json`);
+      const report = await readFile(join(project, `report-${id}.json`), 'utf8');
+      return parseReport(report).flatMap((file) => file.assertionResults);
+    };
+    const getTitles = ({ ancestorTitles, title }: TestResult) => [...ancestorTitles, title];
+
+    const [typeErrors, results] = await Promise.all([
+      shell('node node_modules/typescript/bin/tsc'),
+      runTests('npx vitest run --maxWorkers 3', 0),
+    ]);
+    const commands = results.flatMap(
+      ({ failureMessages }) => /^ {2}reproduce {2}(.*)$/m.exec(failureMessages[0] ?? '')?.[1] ?? [],
+    );
+    const reruns = await Promise.all(commands.map((command, i) => runTests(command, i + 1)));
+
+    expect(typeErrors).toBe('');
+    expect(results.filter(({ title }) => title === 'uses a cluster')).toMatchObject([
+      { status: 'passed', failureMessages: [] },
+      { status: 'passed', failureMessages: [] },
+    ]);
+    expect(
+      reruns.map((rerun) => rerun.filter(({ status }) => status !== 'skipped').map(getTitles)),
+    ).toEqual(failingTitles.map((titles) => [titles]));
+  },
+);
+
+function createExecOptions(dir: string, project: string) {
+  return {
+    cwd: project,
+    env: {
+      PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
+      HOME: dir,
+      CORRAL_HOME: join(dir, 'home'),
+      TMPDIR: dir,
+      NO_COLOR: '1',
+      npm_config_offline: 'true',
+    },
+  };
+}
+
+/** Installs the packed package into a new project. */
+async function installPackage(dir: string, vitestDir = join(repoRoot, 'node_modules/vitest')) {
+  const [file = ''] = await readdir(packDir.path);
   const project = join(dir, 'project');
   await mkdir(project);
   await writeFile(join(project, 'package.json'), '{"type":"module"}');
-  const args = ['install', '--offline', '--no-audit', '--no-fund', `../${file}`];
+  const args = ['install', '--offline', '--no-audit', '--no-fund', join(packDir.path, file)];
   const npmInstall = await run('npm', args, { cwd: project });
-  for (const name of ['vitest', 'typescript', '@types/node', '@types/chai']) {
+  for (const name of ['typescript', '@types/node']) {
     const linkPath = join(project, 'node_modules', name);
     await mkdir(dirname(linkPath), { recursive: true });
     await symlink(join(repoRoot, 'node_modules', name), linkPath);
   }
+  await symlink(join(vitestDir, '../@types/chai'), join(project, 'node_modules/@types/chai'));
+  await symlink(vitestDir, join(project, 'node_modules/vitest'));
+  await symlink('../vitest/vitest.mjs', join(project, 'node_modules/.bin/vitest'));
   return { npm: npmInstall, project };
 }
 
-function parseTestOutcomes(json: string): Readonly<Record<string, string>> {
+function parseReport(json: string) {
   const { testResults } = JSON.parse(json) as {
     readonly testResults: readonly {
       readonly name: string;
-      readonly assertionResults: readonly {
-        readonly status: string;
-        readonly failureMessages: readonly string[];
-      }[];
+      readonly assertionResults: readonly TestResult[];
     }[];
   };
+  return testResults;
+}
+
+function parseTestOutcomes(json: string): Readonly<Record<string, string>> {
   return Object.fromEntries(
-    testResults.map(({ name, assertionResults }) => [
+    parseReport(json).map(({ name, assertionResults }) => [
       basename(name),
       assertionResults
         .map(({ status, failureMessages }) => failureMessages[0] ?? status)

@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { join, relative } from 'node:path';
 import type { History } from '@corral/history-checker';
-import { ClusterError, toMilliseconds } from '@corral/kit';
+import { ClusterError, shellQuote, toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';
 import { writeResults } from './results-dir.js';
@@ -25,7 +25,10 @@ function readSeed(text = ''): number {
   throw new ClusterError('E_CONFIG', `CORRAL_SEED=${text}: expected a non-negative integer`);
 }
 
-type MatcherContext = { readonly testPath?: string; readonly currentTestName?: string };
+/** A test or a suite of vitest. */
+type Task = { readonly name: string; readonly suite?: Task | undefined };
+/** `task` is undefined outside of a test, for example in `beforeAll`. */
+type MatcherContext = { readonly testPath?: string; readonly task?: Task | undefined };
 type MatcherResult = { readonly pass: boolean; readonly message: () => string };
 
 function createMatcher(
@@ -51,8 +54,8 @@ function createMatcher(
 
 /** Saves the results, and returns the message lines that point to them. */
 function saveResults(context: MatcherContext, result: CheckResult, history: History): string {
-  const { testPath = 'test', currentTestName = 'test' } = context;
-  const { dir, reproduceCommand } = locateTestResults(testPath, currentTestName);
+  const { testPath = 'test', task } = context;
+  const { dir, reproduceCommand } = locateTestResults(testPath, task);
   const reportPath = writeResults(dir, {
     history,
     judgement: result,
@@ -62,25 +65,40 @@ function saveResults(context: MatcherContext, result: CheckResult, history: Hist
   return `  report     ${reportPath}\n  reproduce  ${reproduceCommand}`;
 }
 
-/** Returns the directory for the results of a failed test, and the command that repeats the test. */
+/**
+ * Returns the directory for the results of a failed test, and the command that repeats the test.
+ * Without a `task`, the command repeats the whole file.
+ */
 export function locateTestResults(
   testPath: string,
-  testName: string,
+  task: Task | undefined,
 ): { readonly dir: string; readonly reproduceCommand: string } {
   const file = relative(process.cwd(), testPath);
   const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
-  const dir = join('test-results', toFileName(file), toFileName(testName));
-  // Replace special characters with `.`, because vitest treats the name as a regular expression,
-  // and it must be safe to quote for the shell.
-  const name = testName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
+  const titles = listTitles(task);
+  const dir = join('test-results', toFileName(file), toFileName(titles.join(' ') || 'test'));
+  const filter = task === undefined ? '' : ` -t ${shellQuote(toNamePattern(titles))}`;
   const selection = ['CORRAL_RUNTIME', 'CORRAL_STORE', 'CORRAL_API']
     .filter((variable) => /^\w+$/.test(process.env[variable] ?? ''))
     .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
     .join('');
   // In Corral's own repository, tests load the sources, but the nodes run the last build.
   const rebuild = import.meta.url.endsWith('.ts') ? 'npm run package && ' : '';
-  const reproduceCommand = `${rebuild}${selection}CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
+  const reproduceCommand = `${rebuild}${selection}CORRAL_SEED=${seed} npx vitest run ${shellQuote(file)}${filter}`;
   return { dir, reproduceCommand };
+}
+
+function listTitles(task: Task | undefined): readonly string[] {
+  return task === undefined ? [] : [...listTitles(task.suite), task.name];
+}
+
+/** Returns a regular expression for a test's full name. vitest 4 joins the titles with " ", and vitest 5 with " > ". */
+function toNamePattern(titles: readonly string[]): string {
+  const escape = (title: string): string =>
+    title
+      .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+      .replace(/\p{Cc}/gu, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`);
+  return `^${titles.map(escape).join(' (> )?')}$`;
 }
 
 expect.extend({
@@ -107,16 +125,17 @@ expect.extend({
 });
 
 declare module 'vitest' {
-  interface Matchers<T> {
+  // The type parameters are left out, because vitest 4 and 5 declare different ones.
+  interface Matchers {
     /** Asserts that some sequential order of the operations, consistent with real time, explains every response. */
-    toBeLinearizable: () => T;
+    toBeLinearizable: () => void;
     /** Asserts that the final reads found every acknowledged write, or a later write to the same key. */
-    toHaveLostNoAcknowledgedWrite: () => T;
+    toHaveLostNoAcknowledgedWrite: () => void;
     /**
      * Asserts that clients that were trying to write never went `limit` or longer without an
      * acknowledged write.
      */
-    toHaveWriteGapBelow: (limit: Duration) => T;
+    toHaveWriteGapBelow: (limit: Duration) => void;
   }
 }
 

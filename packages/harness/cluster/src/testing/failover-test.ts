@@ -4,7 +4,7 @@ import { apiNames } from '@corral/check';
 import type { ApiName, WorkloadOptions } from '@corral/check';
 import { locateTestResults } from '@corral/check/internal/vitest';
 import { test as base } from '@corral/check/vitest';
-import type { RunnerTask, TestContext } from 'vitest';
+import type { TestContext } from 'vitest';
 import type { StoreKind } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
@@ -109,7 +109,7 @@ async function checkInvariants(
   const isSkipped = result?.state === 'skip';
   const violations = await monitor.finish(testError === undefined && !isSkipped);
   if (testError === undefined && violations.length === 0) return !isSkipped;
-  const { dir, reproduceCommand } = locateTestResults(task.file.filepath, formatTestName(task));
+  const { dir, reproduceCommand } = locateTestResults(task.file.filepath, task);
   const links = await monitor
     .saveResults(dir, reproduceCommand)
     .catch((error: unknown) => [`cannot save the results: ${errorMessage(error)}`]);
@@ -123,10 +123,6 @@ async function checkInvariants(
     stack: stack?.replace(message, () => message + details),
   });
   return false;
-}
-
-function formatTestName({ name, suite }: Pick<RunnerTask, 'name' | 'suite'>): string {
-  return suite === undefined ? name : `${formatTestName(suite)} > ${name}`;
 }
 
 /** Throws ClusterError E_CONFIG if the variable has another value. */
