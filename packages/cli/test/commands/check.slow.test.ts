@@ -193,6 +193,8 @@ describe('`corral check` on an existing cluster', () => {
     const { pid } = await cluster.resolve('n1');
     process.kill(pid ?? NaN, 'SIGKILL');
     const crashed = await running;
+    // The check ends without waiting for the member to restart.
+    await cluster.waitFor.healthy({ within: '60s' });
     const later = await check('--time', '1s', '--out', 'later');
 
     expect(crashed.stdout).toMatch(/^FAIL {2}etcd on n1 crashed \(code=killed/);

@@ -46,7 +46,7 @@ export async function poll<T>(
     readonly timeoutMs: number;
     readonly intervalMs?: number;
     readonly intervalMaxMs?: number;
-    readonly signal?: AbortSignal;
+    readonly signal?: AbortSignal | undefined;
   },
 ): Promise<T> {
   const { clock, timeoutMs, signal } = options;

@@ -75,19 +75,20 @@ export async function createCorralTarget(
       });
       const code = await identifyCodeUnderTest(await cluster.status({ units: false }));
       const startedAt = new Date(systemClock.wallTime()).toISOString();
-      const { command, ...run } = isDefault
-        ? await runDefault(cluster, { ...options, isDisposable: isFresh }, announce)
-        : await runChosen(cluster, options, announce);
-      let { trouble } = run;
       // A member exits on purpose if its disk fails.
-      const crashes = faults.includes('disk')
-        ? []
-        : await describeCrashes(cluster, environment, startedAt).catch((error: unknown) => {
-            // Keep the history, which may prove a violation.
-            const message = `cannot read the members' logs to look for crashes: ${errorMessage(error)}`;
-            trouble ??= new ClusterError('E_FAILED', message, { cause: error });
-            return [];
-          });
+      const listCrashes = async (): Promise<readonly string[]> =>
+        faults.includes('disk') ? [] : describeCrashes(cluster, environment, startedAt);
+      const hasCrashed = async (): Promise<boolean> => (await listCrashes()).length > 0;
+      const { command, ...run } = isDefault
+        ? await runDefault(cluster, { ...options, hasCrashed, isDisposable: isFresh }, announce)
+        : await runChosen(cluster, { ...options, hasCrashed }, announce);
+      let { trouble } = run;
+      const crashes = await listCrashes().catch((error: unknown) => {
+        // Keep the history, which may prove a violation.
+        const message = `cannot read the members' logs to look for crashes: ${errorMessage(error)}`;
+        trouble ??= new ClusterError('E_FAILED', message, { cause: error });
+        return [];
+      });
       const reproduceCommand = [
         command,
         ...formatSharedOptions(params, flags.time),
@@ -134,7 +135,7 @@ async function runDefault(
 /** Runs the workloads and faults that the options name. */
 async function runChosen(
   cluster: Cluster,
-  options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal'>,
+  options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal' | 'hasCrashed'>,
   announce: (text: string) => void,
 ): Promise<Run> {
   const { faults, api = cluster.plan.etcd === undefined ? 'v2' : 'v3' } = options;

@@ -21,7 +21,10 @@ export interface BreakableCluster extends CheckedCluster {
   };
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
   /** Resolves when no election is in progress, or after `withinMs`. */
-  settle(options: { readonly withinMs: number }): Promise<ClusterView>;
+  settle(options: {
+    readonly withinMs: number;
+    readonly signal?: AbortSignal | undefined;
+  }): Promise<ClusterView>;
   /** Resolves when the fault is active. It heals by itself after `forMs`. */
   inject(fault: FaultSpec, options: { readonly forMs: number }): Promise<unknown>;
 }

@@ -65,20 +65,22 @@ export async function runDefaultCheck(
   const endpoints = members.map(({ url }) => url);
   const v2 = apis.includes('v2') ? new EtcdClient({ endpoints }) : undefined;
   let ttlViolation: string | undefined;
-  const checkTtls = async (): Promise<void> => {
-    ttlViolation = v2 && (await checkExpiringKeys(v2, ttlDirectory));
+  const checkTtls = async (signal: AbortSignal): Promise<void> => {
+    ttlViolation = v2 && (await checkExpiringKeys(v2, ttlDirectory, signal));
   };
   try {
     if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
-    const signal = AbortSignal.any([schedule.signal, ...(options.signal ? [options.signal] : [])]);
-    const run = await runClients(cluster, { ...options, signal }, schedule.plan, {
+    const run = await runClients(cluster, options, schedule.plan, {
       workloads: running.map(({ workload }) => workload),
       apis,
       // Taking a lock needs several writes within one TTL, which an overloaded machine often misses.
       startTimeoutMs: recoveryTimeoutMs,
-      finish: (withinMs) => Promise.all([client.stop(withinMs), checkTtls()]),
-      hasViolation: () => schedule.violations.length > 0,
+      otherHistories: apis.map((api) => () => client.getSettledHistory(api)),
+      finish: (withinMs, signal) => Promise.all([client.stop(withinMs, signal), checkTtls(signal)]),
+      violated: schedule.signal,
     });
+    // A history that lacks a write in flight would look incorrect.
+    await client.halt();
     const histories = [...client.histories].map(([api, sequenceHistory]) => {
       const others = running.flatMap((entry) => (entry.api === api ? entry.workload.history : []));
       return [api, shiftToZero(joinHistories([sequenceHistory, ...others]))] as const;

@@ -9,7 +9,7 @@ import { readFromDeposedLeader } from './sequences/deposed-leader.js';
 import { writeToIsolatedLeader } from './sequences/isolated-leader.js';
 import { readFromLaggingFollower } from './sequences/lagging-follower.js';
 import { loseResponseToWorker } from './sequences/lost-response.js';
-import { runSequence, sequenceWait } from './sequences/sequence.js';
+import { abortWaitsOn, runSequence, sequenceWait } from './sequences/sequence.js';
 import type { Sequence, SequenceClient, SequenceCluster } from './sequences/sequence.js';
 
 export type ScheduleOptions = {
@@ -67,7 +67,10 @@ export class DefaultSchedule {
     const plan = createNemesisPlan(cluster, options, faultyNodesMax, central);
     this.plan = {
       ...plan,
-      steps: fitting.map(([name, sequence]) => ({ name, run: () => this.#run(name, sequence) })),
+      steps: fitting.map(([name, sequence]) => ({
+        name,
+        run: (violated) => this.#run(name, sequence, violated),
+      })),
       first: [
         ...(timeLeftMs > 0 ? planInitialFaults(initialKinds, timeLeftMs) : []),
         ...quorumLoss,
@@ -90,9 +93,10 @@ export class DefaultSchedule {
     return this.#hasLostQuorum ? sequences : [...sequences, 'loss of quorum'];
   }
 
-  async #run(name: string, sequence: Sequence): Promise<string> {
+  async #run(name: string, sequence: Sequence, violated: AbortSignal): Promise<string> {
+    const [cluster, client] = abortWaitsOn(violated, this.#cluster, this.#client);
     this.#gaps.set(name, 'did not finish');
-    const result = await runSequence(sequence, this.#cluster, this.#client, {
+    const result = await runSequence(sequence, cluster, client, {
       attempts,
       signal: this.#signal,
     });
@@ -103,7 +107,7 @@ export class DefaultSchedule {
       this.#violated.abort();
       return `violation: ${result.reason}`;
     }
-    await this.#cluster.waitFor.healthy(sequenceWait);
+    await cluster.waitFor.healthy(sequenceWait);
     return result.kind === 'passed' ? 'passed' : `not covered: ${result.reason}`;
   }
 }

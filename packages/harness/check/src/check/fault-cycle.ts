@@ -16,16 +16,18 @@ export type FaultOutcome = {
   readonly healthyAfterMs: number;
 };
 
-/** Rejects if the cluster does not recover. The injected fault may still be active in that case. */
+/** Rejects if the cluster does not recover, or if `signal` aborts. The injected fault may still be active in that case. */
 export async function runFaultCycle(
   cluster: Pick<BreakableCluster, 'settle' | 'heal' | 'waitFor'>,
   fault: PlannedFault,
   actions: {
     readonly inject: (spec: FaultSpec) => Promise<unknown>;
     readonly hold: (ms: number) => Promise<unknown>;
+    readonly signal?: AbortSignal | undefined;
   },
 ): Promise<FaultOutcome> {
-  const { nodes, leader } = await cluster.settle({ withinMs: recoveryTimeoutMs });
+  const { signal } = actions;
+  const { nodes, leader } = await cluster.settle({ withinMs: recoveryTimeoutMs, signal });
   const centralNames = votersOf(nodes).map(({ name }) => name);
   const leaderFirst = centralNames.sort((a, b) => Number(b === leader) - Number(a === leader));
   const allNames = nodes.filter(({ removed }) => removed !== true).map(({ name }) => name);
@@ -33,7 +35,7 @@ export async function runFaultCycle(
   await actions.hold(fault.holdMs);
   const healedAt = systemClock.now();
   await cluster.heal();
-  await cluster.waitFor.healthy({ within: recoveryTimeoutMs });
+  await cluster.waitFor.healthy({ within: recoveryTimeoutMs, signal });
   const targets = fault.victims.map((index) => leaderFirst[index] ?? '');
   return {
     victims: targets.map((name) => (name === leader ? `${name} (leader)` : name)).join(' '),

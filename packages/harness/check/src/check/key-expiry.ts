@@ -21,9 +21,10 @@ export async function writeExpiringKeys({ keys }: EtcdClient, directory: string)
 export async function checkExpiringKeys(
   { keys }: EtcdClient,
   directory: string,
+  signal: AbortSignal,
 ): Promise<string | undefined> {
   const exists = (name: string): Promise<boolean> =>
-    keys.get(`${directory}/${name}`, { quorum: true }).then(
+    keys.get(`${directory}/${name}`, { quorum: true, signal }).then(
       () => true,
       (error: unknown) => {
         if (isEtcdError(error, 100)) return false;
@@ -38,7 +39,7 @@ export async function checkExpiringKeys(
   }
   const isRenewed = await exists('renewed');
   // If this fails, the key expires by itself.
-  await keys.delete(`${directory}/renewed`).catch(() => undefined);
+  await keys.delete(`${directory}/renewed`, { signal }).catch(() => undefined);
   if (readsLeft === 0)
     return `${directory}/expiring still existed more than ${graceMs / 1_000} s after its TTL of ${shortTtlSeconds} s had passed`;
   return isRenewed ? undefined : `${directory}/renewed expired, although its TTL had been extended`;

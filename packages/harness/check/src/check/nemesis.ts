@@ -9,7 +9,10 @@ import { isCentral } from '../cluster-view.js';
 
 export type NemesisPlan = {
   /** Run before the initial faults. Each heals its own faults, and describes what happened. */
-  readonly steps?: readonly { readonly name: string; readonly run: () => Promise<string> }[];
+  readonly steps?: readonly {
+    readonly name: string;
+    readonly run: (violated: AbortSignal) => Promise<string>;
+  }[];
   /** The initial faults. Each is held for its full duration, however slow the host is. */
   readonly first: readonly PlannedFault[];
   /** An endless sequence of further faults. If absent, no more faults are injected. */
@@ -19,10 +22,15 @@ export type NemesisPlan = {
   /**
    * Injects the fault, heals it, waits for recovery, and describes what happened. `context.end` is
    * the check's deadline. `context.hold` sleeps, but ends early if the check is aborted.
+   * `context.violated` aborts once the verdict is FAIL, so that recovery need not be awaited.
    */
   readonly strike: (
     fault: PlannedFault,
-    context: { readonly end: number; readonly hold: (ms: number) => Promise<void> },
+    context: {
+      readonly end: number;
+      readonly hold: (ms: number) => Promise<void>;
+      readonly violated?: AbortSignal;
+    },
   ) => Promise<string>;
 };
 
@@ -34,10 +42,20 @@ export class Nemesis {
   readonly counts: Record<string, number> = {};
   readonly #plan: NemesisPlan;
   readonly #options: Pick<CheckOptions, 'onProgress' | 'signal'>;
+  readonly #violated: AbortSignal;
 
-  constructor(plan: NemesisPlan, options: Pick<CheckOptions, 'onProgress' | 'signal'>) {
+  /** `options.signal` ends the faults after the current one. `violated` also interrupts its recovery. */
+  constructor(
+    plan: NemesisPlan,
+    { onProgress, signal }: Pick<CheckOptions, 'onProgress' | 'signal'>,
+    violated: AbortSignal = new AbortController().signal,
+  ) {
     this.#plan = plan;
-    this.#options = options;
+    this.#violated = violated;
+    this.#options = {
+      ...(onProgress && { onProgress }),
+      signal: AbortSignal.any([violated, ...(signal ? [signal] : [])]),
+    };
   }
 
   /** Rejects if the cluster does not recover from a fault. */
@@ -45,7 +63,7 @@ export class Nemesis {
     const { steps = [], first: initialFaults, later: laterFaults } = this.#plan;
     for (const { name, run } of steps) {
       if (this.#isAborted) return;
-      await this.#runStep(name, run);
+      await this.#runStep(name, () => run(this.#violated));
     }
     for (const fault of initialFaults) {
       await this.#sleep(fault.restMs);
@@ -67,7 +85,11 @@ export class Nemesis {
 
   #inject(fault: PlannedFault, deadline: number): Promise<void> {
     return this.#runStep(this.#plan.nameOf(fault), () =>
-      this.#plan.strike(fault, { end: deadline, hold: (ms) => this.#sleep(ms) }),
+      this.#plan.strike(fault, {
+        end: deadline,
+        hold: (ms) => this.#sleep(ms),
+        violated: this.#violated,
+      }),
     );
   }
 
@@ -106,10 +128,11 @@ export function createNemesisPlan(
           }),
         }),
     nameOf: ({ kind }) => kind,
-    strike: async (fault, { hold }) => {
+    strike: async (fault, { hold, violated }) => {
       const { victims: targets, healthyAfterMs } = await runFaultCycle(cluster, fault, {
         inject: (spec) => cluster.inject(spec, { forMs: fault.holdMs + autoHealMarginMs }),
         hold,
+        signal: violated,
       });
       return `${targets} · ${formatRecovery(healthyAfterMs)}`;
     },

@@ -24,6 +24,8 @@ export type CheckOptions = {
   readonly onProgress?: (step: Step) => void;
   /** Stops the faults early. The history recorded so far can still be checked. */
   readonly signal?: AbortSignal;
+  /** Whether a member has crashed, which ends the check early. The caller must report the crash. */
+  readonly hasCrashed?: (() => Promise<boolean>) | undefined;
 };
 
 /** All operations stay in memory until the history is checked. */

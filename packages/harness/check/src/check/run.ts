@@ -1,13 +1,17 @@
 // Runs a check on a live cluster. Clients send requests while faults are injected one at a time.
 // After a failure or abort, it still tries to heal the cluster, and returns the history.
+// Once a violation is certain, it injects no more faults and does not wait for the cluster to recover.
+import { setMaxListeners } from 'node:events';
 import type { History } from '@corral/history-checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+import type { Step } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
 import type { ApiName } from '../store/store-apis.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { Nemesis } from './nemesis.js';
 import type { NemesisPlan } from './nemesis.js';
 import { recoveryTimeoutMs } from './fault-cycle.js';
+import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
@@ -15,6 +19,8 @@ import type { Workload } from '../workload/workload.js';
 
 /** Applies after the cluster has failed to recover. The reads may still succeed if a quorum is up. */
 const finalReadsTimeoutMs = 10_000;
+/** After a violation, the final reads only add the number of lost writes to the report. */
+const finalReadsAfterViolationMs = 3_000;
 
 export type CheckRun = {
   /** Its times are relative to the first request or event. */
@@ -39,10 +45,12 @@ export type CheckClients = {
   readonly apis: readonly (ApiName | undefined)[];
   /** How long each workload may take for its first write. Default: 10 s. */
   readonly startTimeoutMs?: number;
+  /** The settled histories of other clients, which are searched for violations like the workloads'. */
+  readonly otherHistories?: readonly (() => History)[];
   /** Makes the final requests of other clients, while the workloads make theirs. */
-  readonly finish?: (withinMs: number) => Promise<unknown>;
-  /** Whether the verdict is already FAIL. The check then ends without waiting for members that may have diverged. */
-  readonly hasViolation?: () => boolean;
+  readonly finish?: (withinMs: number, signal: AbortSignal) => Promise<unknown>;
+  /** Aborts if the caller has found a violation. */
+  readonly violated?: AbortSignal;
 };
 
 /** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
@@ -68,56 +76,90 @@ export async function runCheck(
 /** Runs the clients under the faults of `plan`, and halts them. Only an error at their start is thrown. */
 export async function runClients(
   cluster: CheckedCluster,
-  options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal'>,
+  options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal' | 'hasCrashed'>,
   plan: NemesisPlan,
-  { workloads: running, apis, startTimeoutMs, finish, hasViolation }: CheckClients,
+  { workloads: running, apis, startTimeoutMs, otherHistories, finish, ...others }: CheckClients,
 ): Promise<Omit<CheckRun, 'history' | 'directory'>> {
-  const { clients, onProgress = () => undefined } = options;
+  const { clients, hasCrashed } = options;
   const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
     await Promise.all(running.map(action));
   };
   await using _ = { [Symbol.asyncDispose]: () => forEach((workload) => workload.halt()) };
   await forEach((workload) => workload.start(startTimeoutMs));
-  const startedAt = systemClock.now();
-  const nemesis = new Nemesis(plan, options);
+  await using monitor = new ViolationMonitor({ workloads: running, otherHistories, hasCrashed });
+  const diverged = new AbortController();
+  const violated = AbortSignal.any([monitor.signal, diverged.signal, others.violated ?? []].flat());
+  setMaxListeners(0, violated);
+  const onProgress = (step: Step): void => {
+    monitor.onStep();
+    options.onProgress?.(step);
+  };
   let failure: ClusterError | undefined;
   const recordFailure = (error: unknown): void => void (failure ??= asClusterError(error));
-  await nemesis.run(startedAt + options.timeMs).catch(recordFailure);
+  // A wait that a violation has cut short says nothing about the cluster's recovery.
+  const recordFailedWait = (error: unknown): void => {
+    if (!violated.aborted) recordFailure(error);
+  };
+  const startedAt = systemClock.now();
+  const nemesis = new Nemesis(plan, { ...options, onProgress }, violated);
+  await nemesis.run(startedAt + options.timeMs).catch(recordFailedWait);
   await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
-  const summary = { faults: nemesis.counts, tookMs: healedAt - startedAt };
-  if (hasViolation?.() === true) return { ...summary, equalAfterMs: undefined, trouble: failure };
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used. Skip this after a failure, so that the failed step stays last in the progress
   // output.
-  if (failure === undefined) {
+  if (failure === undefined && !violated.aborted) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
-    await forEach((workload) => workload.progress(clients, recoveryTimeoutMs)).catch(recordFailure);
+    await forEach((workload) => workload.progress(clients, recoveryTimeoutMs, violated)).catch(
+      recordFailedWait,
+    );
   }
   await forEach((workload) => workload.halt());
+  monitor.onHealed();
   // Compare the members before the final reads, whose watchers would wait in vain for a diverged
   // member. At most one wait takes the full recovery timeout.
-  let isBroken = hasErrorCode(failure, 'E_TIMEOUT');
+  let isBroken = violated.aborted || hasErrorCode(failure, 'E_TIMEOUT');
   if (!isBroken) {
+    const wait = { within: recoveryTimeoutMs, signal: violated };
     const converge = (api: ApiName | undefined): Promise<unknown> =>
-      cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch((error: unknown) => {
+      cluster.waitFor.converged({ ...wait, api }).catch((error: unknown) => {
         isBroken = true;
-        recordFailure(error);
+        recordFailedWait(error);
+        if (hasErrorCode(error, 'E_DIVERGED')) diverged.abort();
       });
     await Promise.all(apis.map(converge));
   }
   const ms = Math.round(systemClock.now() - healedAt);
   const withinMs = isBroken ? finalReadsTimeoutMs : recoveryTimeoutMs;
+  const giveUp = delayAbort(violated, finalReadsAfterViolationMs);
   await Promise.all([
-    forEach((workload) => workload.stop(withinMs).catch(recordFailure)),
-    finish?.(withinMs).catch(recordFailure),
+    forEach((workload) => workload.stop(withinMs, giveUp).catch(recordFailedWait)),
+    finish?.(withinMs, giveUp).catch(recordFailedWait),
   ]);
-  // On failure, leave the step unfinished, which the progress output shows as failed.
-  if (failure === undefined) {
+  // A check that was cut short must not pass.
+  if (await monitor.isFalseAlarm())
+    recordFailure(
+      'the check stopped early for a violation that it could not confirm; run it again',
+    );
+  // Otherwise leave the step unfinished, which the progress output shows as failed.
+  const hasRecovered = failure === undefined && !isBroken;
+  if (hasRecovered) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
-  return { ...summary, equalAfterMs: failure === undefined ? ms : undefined, trouble: failure };
+  const equalAfterMs = hasRecovered ? ms : undefined;
+  return { faults: nemesis.counts, tookMs: healedAt - startedAt, equalAfterMs, trouble: failure };
+}
+
+/** Returns a signal that aborts `delayMs` after `signal` has, and no earlier than `delayMs` from now. */
+function delayAbort(signal: AbortSignal, delayMs: number): AbortSignal {
+  const delayed = new AbortController();
+  setMaxListeners(0, delayed.signal);
+  const start = (): void =>
+    void systemClock.setTimer(delayMs, () => delayed.abort(), { background: true });
+  if (signal.aborted) start();
+  else signal.addEventListener('abort', start, { once: true });
+  return delayed.signal;
 }
 
 function asClusterError(error: unknown): ClusterError {

@@ -56,12 +56,12 @@ export class CommandNemesis {
       first: planInitialFaults(['kill'], timeMs),
       later: generateRandomFaults(prng, { kinds: ['kill'], central: centralCount, victimsMax: 1 }),
       nameOf: () => 'nemesis',
-      strike: async ({ victims: [targetIndex = 0], holdMs }, { end: deadline, hold }) => {
-        const { output, timedOut } = await this.#start(targetIndex, deadline);
+      strike: async ({ victims: [targetIndex = 0], holdMs }, { end: deadline, hold, violated }) => {
+        const { output, timedOut } = await this.#start(targetIndex, deadline, violated);
         if (!timedOut) await hold(holdMs);
         const healedAt = systemClock.now();
         await this.heal();
-        await this.#waitUntilHealthy();
+        await this.#waitUntilHealthy(violated);
         return `${output} · ${formatRecovery(systemClock.now() - healedAt)}`;
       },
     };
@@ -90,9 +90,10 @@ export class CommandNemesis {
   async #start(
     targetIndex: number,
     deadline: number,
+    violated: AbortSignal | undefined,
   ): Promise<{ readonly output: string; readonly timedOut: boolean }> {
     const { signal, seed } = this.#options;
-    const { nodes, leader } = await this.#waitUntilHealthy();
+    const { nodes, leader } = await this.#waitUntilHealthy(violated);
     const urls = nodes.map(({ clientUrls: [url = ''] }) => url);
     const leaderUrl = nodes.find(({ name }) => name === leader)?.clientUrls[0];
     const leaderFirst = urls.toSorted((a, b) => Number(b === leaderUrl) - Number(a === leaderUrl));
@@ -124,9 +125,9 @@ export class CommandNemesis {
     return { output: event.text, timedOut };
   }
 
-  async #waitUntilHealthy(): Promise<ClusterView> {
+  async #waitUntilHealthy(signal: AbortSignal | undefined): Promise<ClusterView> {
     try {
-      return await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs });
+      return await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs, signal });
     } catch (cause) {
       if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
       const { nodes } = await this.#cluster.fetchStatus();

@@ -32,7 +32,7 @@ export interface Job {
   /** The lock attempts, as the clients observed them. */
   readonly lockAttempts?: readonly LockAttempt[];
   /** Called after the last response. Waits for leftover state, such as leases, to expire. Never rejects. */
-  drain?(client: StoreClient, withinMs: number): Promise<void>;
+  drain?(client: StoreClient, withinMs: number, signal?: AbortSignal): Promise<void>;
 }
 
 export async function performOperation(

@@ -62,7 +62,7 @@ export class LockJob implements Job {
    * Waits for the leases that are no longer renewed to expire. The checker decides whether they
    * expired too late.
    */
-  async drain({ etcd3 }: StoreClient, withinMs: number): Promise<void> {
+  async drain({ etcd3 }: StoreClient, withinMs: number, signal?: AbortSignal): Promise<void> {
     if (etcd3 === undefined) return;
     const checkExpired = async (): Promise<true | undefined> => {
       for (const attempt of this.#attempts) {
@@ -76,7 +76,7 @@ export class LockJob implements Job {
       return this.#attempts.every(({ isGone }) => isGone) || undefined;
     };
     const pollOptions = { clock: systemClock, what: 'all leases to expire', timeoutMs: withinMs };
-    await poll(checkExpired, pollOptions).catch(() => undefined);
+    await poll(checkExpired, { ...pollOptions, signal }).catch(() => undefined);
   }
 }
 

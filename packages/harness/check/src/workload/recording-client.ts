@@ -7,6 +7,7 @@ import type { StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import type { ApiName } from '../store/store-apis.js';
 import { readFinalValues } from './final-reads.js';
+import { settleOperations } from './in-flight.js';
 import { performOperation } from './job.js';
 import type { CompletedOperation } from './job.js';
 import type { StoreAddress } from './options.js';
@@ -44,7 +45,8 @@ export class RecordingClient {
   readonly #recorders: ReadonlyMap<ApiName, Recorder>;
   readonly #urls = new Map<string, string>();
   readonly #connections = new Map<string, StoreClient>();
-  readonly #inFlight = new Set<Promise<unknown>>();
+  /** The requests in flight, and when each was started. */
+  readonly #inFlight = new Map<Promise<unknown>, number>();
   readonly #startedAt = systemClock.now();
   #isHalted = false;
 
@@ -65,17 +67,29 @@ export class RecordingClient {
     );
   }
 
+  /** Unlike `histories`, this can be checked at any time, because it ends before the requests in flight. */
+  getSettledHistory(api: ApiName): History {
+    const { operations = [], marks = [] } = this.histories.get(api) ?? {};
+    return { operations: settleOperations(operations, this.#inFlight.values()), marks };
+  }
+
   /**
    * Connections stay open, so a request to a paused node waits in its socket if an earlier request
-   * with the same `timeoutMs` has opened one.
+   * with the same `timeoutMs` has opened one. `signal` makes `put` and `get` reject.
    */
-  via(node: string, { timeoutMs = 3_000 }: { readonly timeoutMs?: number } = {}): NodeClient {
+  via(
+    node: string,
+    {
+      timeoutMs = 3_000,
+      signal,
+    }: { readonly timeoutMs?: number; readonly signal?: AbortSignal } = {},
+  ): NodeClient {
     const { apis } = this.#options;
     const sendOnce = (key: string, action: Action): Promise<readonly CompletedOperation[]> =>
       Promise.all(apis.map((api) => this.#send({ api, node, timeoutMs }, key, action)));
     const sendUntilResponse = (key: string, action: Action): Promise<readonly Outcome[]> =>
       Promise.all(
-        apis.map((api) => this.#sendUntilResponse({ api, node, timeoutMs }, key, action)),
+        apis.map((api) => this.#sendUntilResponse({ api, node, timeoutMs }, key, action, signal)),
       );
     const tryRead = async (key: string, quorum: boolean): Promise<(string | undefined)[]> =>
       (await sendOnce(key, { kind: 'get', quorum }))
@@ -105,12 +119,12 @@ export class RecordingClient {
   /** Waits for the requests in flight, and closes the connections. Later requests are rejected. */
   async halt(): Promise<void> {
     this.#isHalted = true;
-    await Promise.allSettled(this.#inFlight);
+    await Promise.allSettled(this.#inFlight.keys());
     for (const connection of this.#connections.values()) connection.close();
   }
 
   /** Halts, and reads every key once more, so that the histories show a lost write. Heal the cluster first. */
-  async stop(withinMs = responseTimeoutMs): Promise<void> {
+  async stop(withinMs = responseTimeoutMs, signal?: AbortSignal): Promise<void> {
     await this.halt();
     for (const [api, recorder] of this.#recorders) {
       const keys = new Set(recorder.operations.map(({ key }) => key));
@@ -120,13 +134,18 @@ export class RecordingClient {
       const reader = storeApis[api].connect({ endpoints });
       const finalReads = await poll(
         () => readFinalValues(reader, recorder.newClient(), locations).catch(() => undefined),
-        { clock: systemClock, what: `the final reads (${api})`, timeoutMs: withinMs },
+        { clock: systemClock, what: `the final reads (${api})`, timeoutMs: withinMs, signal },
       ).finally(() => reader.close());
       for (const operation of finalReads) recorder.add(operation);
     }
   }
 
-  async #sendUntilResponse(route: Route, key: string, action: Action): Promise<Outcome> {
+  async #sendUntilResponse(
+    route: Route,
+    key: string,
+    action: Action,
+    signal: AbortSignal | undefined,
+  ): Promise<Outcome> {
     let failure: string | undefined;
     const attempt = async (): Promise<Outcome | undefined> => {
       const completed = await this.#send(route, key, action);
@@ -135,7 +154,12 @@ export class RecordingClient {
     };
     const what = `a ${route.api} ${action.kind === 'get' ? 'read' : 'write'} of ${key} via ${route.node}`;
     try {
-      return await poll(attempt, { clock: systemClock, what, timeoutMs: responseTimeoutMs });
+      return await poll(attempt, {
+        clock: systemClock,
+        what,
+        timeoutMs: responseTimeoutMs,
+        signal,
+      });
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
       const message = `${what} did not succeed within ${responseTimeoutMs} ms: ${failure ?? 'no response'}`;
@@ -150,8 +174,9 @@ export class RecordingClient {
         'E_USAGE',
         `key "${key}": expected a name without slashes or a leading underscore`,
       );
+    const startedAt = systemClock.now();
     const request = this.#perform(route, `${this.directory}/${key}`, action);
-    this.#inFlight.add(request);
+    this.#inFlight.set(request, startedAt);
     return request.finally(() => this.#inFlight.delete(request));
   }
 

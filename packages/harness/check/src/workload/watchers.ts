@@ -37,9 +37,10 @@ export class WatcherGroup {
   /**
    * Stops the watchers once all have reached `revision`, or one has made no progress for `withinMs`.
    * Missed changes are left for the checker to report. Also adds a watcher that replays the whole
-   * history, to find changes that no watcher saw live.
+   * history, to find changes that no watcher saw live. If `signal` aborts, the watchers need not
+   * have reached `revision`.
    */
-  async finish(revision: number, withinMs: number): Promise<void> {
+  async finish(revision: number, withinMs: number, signal?: AbortSignal): Promise<void> {
     const replayWatcher = new ResumingWatcher(
       'of the whole history',
       0,
@@ -51,12 +52,18 @@ export class WatcherGroup {
     // A v2 watcher needs one request for each change, so on a busy machine it may be far behind.
     const slowest = (): number =>
       Math.min(...this.#watchers.map(({ lastRevision }) => lastRevision));
-    const pollOptions = { clock: systemClock, what: 'the next change', timeoutMs: withinMs };
+    const pollOptions = {
+      clock: systemClock,
+      what: 'the next change',
+      timeoutMs: withinMs,
+      signal,
+    };
     for (let previous = -Infinity; slowest() > previous && slowest() < revision;) {
       previous = slowest();
       await poll(() => slowest() > previous || undefined, pollOptions).catch(() => undefined);
     }
     await this.stop();
+    if (signal?.aborted === true) return;
     for (const watcher of this.#watchers) watcher.until = revision;
   }
 

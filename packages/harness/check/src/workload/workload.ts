@@ -3,7 +3,7 @@
 // continues under a new client number, because that write may still take effect.
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
-import type { Operation } from '@corral/history-checker';
+import type { History, Operation } from '@corral/history-checker';
 import {
   ClusterError,
   backoff,
@@ -19,6 +19,7 @@ import type { WorkloadHistory } from '../store/failover-advice.js';
 import type { StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import { readFinalValues } from './final-reads.js';
+import { settleOperations } from './in-flight.js';
 import { performOperation } from './job.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { validateApi, createJob } from './create-job.js';
@@ -45,6 +46,8 @@ export class Workload {
   readonly #recorder: Recorder;
   readonly #clients: StoreClient[] = [];
   readonly #halted = new AbortController();
+  /** When each client that is waiting for a response started its request. */
+  readonly #inFlightSince = new Map<Worker, number>();
   readonly #prng: Prng;
   #nodeNamesByUrl: ReadonlyMap<string, string> = new Map();
   #watchers: WatcherGroup | undefined;
@@ -93,6 +96,15 @@ export class Workload {
     };
   }
 
+  /** Unlike `history`, this can be checked while the clients run, because it ends before their requests in flight. */
+  get settledHistory(): History {
+    const operations = this.#job.finalize(this.#recorder.operations);
+    return {
+      ...this.history,
+      operations: settleOperations(operations, this.#inFlightSince.values()),
+    };
+  }
+
   /** Starts the clients, and resolves when the first write has been acknowledged. */
   async start(withinMs?: number): Promise<void> {
     if (this.#running !== undefined)
@@ -115,19 +127,21 @@ export class Workload {
 
   /**
    * Resolves when `count` more writes have been acknowledged. Rejects with `ClusterError` E_TIMEOUT
-   * after `withinMs`.
+   * after `withinMs`, and with the reason of `signal` if that aborts.
    */
-  async progress(count: number, withinMs = 10_000): Promise<void> {
+  async progress(count: number, withinMs = 10_000, signal?: AbortSignal): Promise<void> {
     const acknowledgedBefore = this.counts.acknowledged;
     const { reached, cancel } = this.#recorder.progress(count);
     const timer = new AbortController();
-    const timeout = systemClock.sleep(withinMs, { signal: timer.signal }).then(
+    const endOfWait = AbortSignal.any([timer.signal, ...(signal ? [signal] : [])]);
+    const timeout = systemClock.sleep(withinMs, { signal: endOfWait }).then(
       () => true,
       () => false,
     );
     const timedOut = await Promise.race([reached.then(() => false), timeout]);
     cancel();
     timer.abort();
+    signal?.throwIfAborted();
     if (!timedOut) return;
     throw new ClusterError(
       'E_TIMEOUT',
@@ -164,9 +178,10 @@ export class Workload {
   /**
    * Halts the clients, reads every key once more, and returns the complete history. Rejects with
    * `ClusterError` E_TIMEOUT if the keys cannot be read within `withinMs`, so heal the cluster
-   * first. The operations recorded so far remain in `history`.
+   * first. The operations recorded so far remain in `history`. `signal` ends the reads like a
+   * timeout, and the wait for watchers and leases without counting against them.
    */
-  async stop(withinMs = 15_000): Promise<WorkloadHistory> {
+  async stop(withinMs = 15_000, signal?: AbortSignal): Promise<WorkloadHistory> {
     await this.halt();
     await this.#environment.catchUp?.();
     if (this.#hasFinalReads) return this.history;
@@ -175,7 +190,12 @@ export class Workload {
     const reader = this.#api.connect({ endpoints });
     let cause: unknown;
     const recordError = (error: unknown): undefined => void (cause = error);
-    const pollOptions = { clock: systemClock, what: 'the final reads', timeoutMs: withinMs };
+    const pollOptions = {
+      clock: systemClock,
+      what: 'the final reads',
+      timeoutMs: withinMs,
+      signal,
+    };
     try {
       const endRevision = await poll(
         () => this.#writeEndMarker(reader).catch(recordError),
@@ -188,8 +208,8 @@ export class Workload {
       for (const operation of finalReads) this.#recorder.add(operation);
       this.#recorder.revise((operations) => this.#job.finalize(operations));
       await Promise.all([
-        this.#job.drain?.(reader, withinMs),
-        this.#watchers?.finish(endRevision, withinMs),
+        this.#job.drain?.(reader, withinMs, signal),
+        this.#watchers?.finish(endRevision, withinMs, signal),
       ]);
       this.#hasFinalReads = true;
     } catch {
@@ -262,7 +282,9 @@ export class Workload {
     let clientNumber = this.#recorder.newClient();
     let dueAt = systemClock.now() + (periodMs * i) / clients;
     while (await this.#sleepUntil(dueAt)) {
+      this.#inFlightSince.set(worker, systemClock.now());
       const completed = await worker.performNext(client, clientNumber);
+      this.#inFlightSince.delete(worker);
       const now = systemClock.now();
       const { kind } = completed.outcome;
       if (connection.isNew) clientNumber = this.#recorder.newClient();

@@ -14,6 +14,8 @@ function createBrokenCluster(): {
   const workload = {
     directory: '/check',
     history: { operations: [], marks: [] },
+    settledHistory: { operations: [], marks: [] },
+    counts: { operations: 0 },
     start: () => Promise.resolve(),
     progress: () => Promise.resolve(void waits.push('progress')),
     stop: (ms: number) => Promise.resolve(void waits.push(`stop within ${ms}`)),
@@ -52,17 +54,17 @@ it.each([
   },
 );
 
-it('after a violation, neither waits for the cluster nor claims that it recovered', async () => {
+it('after a violation, only makes the final reads, and does not claim that the cluster recovered', async () => {
   const { waits, cluster } = createBrokenCluster();
   const plan = { first: [], nameOf: () => 'nemesis', strike: () => Promise.resolve('') };
   const clients = {
     workloads: [cluster.workload({})],
     apis: [undefined],
-    hasViolation: () => true,
+    violated: AbortSignal.abort(),
   };
 
   const run = await runClients(cluster, { clients: 1, timeMs: 0 }, plan, clients);
 
-  expect(waits).toEqual([]);
+  expect(waits).toEqual(['stop within 10000']);
   expect(run).toMatchObject({ equalAfterMs: undefined, trouble: undefined });
 });

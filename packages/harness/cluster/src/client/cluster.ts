@@ -575,7 +575,11 @@ export class Cluster extends FaultShorthands {
    * has converged if no leader can be elected, or if all running central nodes follow a leader
    * other than the node `lost` and have caught up with its commit index.
    */
-  settle(options: { readonly lost?: string; readonly withinMs: number }): Promise<ClusterStatus> {
+  settle(options: {
+    readonly lost?: string;
+    readonly withinMs: number;
+    readonly signal?: AbortSignal | undefined;
+  }): Promise<ClusterStatus> {
     return waitUntilSettled(() => this.status({ units: false }), options);
   }
 
@@ -771,7 +775,7 @@ const settleBackoff = { firstMs: 10, maxMs: 50 };
 
 async function waitUntilSettled(
   getStatus: () => Promise<ClusterStatus>,
-  options: { readonly lost?: string; readonly withinMs: number },
+  options: Parameters<Cluster['settle']>[0],
 ): Promise<ClusterStatus> {
   const deadline = systemClock.now() + options.withinMs;
   const delays = backoff(settleBackoff);
@@ -785,6 +789,6 @@ async function waitUntilSettled(
       commitIndex ??= commitIndexOf(status.nodes);
       if (haveApplied(status.nodes, commitIndex)) return status;
     }
-    await systemClock.sleep(delays.next());
+    await systemClock.sleep(delays.next(), { signal: options.signal });
   }
 }

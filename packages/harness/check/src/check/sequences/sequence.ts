@@ -57,6 +57,35 @@ export async function runSequence(
   return runSequence(sequence, cluster, client, { attempts: attempts - 1, signal });
 }
 
+/** Returns the same cluster and client, except that `signal` makes their waits reject. */
+export function abortWaitsOn(
+  signal: AbortSignal,
+  cluster: SequenceCluster,
+  client: SequenceClient,
+): readonly [SequenceCluster, SequenceClient] {
+  const { waitFor } = cluster;
+  return [
+    {
+      waitFor: {
+        healthy: (options) => waitFor.healthy({ ...options, signal }),
+        leader: (options) => waitFor.leader({ ...options, signal }),
+        roles: (options) => waitFor.roles({ ...options, signal }),
+        until: (description, check, options) =>
+          waitFor.until(description, check, { ...options, signal }),
+      },
+      status: (options) => cluster.status(options),
+      inject: (fault, options) => cluster.inject(fault, options),
+      heal: (target) => cluster.heal(target),
+    },
+    {
+      get histories() {
+        return client.histories;
+      },
+      via: (node, options) => client.via(node, { ...options, signal }),
+    },
+  ];
+}
+
 /** Returns a function that heals the fault. */
 export async function inject(
   cluster: SequenceCluster,

@@ -1,0 +1,99 @@
+// Looks for a violation while a check runs, so that the check can end as soon as its verdict is FAIL.
+// The verdict itself always comes from the complete history.
+import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corral/history-checker';
+import type { CheckOptions, History } from '@corral/history-checker';
+import { systemClock } from '@corral/kit';
+import type { Timer } from '@corral/kit';
+import type { Workload } from '../workload/workload.js';
+
+export type ViolationSources = {
+  readonly workloads: readonly Pick<Workload, 'counts' | 'settledHistory'>[];
+  /** The settled histories of other clients, which send few requests. */
+  readonly otherHistories?: readonly (() => History)[] | undefined;
+  readonly hasCrashed?: (() => Promise<boolean>) | undefined;
+};
+
+const intervalMs = 1_000;
+/** A search blocks the clients, which would distort their timing if the history were longer. */
+const operationsMax = 20_000;
+const quickSearch = { stepsMax: 200_000 };
+/** Reading the members' logs is expensive, so it happens only if a step takes this long. */
+const crashIntervalMs = 5_000;
+/** An event that lasts forever, and so excuses every late expiry of a lease. */
+const endlessFault = { at: -Infinity, until: Infinity, kind: 'fault', text: '' } as const;
+
+export class ViolationMonitor {
+  readonly #sources: ViolationSources;
+  readonly #found = new AbortController();
+  readonly #timer: Timer;
+  /** Repeats the test that has found a violation. */
+  #confirm: (() => boolean | Promise<boolean>) | undefined;
+  #crashSearch: Promise<void> | undefined;
+  #crashSearchDueAt = systemClock.now() + crashIntervalMs;
+  #hasAllEvents = false;
+
+  constructor(sources: ViolationSources) {
+    this.#sources = sources;
+    this.#timer = systemClock.every(intervalMs, () => this.#search());
+  }
+
+  /** Aborts at the first violation. */
+  get signal(): AbortSignal {
+    return this.#found.signal;
+  }
+
+  onStep(): void {
+    this.#crashSearchDueAt = systemClock.now() + crashIntervalMs;
+  }
+
+  /** From now on, the histories have the end of every fault, so they also prove that a lease expired late. */
+  onHealed(): void {
+    this.#hasAllEvents = true;
+  }
+
+  /** Stops searching. Returns whether `signal` has aborted, although the final state shows no violation. */
+  async isFalseAlarm(): Promise<boolean> {
+    await this[Symbol.asyncDispose]();
+    return this.#confirm !== undefined && !(await this.#confirm());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#timer.cancel();
+    await this.#crashSearch;
+  }
+
+  #search(): void {
+    const { workloads, otherHistories = [], hasCrashed } = this.#sources;
+    const shortHistories = workloads
+      .filter(({ counts }) => counts.operations <= operationsMax)
+      .map((workload) => () => workload.settledHistory);
+    for (const getHistory of [...otherHistories, ...shortHistories]) {
+      if (!this.#hasViolation(getHistory(), quickSearch)) continue;
+      this.#report(() => this.#hasViolation(getHistory()));
+      return;
+    }
+    if (hasCrashed === undefined || systemClock.now() < this.#crashSearchDueAt) return;
+    // The logs of a faulty node may be unreadable. The check reads them again at its end.
+    const findCrash = (): Promise<boolean> => hasCrashed().catch(() => false);
+    this.#crashSearch ??= findCrash().then((isFound) => {
+      if (isFound) this.#report(findCrash);
+      this.#crashSearch = undefined;
+      this.onStep();
+    });
+  }
+
+  #hasViolation(history: History, options?: CheckOptions): boolean {
+    const { watchers, holds = [] } = history;
+    return [
+      checkHistory(history, options),
+      watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true }),
+      checkLocks({ holds, marks: this.#hasAllEvents ? history.marks : [endlessFault] }),
+    ].some((verdict) => verdict?.kind === 'violation');
+  }
+
+  #report(confirm: () => boolean | Promise<boolean>): void {
+    this.#timer.cancel();
+    this.#confirm ??= confirm;
+    this.#found.abort();
+  }
+}
