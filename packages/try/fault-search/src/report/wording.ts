@@ -8,7 +8,7 @@ import type {
 } from '@corral/fault-proxy';
 import { isSilent } from '../classifier/outcome.js';
 import type { Category, Outcome } from '../classifier/outcome.js';
-import { findCallerFrames } from '../etcd/analysis/callers.js';
+import { findSourceFrames } from '../etcd/analysis/callers.js';
 import { etcdWording } from '../etcd/wording.js';
 import { listOutcomes } from '../findings/findings.js';
 import type { Exclusion, Finding, UntriedFault } from '../findings/findings.js';
@@ -159,14 +159,8 @@ export function describeResponse({ answer, failure }: RecordedRequest, run: Test
 }
 
 /** Returns the application's calls that sent the request which an entry is about, innermost first. */
-export function findSource({ outcome: { shown: run }, ranking }: Finding): RequestCaller['frames'] {
-  // The `caller` of a Kubernetes request describes its client, and has no frames.
-  if (run.protocol === 'kubernetes') return [];
-  const faulted = run.seen.filter(({ failure }) => failure !== undefined).slice(0, 1);
-  const proof = ranking.proof?.map(({ request }) => request) ?? [];
-  // Any request can start an outage or an expiry, so the rule's evidence says more about those.
-  const isRequestFault = run.failure?.kind === 'refused' || run.failure?.kind === 'answer-lost';
-  return findCallerFrames(run, isRequestFault ? [...faulted, ...proof] : [...proof, ...faulted]);
+export function findSource({ outcome, ranking }: Finding): RequestCaller['frames'] {
+  return findSourceFrames(outcome.shown, ranking);
 }
 
 export function describeSource(finding: Finding): readonly string[] {

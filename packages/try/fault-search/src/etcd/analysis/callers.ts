@@ -1,5 +1,6 @@
 // Relates requests to the code that sent them, as far as the test runner has identified it.
 import type { EtcdRequestRecord, RequestCaller } from '@corral/fault-proxy';
+import type { Classification } from '../../classifier/outcome.js';
 import type { TestRun } from '../../runs/test-run.js';
 
 /** Returns the request that created an event's watch or a request's lease, or else the request itself. */
@@ -30,11 +31,20 @@ export function isSentInBackground({ caller }: EtcdRequestRecord): boolean {
   return caller !== undefined && caller.errorPath === undefined;
 }
 
-/** Returns the application's calls for the first of these requests for which they are known. */
-export function findCallerFrames(
+/** Returns the application's calls that sent the request which an outcome is about, innermost first. */
+export function findSourceFrames(
   run: TestRun,
-  requests: readonly EtcdRequestRecord[],
+  { proof = [] }: Classification,
 ): RequestCaller['frames'] {
+  // The `caller` of a Kubernetes request describes its client, and has no frames.
+  if (run.protocol === 'kubernetes') return [];
+  const faulted = run.seen.filter(({ failure }) => failure !== undefined).slice(0, 1);
+  const evidence = proof.map(({ request }) => request);
+  // Any request can start an outage or an expiry, so the rule's evidence says more about those.
+  const isRequestFault = run.failure?.kind === 'refused' || run.failure?.kind === 'answer-lost';
+  const requests: readonly EtcdRequestRecord[] = isRequestFault
+    ? [...faulted, ...evidence]
+    : [...evidence, ...faulted];
   const callers = requests.flatMap((request) => [request.caller, findOrigin(run, request).caller]);
   return callers.find((caller) => caller !== undefined && caller.frames.length > 0)?.frames ?? [];
 }
