@@ -10,7 +10,9 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
+	_ "unsafe" // Required by go:linkname.
 )
 
 var corral struct {
@@ -35,24 +37,41 @@ func init() {
 		// Use one pipe, as `go test` does, so that the output before the first failure is known.
 		os.Stderr = os.Stdout
 	}
-	corralServeDumps()
+	go corralServeDumps()
 }
 
-// corralServeDumps polls with a timer, because a permanent goroutine would fail the tests that check for leaks.
+// corralServeDumps must not be visible to tests that look for leaked goroutines. The directive gives it a name in the
+// runtime package, which makes it a system goroutine. NumGoroutine, stack dumps and profiles leave those out.
+//
+//go:linkname corralServeDumps runtime.corralServeDumps
 func corralServeDumps() {
-	if _, err := os.Stat(corral.directory + "/dump-request"); err == nil {
-		os.WriteFile(corral.directory+"/dump", corralStack(true), 0o600)
-		os.Remove(corral.directory + "/dump-request")
+	request := corral.directory + "/dump-request"
+	for ; ; time.Sleep(2 * time.Millisecond) {
+		if _, err := os.Stat(request); err == nil {
+			os.WriteFile(corral.directory+"/dump", corralStack(true), 0o600)
+			os.Remove(request)
+		}
 	}
-	time.AfterFunc(2*time.Millisecond, corralServeDumps)
 }
 
 func corralStart(t *T, function func(*T)) {
-	if t.name != "" && t.name == corral.testName {
+	if corralIsSelected(&t.common) {
 		corral.Lock()
 		defer corral.Unlock()
 		corral.test, corral.testFunction = t, runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()
 	}
+}
+
+// corralIsSelected excludes the T of a testing/synctest bubble, which has the name of its test but ends before it.
+func corralIsSelected(c *common) bool {
+	return c.name != "" && c.name == corral.testName && !corralIsInBubble()
+}
+
+// corralIsInBubble reads the header of the stack trace, such as "goroutine 7 [running, synctest bubble 1]:".
+func corralIsInBubble() bool {
+	var buffer [128]byte
+	header := strings.SplitN(string(buffer[:runtime.Stack(buffer[:], false)]), "]", 2)[0]
+	return strings.Contains(header, "synctest")
 }
 
 // corralFail is called by Error, Fatal and their variants with the message, and by Fail without one.
@@ -81,8 +100,9 @@ func corralFail(c *common, message string) {
 	if message == "" {
 		fmt.Println("=== FIRST FAILURE")
 	}
-	// Any other goroutine may be one that the application needs in order to recover.
-	if strings.Contains(stack, "\ntesting.tRunner(") {
+	// Any other goroutine may be one that the application needs in order to recover. In a bubble, a hold would stop the
+	// fake clock, and with it the application's timers.
+	if strings.Contains(stack, "\ntesting.tRunner(") && !corralIsInBubble() {
 		corralHold()
 	}
 }
@@ -109,7 +129,7 @@ func CorralCleanup() func() {
 }
 
 func corralCleanup(c *common) {
-	if c.name != "" && c.name == corral.testName {
+	if corralIsSelected(c) {
 		corral.cleanup.Do(func() {
 			corralHold()
 			corralReport("cleanup", "", "", "", "")
@@ -130,7 +150,10 @@ func corralReport(event, file, line, message, stack string) {
 	if err == nil {
 		defer events.Close()
 		message = strings.NewReplacer("\x00", "", "\x01", "").Replace(message)
-		fmt.Fprintf(events, "%s\x00%d\x00%s\x00%s\x00%s\x00%s\x01", event, time.Now().UnixNano(), file, line, message, stack)
+		// In a bubble, time.Now reads a fake clock that starts in the year 2000.
+		var now syscall.Timeval
+		syscall.Gettimeofday(&now)
+		fmt.Fprintf(events, "%s\x00%d\x00%s\x00%s\x00%s\x00%s\x01", event, now.Nano(), file, line, message, stack)
 	}
 }
 

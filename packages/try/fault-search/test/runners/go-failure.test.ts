@@ -30,7 +30,8 @@ function failAt(
     const [name = '', file = '', lineNumber] = frame.split(/[ :]/);
     return { name, file, line: Number(lineNumber) };
   });
-  return { type: 'failure', at: 7, location: { file: 'a_test.go', line }, message, frames };
+  const location = { file: 'a_test.go', line };
+  return { type: 'failure', at: 7, location, message, frames, isInBubble: false };
 }
 
 /** Returns the failure that the runner finds. `body` is the test function's body, from line 2 of `a_test.go`. */

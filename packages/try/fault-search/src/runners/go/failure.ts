@@ -48,6 +48,8 @@ export function findReportedFailure(
     ...failure,
     ...(hasLaterError && { mayIgnoreErrors: true }),
     ...(isOnTestGoroutine && { isHoldable: !isInCallback }),
+    // The plug-in does not hold a test in a bubble, and the bubble's goroutines have ended by the test's cleanup.
+    ...(first.isInBubble && { isHoldable: false }),
     at: first.at,
     stack: own.map(({ file, line }) => `${file}:${line}`).join('\n'),
   };

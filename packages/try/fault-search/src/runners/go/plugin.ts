@@ -18,6 +18,8 @@ export type PluginEvent = {
   /** Empty for `t.Fail()` and `t.FailNow()`. */
   readonly message: string;
   readonly frames: readonly Frame[];
+  /** Whether the failure occurred in a `testing/synctest` bubble. */
+  readonly isInBubble: boolean;
 };
 
 export type Channel = Required<Pick<PreparedRun, 'findCaller'>> & {
@@ -55,5 +57,6 @@ export function openChannel(scratch: string, roots: SourceRoots, testName = ''):
 function parseEvent(record: string): PluginEvent {
   const [type = '', atNs, file = '', line, message = '', stack = ''] = record.split('\0');
   const [location, frames] = [{ file, line: Number(line) }, parseFrames(stack.split('\n'))];
-  return { type, at: Number(atNs) / 1e6, location, message, frames };
+  const isInBubble = /^goroutine \d+ \[[^\]]*synctest/.test(stack);
+  return { type, at: Number(atNs) / 1e6, location, message, frames, isInBubble };
 }
