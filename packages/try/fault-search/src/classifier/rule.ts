@@ -41,8 +41,8 @@ export type Diagnosis = {
   readonly advice?: string;
   readonly proof?: readonly Proof[];
   /**
-   * An identifier for the bug. The same bug always gets the same identifier, whichever test, fault or rule found
-   * it.
+   * An identifier for the bug. The same bug always gets the same identifier, whichever test or fault found it.
+   * Outcomes of another rule or another line of the application are still reported separately.
    */
   readonly cause?: string;
   /** The run that shows the problem best. Default: the first run with the fault. */

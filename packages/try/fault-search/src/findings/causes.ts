@@ -1,14 +1,24 @@
 // Decides which outcomes have the same cause, and are therefore reported as one entry.
 import { isSilent } from '../classifier/outcome.js';
 import type { Category, ClassifiedOutcome } from '../classifier/outcome.js';
+import { findSourceFrames } from '../etcd/analysis/callers.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { maskIds } from '../runs/request-shapes.js';
 
 /** Longer field values are not compared. They are probably error messages, which differ for each fault. */
 const comparedValueLengthMax = 24;
+/** These names only say that no rule has explained the failure. */
+const fallbackRules = new Set(['test-failed', 'unexplained']);
 
-type Symptoms = {
+/** What tells two bugs apart, however alike their symptoms are. A field is undefined if it is unknown. */
+type Identity = {
+  readonly rule: string | undefined;
+  /** The line of the application that sent the request. */
+  readonly source: string | undefined;
+};
+
+type Symptoms = Identity & {
   /** Undefined if the rule names no cause. */
   readonly cause: string | undefined;
   readonly category: Category;
@@ -30,6 +40,13 @@ export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boole
   return areAlike(extractSymptoms(a), extractSymptoms(b));
 }
 
+/** Whether `b`, which its rule has not decided yet, could only turn out to be the same bug as `a`. */
+export function haveSameSuspectedCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
+  return (
+    a.classification.cause === b.classification.cause && !areDistinct(identify(a), identify(b))
+  );
+}
+
 /**
  * Groups the outcomes that have the same cause. The groups, and the outcomes in each group, keep their original
  * order.
@@ -39,16 +56,21 @@ export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly R
   // compare each outcome only with a group's anchors. The anchors are the group's first member, and the members
   // whose rule names a cause.
   const anchors: { readonly symptoms: Symptoms; readonly group: Group }[] = [];
+  // A group takes on the rule and the source of its members, so a member that lacks them cannot link two bugs.
+  const identities = new Map<Group, Identity>();
   for (const outcome of outcomes) {
     const symptoms = extractSymptoms(outcome);
-    const matches = anchors.filter((anchor) => areAlike(anchor.symptoms, symptoms));
+    const matches = anchors.filter((anchor) =>
+      areAlike({ ...anchor.symptoms, ...identities.get(anchor.group) }, symptoms),
+    );
     const match = matches.find((anchor) => anchor.symptoms.cause === symptoms.cause) ?? matches[0];
     match?.group.push(outcome);
-    if (match === undefined || symptoms.cause !== undefined) {
-      anchors.push({ symptoms, group: match?.group ?? [outcome] });
-    }
+    const group = match?.group ?? [outcome];
+    const { rule = symptoms.rule, source = symptoms.source } = identities.get(group) ?? {};
+    identities.set(group, { rule, source });
+    if (match === undefined || symptoms.cause !== undefined) anchors.push({ symptoms, group });
   }
-  return [...new Set(anchors.map(({ group }) => group))];
+  return [...identities.keys()];
 }
 
 /**
@@ -56,11 +78,30 @@ export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly R
  * compared by their failed assertion. Any others are compared by how their Kubernetes objects differ.
  */
 function areAlike(a: Symptoms, b: Symptoms): boolean {
+  if (areDistinct(a, b)) return false;
   const canExplain = a.isConfirmedFinding || a.category === b.category;
   if (a.cause !== undefined && a.cause === b.cause && canExplain) return true;
   const haveAssertions = a.assertion !== undefined && b.assertion !== undefined;
   if (haveAssertions && a.test === b.test) return a.assertion === b.assertion;
   return a.objects !== undefined && a.objects === b.objects;
+}
+
+function areDistinct(a: Identity, b: Identity): boolean {
+  return (['rule', 'source'] as const).some(
+    (field) => a[field] !== undefined && b[field] !== undefined && a[field] !== b[field],
+  );
+}
+
+function identify({ shown: run, classification }: ClassifiedOutcome): Identity {
+  const { evidence: rule } = classification;
+  // The Kubernetes rules name symptoms, of which one bug can have several.
+  if (run.protocol === 'kubernetes') return { rule: undefined, source: undefined };
+  // A client that does not fail over is misconfigured, whichever line sends the request.
+  const [frame] = rule === 'no-failover' ? [] : findSourceFrames(run, classification);
+  return {
+    rule: fallbackRules.has(rule) ? undefined : rule,
+    source: frame && `${frame.file}:${frame.line}`,
+  };
 }
 
 function extractSymptoms(outcome: ClassifiedOutcome): Symptoms {
@@ -69,6 +110,7 @@ function extractSymptoms(outcome: ClassifiedOutcome): Symptoms {
   const qualify = (prefix: string, text: string | undefined): string | undefined =>
     text === undefined ? undefined : `${prefix}\n${text}`;
   return {
+    ...identify(outcome),
     cause,
     category,
     isConfirmedFinding: category === 'finding' && outcome.verdict === 'broken',

@@ -1,6 +1,6 @@
 // Picks the next run of a search. It is a pure function of the log, the runs in progress and the time.
 import { isAccepted } from '../findings/accepted-entries.js';
-import { haveSameCause } from '../findings/causes.js';
+import { haveSameCause, haveSameSuspectedCause } from '../findings/causes.js';
 import { countBy, sumBy } from '../runs/collections.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import type { Candidate } from '../state/backlog.js';
@@ -140,10 +140,9 @@ function listOpenTrials(
       return confirmed.some((other) => haveSameCause(other.outcome, outcome));
     // Skip an undecided run whose suspected cause is already confirmed. Deciding it takes seconds of waiting, and
     // could only report the same bug again.
-    const { rank: category, cause } = outcome.classification;
     return (
-      category === 'undecided' &&
-      confirmed.some((other) => other.outcome.classification.cause === cause)
+      outcome.classification.rank === 'undecided' &&
+      confirmed.some((other) => haveSameSuspectedCause(other.outcome, outcome))
     );
   };
   const resemblesFinding = ({ planned }: Trial): number =>

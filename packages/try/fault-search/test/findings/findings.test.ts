@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Category, Classification, ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { encodeEntry, toAcceptedFault } from '../../src/findings/accepted-entries.js';
-import { haveSameCause } from '../../src/findings/causes.js';
+import { haveSameCause, haveSameSuspectedCause } from '../../src/findings/causes.js';
 import { collectFindings, listOutcomes } from '../../src/findings/findings.js';
 import type { Coverage, Finding } from '../../src/findings/findings.js';
 import { explainVerdict, getVerdict } from '../../src/findings/verdict.js';
@@ -18,6 +18,13 @@ function createFailureAt(
   const failure = { kind: 'assertion', message: `lost ${key}`, file: 'a_test.go', line } as const;
   const run = parseRun(`${key} !refused`, { test, result: { status: 'failed', failure } });
   return createOutcome(run, classification);
+}
+
+/** Adds the lines of the application that sent the faulted request, innermost first. */
+function sentFrom(outcome: ClassifiedOutcome, ...lines: number[]): ClassifiedOutcome {
+  const caller = { frames: lines.map((line) => ({ file: 'app.go', line })) };
+  const seen = outcome.shown.seen.map((request) => ({ ...request, caller }));
+  return { ...outcome, shown: { ...outcome.shown, seen } };
 }
 
 function createFailureWithOutput(request: string, ...lines: string[]): ClassifiedOutcome {
@@ -56,6 +63,52 @@ describe('the grouping of failures into findings', () => {
 
     expect(listGroups(findings)).toEqual(['abc']);
     expect(findings[0]?.ranking.evidence).toBe('leaked-lock');
+  });
+
+  const hung = { ...leakedLock, evidence: 'hung' };
+
+  it.each([
+    ['in the same test', 'A'],
+    ['in another test', 'B'],
+  ])(
+    'keeps a failure %s separate if its rule or its line of the application differs',
+    (_, test) => {
+      const first = sentFrom(createFailureAt('a', 'A', 7, leakedLock), 1, 8);
+      const others = [
+        sentFrom(createFailureAt('b', test, 7, hung), 1, 8),
+        sentFrom(createFailureAt('c', test, 7, leakedLock), 2, 8),
+        sentFrom(createFailureAt('d', test, 7, leakedLock), 1, 9),
+        createFailureAt('e', test, 7, leakedLock),
+      ];
+
+      expect(listGroups(createFindings([first, ...others]).findings)).toEqual(['ade', 'b', 'c']);
+      // The scheduler skips the runs that would confirm or decide a known cause.
+      for (const isKnown of [haveSameCause, haveSameSuspectedCause])
+        expect(others.map((other) => isKnown(first, other))).toEqual([false, false, true, true]);
+    },
+  );
+
+  it('does not link two bugs through a failure whose rule or line is unknown', () => {
+    const unexplained = { ...leakedLock, rank: 'to-review', evidence: 'unexplained' } as const;
+    const { findings, toReview } = createFindings([
+      createFailureAt('a', 'A', 7, leakedLock),
+      sentFrom(createFailureAt('b', 'B', 7, leakedLock), 1),
+      sentFrom(createFailureAt('c', 'C', 7, leakedLock), 2),
+      createFailureAt('d', 'D', 7, unexplained),
+      createFailureAt('e', 'D', 7, { ...unexplained, evidence: 'hung' }),
+    ]);
+
+    expect([listGroups(findings), listGroups(toReview)]).toEqual([['abd', 'c'], ['e']]);
+  });
+
+  it('reports a client that does not fail over once for all its lines', () => {
+    const noFailover = { evidence: 'no-failover', cause: 'endpoints' };
+    const { findings } = createFindings([
+      sentFrom(createFailureAt('a', 'A', 7, noFailover), 1),
+      sentFrom(createFailureAt('b', 'B', 7, noFailover), 2),
+    ]);
+
+    expect(listGroups(findings)).toEqual(['ab']);
   });
 
   it('treats a run to review as a duplicate of a finding with the same cause, but never the reverse', () => {
