@@ -49,6 +49,14 @@ const pythonBugs: readonly Bug[] = [
     fixed: failedWithoutBug,
   },
   {
+    title: 'a lock whose response is lost, and whose lease is still renewed',
+    suite: 'session-lock-kept',
+    test: 'test_room.RoomTest.test_visit',
+    only: 'Txn: if room/{lease} does not exist: put room/{lease}#1=answer-lost',
+    buggy: finding('leaked-lock'),
+    fixed: failedWithoutBug,
+  },
+  {
     title: 'a dead watch that the test does not notice',
     suite: 'dead-watch',
     test: 'test_board.BoardTest.test_stores_job',

@@ -1,6 +1,6 @@
 // Recognizes the requests that acquire and release a lock.
 import type { EtcdRequestRecord, KeyWrite } from '@corral/fault-proxy';
-import { hasSucceeded } from './fault-trace.js';
+import { hasSucceeded, isReadOrWrite } from './fault-trace.js';
 
 const lockKeyPattern = /(?<![bc])lock|mutex|claim|owner|leader|semaphore/i;
 
@@ -55,16 +55,34 @@ export function findRelease(
 }
 
 /**
+ * Returns the first request that deals with the key of an acquisition whose response was lost. It either tries to
+ * release the key, or accesses it, as a client does that takes over its own key.
+ */
+export function findReleaseOrTakeover(
+  requests: readonly EtcdRequestRecord[],
+  acquisition: EtcdRequestRecord,
+): EtcdRequestRecord | undefined {
+  const write = getAcquiredKey(acquisition);
+  if (write === undefined) return undefined;
+  const isTakeover = (request: EtcdRequestRecord): boolean =>
+    isReadOrWrite(request) && hasSucceeded(request) && targetsKey(request, write);
+  return requests
+    .slice(requests.indexOf(acquisition) + 1)
+    .find((request) => removesKey(request, write) || isTakeover(request));
+}
+
+/**
  * Whether the request tries to delete exactly the key in `write`, or to revoke its lease. The request need not
  * succeed.
  */
-export function removesKey(
-  { name, text, sort, keys = [], lease }: EtcdRequestRecord,
-  write: KeyWrite,
-): boolean {
+export function removesKey(request: EtcdRequestRecord, write: KeyWrite): boolean {
+  const { name, text, sort, lease } = request;
   if (name.startsWith('LeaseRevoke')) return lease === write.lease;
   // The lock and election services name their keys after the lease.
   if (/^(Unlock|Resign) /.test(name)) return text.endsWith(`/${write.lease}`);
-  const isTarget = keys.some(({ from, to }) => from === write.keys.from && to === write.keys.to);
-  return sort === 'write' && isTarget && /\bdelete /i.test(name);
+  return sort === 'write' && targetsKey(request, write) && /\bdelete /i.test(name);
+}
+
+function targetsKey({ keys = [] }: EtcdRequestRecord, write: KeyWrite): boolean {
+  return keys.some(({ from, to }) => from === write.keys.from && to === write.keys.to);
 }

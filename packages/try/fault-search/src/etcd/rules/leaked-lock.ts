@@ -1,10 +1,11 @@
-// Detects a leaked lock: an application call acquired a lock, failed at a later request, and did not try to release
-// the lock.
+// Detects a leaked lock: an application call acquired a lock, failed, and did not try to release the lock. Either a
+// later request failed, or the response to the acquisition was lost.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import type { TestRun } from '../../runs/test-run.js';
+import { findOrigin } from '../analysis/callers.js';
 import {
   countNamed,
   findAbandonedRequest,
@@ -14,9 +15,15 @@ import {
   readTrace,
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
-import { findRelease, getAcquiredKey, isOwnedByLease, looksLikeLock } from '../analysis/locks.js';
-import { canHold } from '../analysis/recovery.js';
-import { haveSameFailure } from '../analysis/test-failure.js';
+import {
+  findRelease,
+  findReleaseOrTakeover,
+  getAcquiredKey,
+  isOwnedByLease,
+  looksLikeLock,
+} from '../analysis/locks.js';
+import { canHold, recoveryMs } from '../analysis/recovery.js';
+import { haveSameFailure, isErrorPropagated } from '../analysis/test-failure.js';
 
 /** A renewal that arrives within this time after the error may have been sent before the application stopped. */
 const lastRenewalMs = 1_000;
@@ -29,18 +36,23 @@ export const leakedLock: Rule = {
     const trace = readTrace(evidence.run);
     // Ignore outages. During an outage, an attempt to release the lock would not reach the proxy, so Corral could
     // not see it.
-    const failed = trace.effect === 'error' ? findAbandonedRequest(trace) : undefined;
-    const acquisition = trace.requests
-      .slice(0, failed === undefined ? 0 : trace.requests.indexOf(failed))
-      .findLast((request) => isUnreleasedLock(trace, request));
-    if (acquisition === undefined) return undefined;
-    const leak = diagnoseLeak(evidence, acquisition);
-    if (leak === undefined || leak.next !== undefined || !isOwnedByLease(acquisition)) return leak;
-    // Letting its lease expire is a normal way to give up such a lock, so weak evidence is not worth a review.
-    if (leak.category === 'to-review' && evidence.run.code !== 0) return undefined;
-    return requireRenewal(evidence, acquisition, leak);
+    if (trace.effect !== 'error') return undefined;
+    return checkLaterFailure(evidence, trace) ?? checkLostResponse(evidence, trace);
   },
 };
+
+function checkLaterFailure(evidence: Evidence, trace: FaultTrace): Diagnosis | undefined {
+  const failed = findAbandonedRequest(trace);
+  const acquisition = trace.requests
+    .slice(0, failed === undefined ? 0 : trace.requests.indexOf(failed))
+    .findLast((request) => isUnreleasedLock(trace, request));
+  if (acquisition === undefined) return undefined;
+  const leak = diagnoseLeak(evidence, acquisition);
+  if (leak === undefined || leak.next !== undefined || !isOwnedByLease(acquisition)) return leak;
+  // Letting its lease expire is a normal way to give up such a lock, so weak evidence is not worth a review.
+  if (leak.category === 'to-review' && evidence.run.code !== 0) return undefined;
+  return requireRenewal(evidence, acquisition, leak);
+}
 
 function diagnoseLeak(
   { run, findProbe }: Evidence,
@@ -52,10 +64,8 @@ function diagnoseLeak(
     proof: [{ request: acquisition, label: 'acquired, and never released' }],
     cause: `release of ${getCallSite(acquisition, run.test)}`,
   };
-  if (run.code === 0) {
-    const isStored = run.store?.some(({ key }) => key === getAcquiredKey(acquisition)?.keys.from);
-    return isStored === true ? { ...details, category: 'to-review' } : undefined;
-  }
+  if (run.code === 0)
+    return isStored(run, acquisition) ? { ...details, category: 'to-review' } : undefined;
 
   // The test itself may have acquired the lock, and been aborted before it could release it. To find out, request
   // a run in which the acquisition fails instead. If the test fails on the same line in that run, a single
@@ -71,9 +81,72 @@ function diagnoseLeak(
   return { ...details, category: 'finding', message };
 }
 
+/** etcd has granted a lock with a lease, but the application has received an error and does not know that. */
+function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | undefined {
+  const { run, requests, faulted: acquisition } = trace;
+  if (acquisition?.failure !== 'answer-lost') return undefined;
+  const releaseInBaseline = findReleaseInBaseline(trace, acquisition);
+  // etcd's recipe shows that the key is a lock, even if the test ends without releasing it.
+  const isLock =
+    releaseInBaseline !== undefined || (looksLikeLock(acquisition) && isOwnedByLease(acquisition));
+  const grant = findOrigin(run, acquisition);
+  if (!isLock || grant.name !== 'LeaseGrant') return undefined;
+  // Other rules explain a test that failed in another way.
+  if (run.code === 0 ? !isStored(run, acquisition) : !isErrorPropagated(trace)) return undefined;
+  // A cleanup that normally releases the lock has also done so here. Any other cleanup only shuts the application down.
+  const reaction = findReleaseOrTakeover(requests, acquisition);
+  const isKeptUntilShutdown =
+    reaction !== undefined &&
+    isCleanup(trace, reaction) &&
+    (releaseInBaseline?.at ?? Infinity) < findBaselineCleanupTime(trace);
+  if (reaction !== undefined && !isKeptUntilShutdown) return undefined;
+
+  const blame =
+    run.code === 0 || isKeptUntilShutdown
+      ? suspectLeaseOwner(grant)
+      : blameLeaseOwner(evidence, grant, acquisition);
+  if (blame === undefined) return undefined;
+  const leak = {
+    ...blame,
+    message: 'etcd granted a lock, but the response was lost, and the lock was not released.',
+    advice:
+      'If acquiring a lock fails, close its session or delete its key: etcd may have granted it.',
+    proof: [{ request: acquisition, label: 'acquired, and never released' }],
+    cause: `lost response to ${getCallSite(acquisition, run.test)}`,
+  };
+  return leak.next === undefined ? requireRenewal(evidence, acquisition, leak) : leak;
+}
+
+type Blame = Pick<Diagnosis, 'category' | 'next'>;
+
+/** If the call that failed has also requested the lease, its caller has no session that it could close. */
+function blameLeaseOwner(
+  { run, findProbe }: Evidence,
+  grant: EtcdRequestRecord,
+  acquisition: EtcdRequestRecord,
+): Blame | undefined {
+  const [grantCall, lockCall] = [grant.caller?.entry, acquisition.caller?.entry];
+  if (grantCall && grantCall.name === lockCall?.name && grantCall.thread === lockCall.thread)
+    return { category: 'finding' };
+  const suspicion = suspectLeaseOwner(grant);
+  if (suspicion !== undefined) return suspicion;
+  if (grant.caller?.isTest === true || summarizeFailure(run).line === undefined) return undefined;
+  // The runner does not know the caller. If a refused lease fails the test on the same line, one call sent both requests.
+  const fault = { name: grant.name, count: grant.count, kind: 'refused' } as const;
+  const probe = findProbe(fault);
+  if (probe === undefined)
+    return { category: 'undecided', next: { purpose: 'probe', fault, isUrgent: true } };
+  return haveSameFailure(run, probe) ? { category: 'finding' } : undefined;
+}
+
+/** A session that outlives the call needs a review if it is the application's, because its caller may have to close it. */
+function suspectLeaseOwner({ caller }: EtcdRequestRecord): Blame | undefined {
+  return caller !== undefined && caller.frames.length > 0 ? { category: 'to-review' } : undefined;
+}
+
 /**
- * A lock that is named after its lease only leaks while the application renews that lease. Most tests end before the
- * next renewal, so this requests a run in which the test is held.
+ * A lock that is named after its lease, or whose response was lost, only leaks while the application renews the lease.
+ * Most tests end before the next renewal, so this requests a run in which the test is held.
  */
 function requireRenewal(
   { run, repetitions }: Evidence,
@@ -81,14 +154,18 @@ function requireRenewal(
   leak: Diagnosis,
 ): Diagnosis | undefined {
   const trace = readTrace(run);
+  // After a lost response, the application may still recover its key in the background, or end its session.
+  const [graceMs, findEnd] = hasSucceeded(acquisition)
+    ? [lastRenewalMs, findRelease]
+    : [recoveryMs, findReleaseOrTakeover];
   // The application may retry for a while before it returns the error. It needs the lease until then.
-  const quietAfterMs = (run.code === 0 ? 0 : trace.testEndAt - trace.faultStartAt) + lastRenewalMs;
+  const quietAfterMs = (run.code === 0 ? 0 : trace.testEndAt - trace.faultStartAt) + graceMs;
   const observe = (observed: TestRun): 'renewed' | 'released' | undefined => {
     const { requests, faultStartAt } = readTrace(observed);
     const lock = requests.find(
       ({ name, count }) => name === acquisition.name && count === acquisition.count,
     );
-    const release = lock && findRelease(requests, lock);
+    const release = lock && findEnd(requests, lock);
     const isRenewed = requests.some(
       ({ at, answer, lease }) =>
         answer === 'renewed' &&
@@ -127,23 +204,31 @@ function requireRenewal(
 }
 
 function isUnreleasedLock(trace: FaultTrace, request: EtcdRequestRecord): boolean {
-  const { run, requests, baseline } = trace;
-  if (!looksLikeLock(request) || !hasSucceeded(request)) return false;
-  const inBaseline = findInBaseline(trace, request);
-  if (inBaseline === undefined || findRelease(baseline, inBaseline) === undefined) return false;
-  const release = findRelease(requests, request);
-  return release === undefined || (run.code !== 0 && isCleanup(trace, release));
+  if (!hasSucceeded(request) || findReleaseInBaseline(trace, request) === undefined) return false;
+  const release = findRelease(trace.requests, request);
+  return release === undefined || (trace.run.code !== 0 && isCleanup(trace, release));
+}
+
+/** Returns undefined if the request acquires no lock, or one that is not released without the fault either. */
+function findReleaseInBaseline(
+  trace: FaultTrace,
+  request: EtcdRequestRecord,
+): EtcdRequestRecord | undefined {
+  const inBaseline = looksLikeLock(request) ? findInBaseline(trace, request) : undefined;
+  return inBaseline && findRelease(trace.baseline, inBaseline);
+}
+
+function isStored({ store = [] }: TestRun, acquisition: EtcdRequestRecord): boolean {
+  return store.some(({ key }) => key === getAcquiredKey(acquisition)?.keys.from);
 }
 
 /**
  * Whether `release` is just the test's cleanup, and not a late release by the application. It counts as cleanup if
  * it comes after the test has failed, and the baseline run's cleanup sends the same request at least as often.
  */
-function isCleanup(
-  { run, requests, baseline, testEndAt }: FaultTrace,
-  release: EtcdRequestRecord,
-): boolean {
-  const cleanupAt = (run.baseline && findCleanupTime(run.baseline)) ?? Infinity;
+function isCleanup(trace: FaultTrace, release: EtcdRequestRecord): boolean {
+  const { requests, baseline, testEndAt } = trace;
+  const cleanupAt = findBaselineCleanupTime(trace);
   const countAfter = (all: readonly EtcdRequestRecord[], startAt: number): number =>
     countNamed(
       all.filter(({ at }) => at >= startAt),
@@ -152,4 +237,8 @@ function isCleanup(
   return (
     release.at > testEndAt && countAfter(requests, testEndAt) <= countAfter(baseline, cleanupAt)
   );
+}
+
+function findBaselineCleanupTime({ run }: FaultTrace): number {
+  return (run.baseline && findCleanupTime(run.baseline)) ?? Infinity;
 }

@@ -1,7 +1,10 @@
+import type { RequestCaller } from '@corral/fault-proxy';
 import { describe, expect, it } from 'vitest';
 import { findRelease } from '../../../src/etcd/analysis/locks.js';
 import { recordRun } from '../scripted-run.js';
+import type { RunScript } from '../scripted-run.js';
 import { injectedError, classifyRun, wrongValue } from './scenario.js';
+import type { Scenario } from './scenario.js';
 
 const acquire = 'Txn: if locks/a does not exist: put locks/a';
 const release = 'Txn: if locks/a has the same value: delete locks/a';
@@ -207,5 +210,122 @@ describe('a lock that is named after its lease, which has a TTL of 10 s', () => 
     const unlock = { ...seen[0]!, name, text };
 
     expect(findRelease([...seen, unlock], seen[1]!)).toBe(unlock);
+  });
+});
+
+describe('a lock with a lease of 10 s, whose acquisition loses its response', () => {
+  const key = 'locks/a/{lease}';
+  const txn = `Txn: if ${key} does not exist: put ${key}; else get ${key}`;
+  const lock = `LeaseGrant\n${txn} (lease 1)`;
+  const trace = `${lock} !answer-lost\nfail`;
+  const failure = { ...injectedError, isHoldable: true };
+  const renewals = '@3000 LeaseKeepAlive 1\n@6000 LeaseKeepAlive 1';
+  const hold = (ending: string): RunScript => ({ trace: `${trace}\n${ending}`, failure });
+  const leak = {
+    baseline: `${lock}\nDelete ${key}\ncleanup\nLeaseRevoke 1`,
+    trace,
+    failure,
+    comparisonRun: { trace: 'LeaseGrant !refused', failure },
+    longerRun: hold(`${renewals}\ncleanup`),
+  };
+  const sentBy = (name: string): Partial<RequestCaller> => ({
+    frames: [{ file: 'lock.go', line: 7 }],
+    entry: { name, thread: '1' },
+  });
+  const grantedBy = (caller: Partial<RequestCaller>): Pick<RunScript, 'callers'> => ({
+    callers: { 'LeaseGrant#1': caller, [`${txn}#1`]: sentBy('Lock') },
+  });
+  const propagated = { verdict: 'propagated injected-error', proof: [], next: undefined };
+
+  it('is leaked if the call that failed has requested the lease, which is still renewed', () => {
+    expect(classifyRun(leak)).toEqual({
+      verdict: 'finding leaked-lock',
+      proof: [`${txn} (acquired, and never released)`],
+      next: undefined,
+    });
+  });
+
+  it('is leaked even if the test never releases it', () => {
+    expect(classifyRun({ ...leak, baseline: lock }).verdict).toBe('finding leaked-lock');
+  });
+
+  it.each([
+    ['a lock, if the test releases it', release, 'finding leaked-lock'],
+    ['a record, if the test keeps it', '', 'propagated injected-error'],
+  ])('takes a key that is not named after its lease for %s', (_, ending, verdict) => {
+    const fixed = `LeaseGrant\n${acquire} (lease 1)`;
+    const lost = `${fixed} !answer-lost\nfail`;
+    const [baseline, longerRun] = [
+      `${fixed}\n${ending}`,
+      { trace: `${lost}\n${renewals}`, failure },
+    ];
+
+    expect(classifyRun({ ...leak, baseline, trace: lost, longerRun }).verdict).toBe(verdict);
+  });
+
+  it('requests a run that refuses the lease, unless the runner knows who requested it', () => {
+    const scenario = { baseline: leak.baseline, trace, failure };
+
+    expect(classifyRun(scenario).next).toMatchObject({ fault: { name: 'LeaseGrant' } });
+    expect(classifyRun({ ...scenario, ...grantedBy(sentBy('Lock')) }).next).toMatchObject({
+      purpose: 'repetition',
+    });
+  });
+
+  it.each([
+    ['deletes its key', `Delete ${key}`],
+    ['tries to delete its key', `Delete ${key} -> refused: no leader`],
+    ['revokes its lease', 'LeaseRevoke 1'],
+    ['takes over its key', `${txn} (lease 1)`],
+    ['reads its key', `Get ${key}`],
+  ])('is not leaked if the application %s, at once or in the background', (_, request) => {
+    const atOnce = `${lock} !answer-lost\n${request}\nfail`;
+    const longerRun = hold(`@3000 LeaseKeepAlive 1\n@5000 ${request}\n@6000 LeaseKeepAlive 1`);
+
+    expect(classifyRun({ ...leak, trace: atOnce })).toEqual(propagated);
+    expect(classifyRun({ ...leak, longerRun })).toEqual(propagated);
+  });
+
+  it.each<[string, Partial<Scenario>]>([
+    ['its lease is no longer renewed', { longerRun: hold('@12000 cleanup') }],
+    ['its session ends soon', { longerRun: hold('@3000 LeaseKeepAlive 1\n@12000 cleanup') }],
+    ['etcd has not applied the request', { trace: `${lock} !refused\nfail` }],
+    ['another client has the key', { trace: `direct: Put ${key}\n${trace}` }],
+    ['the test has requested the lease', grantedBy({ isTest: true })],
+    [
+      'the lease may belong to the test',
+      { comparisonRun: { ...leak.comparisonRun, failure: { ...failure, line: 12 } } },
+    ],
+    [
+      'the cleanup releases it, as it does without a fault',
+      {
+        ...grantedBy(sentBy('Lock')),
+        baseline: `${lock}\ncleanup\nLeaseRevoke 1`,
+        trace: `${trace}\ncleanup\nLeaseRevoke 1`,
+      },
+    ],
+    [
+      'the cleanup closes a session of unknown origin',
+      { trace: `${trace}\ncleanup\nLeaseRevoke 1` },
+    ],
+  ])('is not reported if %s', (_, overrides) => {
+    expect(classifyRun({ ...leak, ...overrides })).toEqual(propagated);
+  });
+
+  it.each<[string, Partial<Scenario>]>([
+    ['another call of the application has requested the lease', grantedBy(sentBy('Connect'))],
+    [
+      'the application keeps it until the cleanup shuts it down',
+      { ...grantedBy(sentBy('Lock')), trace: `${trace}\ncleanup\nLeaseRevoke 1` },
+    ],
+    [
+      'the test passes',
+      { ...grantedBy(sentBy('Lock')), trace: `${lock} !answer-lost\ncleanup`, failure: undefined },
+    ],
+  ])('needs a manual review if %s', (_, overrides) => {
+    expect(classifyRun({ ...leak, ...overrides })).toMatchObject({
+      verdict: 'to-review leaked-lock',
+      next: undefined,
+    });
   });
 });
