@@ -22,6 +22,7 @@ var corral struct {
 	testFunction                  string
 	failures                      int
 	cleanup                       sync.Once
+	stderr                        *os.File
 }
 
 func init() {
@@ -35,7 +36,8 @@ func init() {
 	os.Unsetenv("CORRAL_GO_TEST")
 	if corral.testName != "" {
 		// Use one pipe, as `go test` does, so that the output before the first failure is known.
-		os.Stderr = os.Stdout
+		// Keep the original file, or its finalizer would close descriptor 2, to which Go prints panics.
+		corral.stderr, os.Stderr = os.Stderr, os.Stdout
 	}
 	go corralServeDumps()
 }

@@ -102,9 +102,10 @@ describe.skipIf(!hasGo)('the plug-in for Go', () => {
 const leakChecks = {
   'go.mod': files['go.mod'],
   'a_test.go': `package p
-import ("os"; "runtime"; "runtime/pprof"; "strings"; "testing")
+import ("os"; "runtime"; "runtime/pprof"; "strings"; "syscall"; "testing")
 // The counts must not change while the plug-in serves dumps. Like goleak, the test also rejects unknown goroutines.
 func check(t *testing.T) {
+  runtime.GC() // The collector's workers are counted for a moment while they start.
   os.WriteFile("started", nil, 0o644)
   before, buffer := runtime.NumGoroutine(), make([]byte, 1<<16)
   for _, err := os.Stat("done"); err != nil; _, err = os.Stat("done") {
@@ -114,6 +115,7 @@ func check(t *testing.T) {
     }
     if runtime.NumGoroutine() > before || pprof.Lookup("goroutine").Count() > before { t.Fatal("leak") }
   }
+  if syscall.Fstat(2, new(syscall.Stat_t)) != nil { t.Fatal("a finalizer has closed stderr") }
 }
 func TestPlain(t *testing.T) { check(t) }
 func TestParallel(t *testing.T) { t.Parallel(); t.Run("sub", func(t *testing.T) { t.Parallel(); check(t) }) }`,
