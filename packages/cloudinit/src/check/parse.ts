@@ -18,7 +18,7 @@ import {
   hasCloudConfigKey,
   identifyOtherFormat,
   otherFormatHint,
-} from './other-formats.js';
+} from '../read/other-formats.js';
 import { validateTree } from './validator/validate.js';
 
 export type UserData =

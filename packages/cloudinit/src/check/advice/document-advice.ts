@@ -4,7 +4,7 @@ import { getValue } from '../../read/tree.js';
 import type { MapEntry, MapNode, Position, TreeNode } from '../../read/tree-node.js';
 import type { Advice } from '../findings/findings.js';
 import type { SourceText } from '../findings/source.js';
-import { identifyOtherFormat, otherFormatHint } from '../other-formats.js';
+import { identifyOtherFormat, otherFormatHint } from '../../read/other-formats.js';
 
 export function adviseOnDocument(root: TreeNode, source: SourceText): Advice[] {
   return [
