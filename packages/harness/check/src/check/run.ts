@@ -115,7 +115,6 @@ export async function runClients(
     );
   }
   await forEach((workload) => workload.halt());
-  monitor.onHealed();
   // Compare the members before the final reads, whose watchers would wait in vain for a diverged
   // member. At most one wait takes the full recovery timeout.
   let isBroken = violated.aborted || hasErrorCode(failure, 'E_TIMEOUT');

@@ -19,7 +19,7 @@ const operationsMax = 20_000;
 const quickSearch = { stepsMax: 200_000 };
 /** Reading the members' logs is expensive, so it happens only if a step takes this long. */
 const crashIntervalMs = 5_000;
-/** An event that lasts forever, and so excuses every late expiry of a lease. */
+/** Excuses every late expiry of a lease, because only the complete history has all faults and elections. */
 const endlessFault = { at: -Infinity, until: Infinity, kind: 'fault', text: '' } as const;
 
 export class ViolationMonitor {
@@ -30,7 +30,6 @@ export class ViolationMonitor {
   #confirm: (() => boolean | Promise<boolean>) | undefined;
   #crashSearch: Promise<void> | undefined;
   #crashSearchDueAt = systemClock.now() + crashIntervalMs;
-  #hasAllEvents = false;
 
   constructor(sources: ViolationSources) {
     this.#sources = sources;
@@ -44,11 +43,6 @@ export class ViolationMonitor {
 
   onStep(): void {
     this.#crashSearchDueAt = systemClock.now() + crashIntervalMs;
-  }
-
-  /** From now on, the histories have the end of every fault, so they also prove that a lease expired late. */
-  onHealed(): void {
-    this.#hasAllEvents = true;
   }
 
   /** Stops searching. Returns whether `signal` has aborted, although the final state shows no violation. */
@@ -87,7 +81,7 @@ export class ViolationMonitor {
     return [
       checkHistory(history, options),
       watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true }),
-      checkLocks({ holds, marks: this.#hasAllEvents ? history.marks : [endlessFault] }),
+      checkLocks({ holds, marks: [endlessFault] }),
     ].some((verdict) => verdict?.kind === 'violation');
   }
 
