@@ -62,6 +62,7 @@ import type {
 import { reloadNodeConfig } from '../../model/planner/reload.js';
 import {
   currentRole,
+  votersOf,
   isCentral,
   isElecting,
   membersOf,
@@ -311,7 +312,7 @@ export class Controller {
   /**
    * Starts the nodes of a booted cluster that are down, whether they powered themselves off, were
    * stopped or were killed. A node that a fault took down stays down, unless all nodes are down.
-   * Damaged nodes that prevent a quorum are restarted, because they may have been repaired.
+   * Damaged members that prevent a quorum are restarted, because they may have been repaired.
    */
   async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
@@ -321,11 +322,12 @@ export class Controller {
     const downNodes = nodes.filter(isDown);
     const isDownByFault = ({ name }: NodeStatus): boolean =>
       this.faults.list().some(({ spec }) => takesDown(spec, name));
-    const preventsQuorum = ({ name, state, damage }: NodeStatus): boolean =>
-      state === 'running' &&
-      damage !== undefined &&
-      !canFormQuorum(status) &&
-      this.#findDiskFault(name) === undefined;
+    const neededVoters = canFormQuorum(status) ? [] : votersOf(nodes);
+    const preventsQuorum = (node: NodeStatus): boolean =>
+      neededVoters.includes(node) &&
+      node.state === 'running' &&
+      node.damage !== undefined &&
+      this.#findDiskFault(node.name) === undefined;
     const nodesToStart =
       downNodes.length === nodes.length
         ? downNodes
