@@ -78,7 +78,8 @@ export class SimDisk {
 
   /** Corrupts one of the member's files at random, and returns a description of the damage. */
   damage(prng: Prng, kind?: DamageKind): string {
-    const paths = this.files('/data/member').filter((path) => !path.endsWith('.tmp'));
+    // The marker of the log's end is empty, so it has nothing to corrupt.
+    const paths = this.files('/data/member').filter((path) => !/\.tmp$|\/log-end-/.test(path));
     const path = paths[prng.below(paths.length)];
     const file = path === undefined ? undefined : this.node(path);
     if (path === undefined || file?.kind !== 'file') return 'no file to corrupt';
