@@ -59,6 +59,15 @@ it('refuses to start without its last segment, and serves the salvaged keys', as
   expect(await withMember(backupDir, ['--force-new-cluster'], countKeys)).toBeGreaterThan(0);
 });
 
+it('does not go back to its initial data after it has lost its files', async () => {
+  const args = ['--initial-data', await createMemberWithKeys(1)];
+  const dataDir = createTestDir();
+  await withMember(dataDir, args, (url) => callKv(url, 'put', { key: btoa('newer') }));
+  rmSync(join(dataDir, 'member'), { recursive: true });
+
+  await expect(withMember(dataDir, args, countKeys)).rejects.toThrow('member is missing');
+});
+
 it('founds an empty cluster in place of a lost one only once the evidence is deleted', async () => {
   const dataDir = await createMemberWithKeys(1);
   rmSync(join(dataDir, 'member'), { recursive: true });

@@ -100,7 +100,7 @@ export function inspectDataDir(dataDir: string): {
 
 /**
  * Throws DiskError if a data directory without a member shows that it once had one. Call this before
- * founding an empty cluster there, which would hide the loss.
+ * founding a new cluster there, which would hide the loss.
  */
 export function rejectLostMember(dataDir: string): void {
   const path = join(dataDir, versionMarkerName);
@@ -109,9 +109,9 @@ export function rejectLostMember(dataDir: string): void {
   throw new DiskError(
     'E_WAL_DAMAGED',
     `${join(dataDir, 'member')} is missing, but ${path} shows that a member has stored data ` +
-      'there. Restore the directory or a backup, or add this member to its cluster again and ' +
-      'start it with --initial-cluster-state existing. To found an empty cluster instead, ' +
-      `delete ${path}`,
+      'there. Restore the directory, or add this member to its cluster again and start it ' +
+      'with --initial-cluster-state existing. To found a new cluster instead, empty or from ' +
+      `--initial-data, delete ${path}`,
     { details: { path } },
   );
 }

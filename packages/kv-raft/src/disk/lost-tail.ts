@@ -18,7 +18,7 @@ export type TailEvidence = {
   readonly logEnd: LogEnd | undefined;
   /** Newest first. */
   readonly snapshots: readonly SnapshotMarker[];
-  /** The file names in the log directory. */
+  /** The file names in the log directory. Empty for a separate one, which may have files of an earlier member. */
   readonly logFiles: readonly string[];
 };
 
@@ -30,7 +30,7 @@ export async function collectTailEvidence(
   return {
     logEnd: await readLogEnd(fs, memberDir),
     snapshots: await listSnapshots(fs, snapDir),
-    logFiles: await listIfExists(fs, walDir),
+    logFiles: walDir === join(memberDir, 'wal') ? await listIfExists(fs, walDir) : [],
   };
 }
 

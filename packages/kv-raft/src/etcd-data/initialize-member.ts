@@ -22,6 +22,7 @@ export async function initializeMember(
   plan: MemberPlan,
   { initialData, bumpRevision, enableV3 }: InitConfig,
 ): Promise<void> {
+  if (plan.kind === 'new') rejectLostMember(options.dataDir);
   if (initialData !== undefined && plan.kind === 'new') {
     await initializeFromData(options, plan, { path: initialData, bumpRevision, enableV3 });
     return;
@@ -29,7 +30,6 @@ export async function initializeMember(
   if (initialData !== undefined) {
     options.logger.warn('-initial-data has no effect: this member is joining an existing cluster');
   }
-  if (plan.kind === 'new') rejectLostMember(options.dataDir);
   await createMember(options, buildInitialLog(plan));
 }
 

@@ -18,10 +18,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { readMember } from '../../src/disk/read-member.js';
 import { readRecord } from '../../src/disk/record.js';
-import { parseSegmentName, segmentHeaderBytes } from '../../src/disk/segment.js';
+import { parseSegmentName, segmentHeaderBytes, segmentName } from '../../src/disk/segment.js';
 import type { RecoveredState } from '../../src/disk/storage.js';
 import { counterEntry, entries, entry, makeHardState } from '../support/disk/entries.js';
-import type { MemoryDisk } from '../support/disk/memory-disk.js';
+import { MemoryDisk } from '../support/disk/memory-disk.js';
 import { lastSegment } from '../support/disk/segments.js';
 import {
   createStorage,
@@ -277,6 +277,15 @@ describe('a log without snapshots', () => {
       if (name.startsWith('log-end-')) await disk.remove(`/data/member/${name}`);
 
     await expect(openStorage(disk)).rejects.toThrow('.broken shows that segment 1 is missing');
+  });
+
+  it("ignores the copy of an earlier member's torn segment in a separate log directory", async () => {
+    const disk = new MemoryDisk();
+    await disk.makeDirectory('/log');
+    await (await disk.open(`/log/${segmentName(5, 100)}.broken`, 'create')).close();
+    await createStorage(disk, {}, { walDir: '/log' });
+
+    await expect(openStorage(disk, { walDir: '/log' })).resolves.toHaveProperty('storage');
   });
 
   it.each([
