@@ -15,6 +15,8 @@ import {
 } from 'node:fs';
 import { promisify } from 'node:util';
 import { systemErrorCode } from '../errors/errors.js';
+import { findHole } from './log-hole.js';
+import type { Hole } from './log-hole.js';
 
 const readAsync = promisify(read);
 const noticePattern = /^-- (\d+) bytes were dropped here to limit the size of this log --\n/;
@@ -42,7 +44,7 @@ type OldFile = {
   readonly end: number;
 };
 
-/** Presents the two files of a log as one. */
+/** Presents the two files of a log as one, without any hole in NAME.log. */
 export class RotatedLog {
   /** The offset of the oldest byte that is left. */
   readonly start: number;
@@ -55,6 +57,7 @@ export class RotatedLog {
   readonly #path: string;
   readonly #fd: number;
   readonly #old: OldFile | undefined;
+  readonly #hole: Hole;
 
   /** Returns undefined if the log does not exist. */
   static open(path: string): RotatedLog | undefined {
@@ -69,25 +72,31 @@ export class RotatedLog {
   }
 
   private constructor(path: string, fd: number, old: OldFile | undefined) {
-    const { size, ino } = fstatSync(fd);
+    const stats = fstatSync(fd);
     this.#path = path;
     this.#fd = fd;
     this.#old = old;
+    this.#hole = findHole(fd, stats);
     this.start = old?.start ?? 0;
     this.currentStart = old?.end ?? 0;
-    this.end = this.currentStart + size;
-    this.inode = ino;
+    this.end = this.currentStart + stats.size - this.#hole.bytes;
+    this.inode = stats.ino;
+  }
+
+  /** Returns `end` plus what has been appended since `open`. */
+  measureEnd(): number {
+    return this.currentStart + fstatSync(this.#fd).size - this.#hole.bytes;
   }
 
   /** Reads up to `length` bytes at `offset`, which must not be before `start`. Returns their number. */
   readSync(buffer: Buffer, length: number, offset: number): number {
-    const { fd, position } = this.#locate(offset);
-    return readSync(fd, buffer, 0, length, position);
+    const { fd, position, lengthMax = length } = this.#locate(offset);
+    return readSync(fd, buffer, 0, Math.min(length, lengthMax), position);
   }
 
   async read(buffer: Buffer, length: number, offset: number): Promise<number> {
-    const { fd, position } = this.#locate(offset);
-    return (await readAsync(fd, buffer, 0, length, position)).bytesRead;
+    const { fd, position, lengthMax = length } = this.#locate(offset);
+    return (await readAsync(fd, buffer, 0, Math.min(length, lengthMax), position)).bytesRead;
   }
 
   /**
@@ -107,11 +116,18 @@ export class RotatedLog {
     if (this.#old !== undefined) closeSync(this.#old.fd);
   }
 
-  #locate(offset: number): { readonly fd: number; readonly position: number } {
+  #locate(offset: number): {
+    readonly fd: number;
+    readonly position: number;
+    readonly lengthMax?: number;
+  } {
     const old = this.#old;
-    return old !== undefined && offset < old.end
-      ? { fd: old.fd, position: old.noticeBytes + offset - old.start }
-      : { fd: this.#fd, position: offset - this.currentStart };
+    if (old !== undefined && offset < old.end)
+      return { fd: old.fd, position: old.noticeBytes + offset - old.start };
+    const position = offset - this.currentStart;
+    return position < this.#hole.start
+      ? { fd: this.#fd, position, lengthMax: this.#hole.start - position }
+      : { fd: this.#fd, position: position + this.#hole.bytes };
   }
 }
 
@@ -127,7 +143,9 @@ export function rotateLog(path: string, keepBytes: number): void {
   try {
     const currentFd = openSync(path, 'r+');
     fds.push(currentFd);
-    const temporaryFd = openSync(temporary, 'w', fstatSync(currentFd).mode);
+    // A leftover could be a symbolic link, which must not be followed.
+    rmSync(temporary, { force: true });
+    const temporaryFd = openSync(temporary, 'wx', fstatSync(currentFd).mode);
     fds.push(temporaryFd);
     const { start, data } = takeNewest(log, currentFd, keepBytes);
     // Renaming over the old file would make ext4 write the new one to the disk at once, which delays etcd's syncs.
@@ -156,8 +174,13 @@ function takeNewest(
   // A write between the last read and the truncation is lost, so do nothing else in between.
   for (let count = -1; count !== 0; length += count)
     count = log.readSync(buffer.subarray(length), buffer.length - length, start + length);
+  // A full buffer lacks the newest bytes. A log cannot have a gap, so all of it then counts as dropped.
+  const kept =
+    length < buffer.length
+      ? { start, data: buffer.subarray(0, length) }
+      : { start: log.measureEnd(), data: Buffer.alloc(0) };
   ftruncateSync(currentFd, 0);
-  return { start, data: buffer.subarray(0, length) };
+  return kept;
 }
 
 /** Returns the first start of a line from `offset` on, or `offset` if that would drop much of `keepBytes`. */

@@ -2,10 +2,11 @@
 // Programs write to their logs directly, so that a noisy one cannot slow down the daemon, which
 // relays the links between nodes. A log therefore exceeds its limit until the next check.
 import { lstatSync, readlinkSync, rmSync } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, listPids, tryOrUndefined } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { rotateLog, toLogFiles } from '@corral/kit/internal';
+import { RotatedLog, rotateLog, toLogFiles } from '@corral/kit/internal';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { listEntries } from '../model/state/state-files.js';
 
@@ -116,7 +117,17 @@ function measureLog(path: string): readonly LogSize[] {
   const current = lstatSync(path, { throwIfNoEntry: false });
   if (current?.isFile() !== true) return [];
   const old = lstatSync(toLogFiles(path).old, { throwIfNoEntry: false });
-  return [{ path, bytes: current.size + (old?.size ?? 0), modifiedAt: current.mtimeMs }];
+  const bytes = measureWithoutHole(path, current) + (old?.size ?? 0);
+  return [{ path, bytes, modifiedAt: current.mtimeMs }];
+}
+
+/** The blocks alone would be too few on a file system that compresses. */
+function measureWithoutHole(path: string, { size, blocks }: Stats): number {
+  const diskBytes = blocks * 512;
+  const log = diskBytes < size ? tryOrUndefined(() => RotatedLog.open(path)) : undefined;
+  if (log === undefined) return size;
+  log.close();
+  return Math.max(diskBytes, log.end - log.currentStart);
 }
 
 /**

@@ -1,13 +1,11 @@
 // Tests the limits on the logs in a cluster's directory.
 import {
-  appendFileSync,
   closeSync,
   mkdirSync,
   openSync,
   readdirSync,
   rmdirSync,
   statSync,
-  truncateSync,
   utimesSync,
   writeFileSync,
   writeSync,
@@ -24,12 +22,12 @@ import { createTempDir } from '../support/temp-dir.js';
 
 const limits = { logBytes: 1_000, nodeBytes: 2_000, logsPerNode: 5 };
 
-function startLimiter() {
+function startLimiter(overrides: Partial<typeof limits> = {}) {
   const state = new ClusterState(createTempDir(), 'k');
   const dir = state.nodeLogs('n1');
   mkdirSync(dir, { recursive: true });
   const [clock, logger] = [new ManualClock(), new RecordingLog()];
-  const limiter = new LogLimiter({ state, clock, logger, limits });
+  const limiter = new LogLimiter({ state, clock, logger, limits: { ...limits, ...overrides } });
   return {
     state,
     dir,
@@ -63,17 +61,35 @@ it('limits a log that a program keeps open, while a follower gets every line', a
   expect(received).toEqual(numberLines(0, 900));
 });
 
+it('limits a log that a program writes without O_APPEND, and rotates it only when it is full', async () => {
+  const { logPath, check } = startLimiter({ logBytes: 100_000, nodeBytes: 100_000 });
+  const fd = openSync(logPath('a'), 'w');
+  onTestFinished(() => closeSync(fd));
+  const follower = new LogTail('n1', logPath('a'));
+  let received = '';
+  let rotations = 0;
+
+  for (let from = 0; from < 30_000; from += 1_000) {
+    writeSync(fd, toText(numberLines(from, 1_000)));
+    await check();
+    if (statSync(logPath('a')).size === 0) rotations++;
+    received += (await follower.more()).map(({ text }) => `${text}\n`).join('');
+  }
+
+  expect(rotations).toBeGreaterThanOrEqual(3);
+  expect(rotations).toBeLessThanOrEqual(5);
+  expect(received).toBe(toText(numberLines(0, 30_000)));
+});
+
 it('keeps the newest lines of a huge log from an earlier release', async () => {
   const { logPath, check } = startLimiter();
-  writeFileSync(logPath('a'), '');
-  truncateSync(logPath('a'), 2 ** 33);
-  appendFileSync(logPath('a'), toText(numberLines(0, 100)));
+  writeFileSync(logPath('a'), `${'x'.repeat(2 ** 20)}${toText(numberLines(0, 100))}`);
 
   await check();
 
   const lines = await new LogTail('n1', logPath('a')).more();
   expect(lines.map(({ text }) => text)).toEqual([
-    formatDropNotice(2 ** 33 + 500),
+    formatDropNotice(2 ** 20 + 500),
     ...numberLines(50, 50),
   ]);
 });
