@@ -101,8 +101,13 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
     (releaseInBaseline?.at ?? Infinity) < findBaselineCleanupTime(trace);
   if (reaction !== undefined && !isKeptUntilShutdown) return undefined;
 
+  // A lease that an earlier lock has used belongs to a session that outlives the call, even if the same function
+  // has requested it.
+  const isLeaseReused = requests
+    .slice(0, requests.indexOf(acquisition))
+    .some((request) => getAcquiredKey(request) !== undefined && findOrigin(run, request) === grant);
   const blame =
-    run.code === 0 || isKeptUntilShutdown
+    run.code === 0 || isKeptUntilShutdown || isLeaseReused
       ? suspectLeaseOwner(grant)
       : blameLeaseOwner(evidence, grant, acquisition);
   if (blame === undefined) return undefined;

@@ -328,4 +328,22 @@ describe('a lock with a lease of 10 s, whose acquisition loses its response', ()
       next: undefined,
     });
   });
+
+  it.each([
+    ['needs a manual review', grantedBy(sentBy('Lock')), 'to-review leaked-lock'],
+    ['is not reported without a known caller', {}, propagated.verdict],
+  ])('%s if an earlier lock has used the lease', (_, callers, verdict) => {
+    const other = 'locks/b/{lease}';
+    const earlier = `Txn: if ${other} does not exist: put ${other} (lease 1)\nDelete ${other}`;
+    const reuse = (script: string): string => script.replace('LeaseGrant', `$&\n${earlier}`);
+    const scenario = {
+      ...leak,
+      ...callers,
+      baseline: reuse(leak.baseline),
+      trace: reuse(trace),
+      longerRun: { failure, trace: reuse(leak.longerRun.trace) },
+    };
+
+    expect(classifyRun(scenario)).toMatchObject({ verdict, next: undefined });
+  });
 });
