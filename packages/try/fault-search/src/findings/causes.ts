@@ -1,7 +1,7 @@
 // Decides which outcomes have the same cause, and are therefore reported as one entry.
 import { isSilent } from '../classifier/outcome.js';
 import type { Category, ClassifiedOutcome } from '../classifier/outcome.js';
-import { findSourceFrames } from '../etcd/analysis/callers.js';
+import { findBlamedFrames } from '../etcd/analysis/callers.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { maskIds } from '../runs/request-shapes.js';
@@ -17,6 +17,8 @@ type Identity = {
   /** The line of the application that sent the request. */
   readonly source: string | undefined;
 };
+
+const identityFields = ['rule', 'source'] as const;
 
 type Symptoms = Identity & {
   /** Undefined if the rule names no cause. */
@@ -37,14 +39,13 @@ type Group = [ClassifiedOutcome, ...ClassifiedOutcome[]];
  * less certain outcomes.
  */
 export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
-  return areAlike(extractSymptoms(a), extractSymptoms(b));
+  const [first, second] = [extractSymptoms(a), extractSymptoms(b)];
+  return covers(first, second) && areAlike(first, second);
 }
 
 /** Whether `b`, which its rule has not decided yet, could only turn out to be the same bug as `a`. */
 export function haveSameSuspectedCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
-  return (
-    a.classification.cause === b.classification.cause && !areDistinct(identify(a), identify(b))
-  );
+  return a.classification.cause === b.classification.cause && covers(identify(a), identify(b));
 }
 
 /**
@@ -87,9 +88,17 @@ function areAlike(a: Symptoms, b: Symptoms): boolean {
 }
 
 function areDistinct(a: Identity, b: Identity): boolean {
-  return (['rule', 'source'] as const).some(
+  return identityFields.some(
     (field) => a[field] !== undefined && b[field] !== undefined && a[field] !== b[field],
   );
+}
+
+/**
+ * Whether `a` has every field that `b` has, with the same value. If `a` lacks one, its group may take on another value
+ * from a third outcome, and `b` then gets its own entry.
+ */
+function covers(a: Identity, b: Identity): boolean {
+  return identityFields.every((field) => b[field] === undefined || a[field] === b[field]);
 }
 
 function identify({ shown: run, classification }: ClassifiedOutcome): Identity {
@@ -97,7 +106,7 @@ function identify({ shown: run, classification }: ClassifiedOutcome): Identity {
   // The Kubernetes rules name symptoms, of which one bug can have several.
   if (run.protocol === 'kubernetes') return { rule: undefined, source: undefined };
   // A client that does not fail over is misconfigured, whichever line sends the request.
-  const [frame] = rule === 'no-failover' ? [] : findSourceFrames(run, classification);
+  const [frame] = rule === 'no-failover' ? [] : findBlamedFrames(run, classification);
   return {
     rule: fallbackRules.has(rule) ? undefined : rule,
     source: frame && `${frame.file}:${frame.line}`,

@@ -1,5 +1,6 @@
 // Tests how the results of individual faults are grouped for the report, and which overall verdict
 // they produce.
+import type { RequestFaultKind } from '@corral/fault-proxy';
 import { describe, expect, it } from 'vitest';
 import type { Category, Classification, ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { encodeEntry, toAcceptedFault } from '../../src/findings/accepted-entries.js';
@@ -99,6 +100,32 @@ describe('the grouping of failures into findings', () => {
     ]);
 
     expect([listGroups(findings), listGroups(toReview)]).toEqual([['abd', 'c'], ['e']]);
+  });
+
+  it.each<[RequestFaultKind, readonly string[]]>([
+    ['lease-expired', ['ab']],
+    ['unavailable', ['ab']],
+    ['leader-killed', ['ab']],
+    ['refused', ['a', 'b']],
+    ['answer-lost', ['a', 'b']],
+  ])('groups the same crash after %s at two lines as %j', (kind, groups) => {
+    const crashed = { evidence: 'crashed', cause: 'panic: nil map' };
+    const outcomes = ['a', 'b'].map((name, i) =>
+      sentFrom(createOutcome(parseRun(`${name} !${kind}`), crashed), i + 1),
+    );
+
+    expect(listGroups(createFindings(outcomes).findings)).toEqual(groups);
+  });
+
+  it("separates failures after an outage by the line of the rule's evidence", () => {
+    const outcomes = [1, 1, 2].map((line, i) => {
+      const run = parseRun(`${'abc'.charAt(i)} !unavailable`);
+      const request = sentFrom(createFailureAt('x', 'A', 7), line).shown.seen[0]!;
+      const proof = [{ request, label: 'failed' }];
+      return sentFrom(createOutcome(run, { ...hung, proof }), 10 + i);
+    });
+
+    expect(listGroups(createFindings(outcomes).findings)).toEqual(['ab', 'c']);
   });
 
   it('reports a client that does not fail over once for all its lines', () => {

@@ -1,7 +1,9 @@
 // Tests how the scheduler handles the extra runs that classification rules request.
 import { describe, expect, it } from 'vitest';
 import type { FollowUp, Rule } from '../../src/classifier/rule.js';
+import { parseRun } from '../support/runs.js';
 import { buggyLock, refusePut, searchCommand, searchSuite } from '../support/simulated-search.js';
+import type { SimulatedTest } from '../support/simulated-search.js';
 
 const [a, b, c] = [refusePut('a'), refusePut('b'), refusePut('c')];
 const listKeys = (runs: readonly string[]): string =>
@@ -86,3 +88,35 @@ it('reruns only one test to confirm a bug that several tests expose', async () =
   expect(faultedRuns.map((run) => run[0]).join('')).toBe('aaab');
   expect(result.findings).toMatchObject([{ alike: [{ tries: 1 }] }]);
 });
+
+it.each(['finding', 'undecided'] as const)(
+  'confirms a bug at each line, although one with the same cause and no line is confirmed (first run: %s)',
+  async (category) => {
+    const lines = [[], [1], [2]];
+    const command: SimulatedTest = ({ fault }) => {
+      const requests = 'Put a\nPut b\nPut c';
+      const seen = parseRun(requests).seen.map((request, i) => ({
+        ...request,
+        caller: { frames: lines[i]!.map((line) => ({ file: 'app.go', line })) },
+        ...(request.name === fault?.name && { failure: fault.kind }),
+      }));
+      return { requests, failure: fault && {}, overrides: { seen } };
+    };
+    const next = { purpose: 'repetition', isUrgent: true } as const;
+    const rule: Rule = {
+      name: 'x',
+      check: ({ repetitions }) => ({
+        message: '',
+        cause: 'same',
+        ...(category === 'undecided' && repetitions.length === 0
+          ? { category, next }
+          : { category: 'finding' }),
+      }),
+    };
+    const selection = { cases: [a, b, c], rules: [rule] };
+
+    const { result } = await searchSuite({ command }, { suite: undefined, selection });
+
+    expect(result).toMatchObject({ findings: [{ alike: [{}] }, { alike: [] }], toReview: [] });
+  },
+);

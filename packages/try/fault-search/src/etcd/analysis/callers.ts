@@ -34,17 +34,33 @@ export function isSentInBackground({ caller }: EtcdRequestRecord): boolean {
 /** Returns the application's calls that sent the request which an outcome is about, innermost first. */
 export function findSourceFrames(
   run: TestRun,
+  classification: Classification,
+): RequestCaller['frames'] {
+  const frames = findBlamedFrames(run, classification);
+  // The `caller` of a Kubernetes request describes its client, and has no frames.
+  if (frames.length > 0 || run.protocol === 'kubernetes') return frames;
+  return findFrames(run, run.seen.filter(isFaulted).slice(0, 1));
+}
+
+/**
+ * Like `findSourceFrames`, but ignores a faulted request that has only started an outage or an expiry. Any other
+ * request could have started it too, so its line does not identify a bug.
+ */
+export function findBlamedFrames(
+  run: TestRun,
   { proof = [] }: Classification,
 ): RequestCaller['frames'] {
-  // The `caller` of a Kubernetes request describes its client, and has no frames.
   if (run.protocol === 'kubernetes') return [];
-  const faulted = run.seen.filter(({ failure }) => failure !== undefined).slice(0, 1);
-  const evidence = proof.map(({ request }) => request);
-  // Any request can start an outage or an expiry, so the rule's evidence says more about those.
   const isRequestFault = run.failure?.kind === 'refused' || run.failure?.kind === 'answer-lost';
-  const requests: readonly EtcdRequestRecord[] = isRequestFault
-    ? [...faulted, ...evidence]
-    : [...evidence, ...faulted];
+  const faulted = isRequestFault ? run.seen.filter(isFaulted).slice(0, 1) : [];
+  return findFrames(run, [...faulted, ...proof.map(({ request }) => request)]);
+}
+
+function isFaulted({ failure }: EtcdRequestRecord): boolean {
+  return failure !== undefined;
+}
+
+function findFrames(run: TestRun, requests: readonly EtcdRequestRecord[]): RequestCaller['frames'] {
   const callers = requests.flatMap((request) => [request.caller, findOrigin(run, request).caller]);
   return callers.find((caller) => caller !== undefined && caller.frames.length > 0)?.frames ?? [];
 }
