@@ -330,8 +330,8 @@ function formatContainer(cluster: ExportedCluster, member: ExportedNode, count: 
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-${formatEnvironment(cluster, member, count)}          # A member is ready while it has a leader. A restart does not restore quorum, so a member is only
-          # restarted when it stops accepting connections.
+${formatEnvironment(cluster, member, count)}          # A member is ready while it can serve a linearizable read. A restart does not restore quorum, so a
+          # member is only restarted when it stops accepting connections.
           readinessProbe:
 ${formatReadinessProbe(member)}            periodSeconds: 5
             timeoutSeconds: 3
