@@ -36,13 +36,20 @@ export async function listKeys(node: NodeHandle, dir: string): Promise<readonly 
 
 let unsyncedStore: Promise<string> | undefined;
 
-/** Returns what `corral dev kv-raft` builds, without O_DSYNC and datasync() in disk-fs.ts. */
+/**
+ * Returns what `corral dev kv-raft` builds, without O_DSYNC and datasync() in disk-fs.ts. It also does
+ * not mark the end of its log, or it would notice the loss and refuse to start.
+ */
 export function buildUnsyncedStore(): Promise<string> {
   const tree = findWorkingTree(import.meta.dirname);
   unsyncedStore ??= buildComponent(findComponent('kv-raft'), tree).then(({ text }) => {
     const [flag, call] = [/ \| constants\S*\.O_DSYNC/, 'handle.datasync()'];
-    expect([flag.test(text), text.includes(call)]).toEqual([true, true]);
-    return text.replace(flag, '').replace(call, 'Promise.resolve()');
+    const mark = 'logEndMarker.advance(';
+    expect([flag.test(text), text.includes(call), text.includes(mark)]).toEqual([true, true, true]);
+    return text
+      .replace(flag, '')
+      .replace(call, 'Promise.resolve()')
+      .replace(mark, 'logEndMarker.close(');
   });
   return unsyncedStore;
 }
