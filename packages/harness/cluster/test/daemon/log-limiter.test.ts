@@ -115,7 +115,8 @@ it("limits the total of a node's logs, and spares the quiet ones", async () => {
   expect(lastLines(logPath('a'), 1)).toEqual(numberLines(98, 1));
 });
 
-it('deletes the oldest logs of a node that has too many', async () => {
+it('deletes the oldest logs of a node that has too many', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'process nodes need Linux');
   const { dir, logPath, check } = startLimiter();
   for (const second of [7, 6, 5, 4, 3, 2, 1]) {
     writeFileSync(logPath(`job@${second}`), 'done\n');

@@ -55,10 +55,10 @@ it('reuses a released cluster number, but not one that a daemon has locked', asy
 
 it('chooses a cluster number on macOS too, so that a plan can be shown', async () => {
   const home = createTempDir();
-  const { number } = await chooseNumber(home);
   const { platform } = process;
   onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
   Object.defineProperty(process, 'platform', { value: 'darwin' });
+  const { number } = await chooseNumber(home);
 
   // Numbers are not locked on macOS, so the same one is chosen again.
   expect((await chooseNumber(home)).number).toBe(number);
