@@ -105,7 +105,9 @@ func Run(c *Client) {
 
 func reconcile(c *Client, object ConfigMap) {
 	for patch := `{"data":{"state":"done"}}`; ; time.Sleep(10 * time.Millisecond) {
-		if _, err := c.Send("PATCH", configMaps+"/"+object.Metadata.Name, patch); err == nil {
+		_, err := c.Send("PATCH", configMaps+"/"+object.Metadata.Name, patch)
+		// Retrying for a deleted object would write the error into the next spec's object of that name.
+		if err == nil || strings.HasPrefix(err.Error(), "404") {
 			return
 		}
 		patch = `{"data":{"state":"done","lastError":"the update failed"}}`
