@@ -5,7 +5,7 @@ import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exclusionNotes } from './linux-only-tests.js';
-import { formatSummary, writeResult } from './test-results.js';
+import { formatSuiteSummary, writeResult } from './test-results.js';
 
 /** @import { TestModule } from 'vitest/node' */
 
@@ -39,7 +39,7 @@ export default class SummaryReporter {
       const result = { ...this.#result, notTested };
       if (file !== undefined) writeResult(file, result);
       else if (result.passed + result.failed + result.skipped > 0)
-        process.stdout.write(formatSummary(result, false));
+        process.stdout.write(formatSuiteSummary(result));
     });
   }
 

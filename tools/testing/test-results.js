@@ -73,3 +73,19 @@ export function formatSummary({ passed, failed, skipped, proven, notTested }, is
     .map((line) => `${line}\n`)
     .join('');
 }
+
+/**
+ * Formats the summary of a plain vitest run, such as the failover suite. If whole components were
+ * skipped, the last line names them, so that nobody takes the counts for a full pass.
+ *
+ * @param {Result} result
+ */
+export function formatSuiteSummary(result) {
+  const prefix = 'not covered: ';
+  const notTested = result.notTested.filter((note) => !note.startsWith(prefix));
+  const subjects = result.notTested
+    .filter((note) => note.startsWith(prefix))
+    .map((note) => note.slice(prefix.length));
+  const lastLine = subjects.length === 0 ? '' : `${prefix}${subjects.sort().join(', ')}\n`;
+  return formatSummary({ ...result, notTested }, false) + lastLine;
+}

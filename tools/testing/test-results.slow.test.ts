@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { formatSummary, readResult, mergeResults } from './test-results.js';
+import { formatSuiteSummary, formatSummary, readResult, mergeResults } from './test-results.js';
 
 const noEngineReason = 'containers are not tested here: no engine';
 const passingRun = {
@@ -34,6 +34,15 @@ it('prints how to run the remaining tests after a partial run', () => {
   expect(formatSummary(passingRun, true)).toMatch(
     /\n.*`npm run test:all`.*\n2 passed, 0 failed, 1 skipped\n$/,
   );
+});
+
+it('names the components that a suite did not cover in its last line', () => {
+  const notTested = ['not covered: fleet', noEngineReason, 'not covered: flannel'];
+
+  expect(formatSuiteSummary({ ...failingRun, notTested })).toBe(
+    `${noEngineReason}\n3 passed, 1 failed\nnot covered: flannel, fleet\n`,
+  );
+  expect(formatSuiteSummary(failingRun)).toMatch(/\n3 passed, 1 failed\n$/);
 });
 
 it('writes the counts, skip reasons, durations and passed smoke tests to the result file', () => {
