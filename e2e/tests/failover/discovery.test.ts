@@ -1,6 +1,8 @@
 // How nodes find each other through the discovery service. Corral starts real etcd members without it.
-import { expect, failoverTest, getClientUrl } from 'corral/vitest';
+import { expect, failoverTest, getClientUrl, test as clusterTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
+import { pollNodes, readMemberLog } from '../../support/helpers.js';
+import { runScript } from './support/machines.js';
 
 const test = failoverTest.extend('spec', { store: 'corral', workers: 1 });
 
@@ -45,6 +47,42 @@ failoverTest
       );
     },
   );
+
+// This cluster is founded twice, so its terms repeat, which `failoverTest` would report as two leaders.
+clusterTest.concurrent(
+  'members that are restarted or lose power while they wait for their peers still found the cluster',
+  async ({ cluster, seed, skip }) => {
+    skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
+    const nodes = ['n1', 'n2', 'n3'];
+    const { discovery } = await cluster.status({ units: false });
+    const url = `${await findService(cluster)}/${discovery?.token ?? ''}`;
+    const registrations = await listRegistrations(url);
+    // A boot waits for all members, so return to the state before it: no data, and an unused token.
+    await Promise.all(nodes.map((node) => stopAndDeleteData(cluster, node)));
+    for (const registration of registrations)
+      await fetch(`${url}/${registration.split(' ')[0] ?? ''}`, { method: 'DELETE' });
+
+    await Promise.all(['n1', 'n2'].map((node) => restartAndWaitForThird(cluster, node)));
+    await restartAndWaitForThird(cluster, 'n1');
+    await cluster.powerLoss('n2', { seed });
+    // The watch of n1 breaks off, so it must list the members again.
+    const outage = await cluster.inject({ kind: 'discovery' });
+    await cluster.heal({ id: outage?.id });
+    await runScript(cluster, 'n3', 'systemctl start --no-block etcd2');
+    await cluster.waitFor.leader({ within: '60s' });
+    await using v2 = await cluster.client({ node: 'n1' });
+    await v2.keys.set('/color', 'red');
+
+    // The token is full by now, but one of its slots belongs to n2.
+    await cluster.heal();
+    await cluster.waitFor.roles({ within: '30s' });
+    for (const node of nodes) {
+      await using member = await cluster.client({ node });
+      expect((await member.keys.get('/color', { quorum: true })).node.value, node).toBe('red');
+    }
+    expect(new Set(await listRegistrations(url))).toEqual(new Set(registrations));
+  },
+);
 
 for (const failover of ['etcd', 'quick'] as const) {
   test
@@ -154,6 +192,27 @@ const peerUrl = 'http://127.0.0.1:2380';
 async function findService(cluster: Cluster): Promise<string> {
   const { discovery } = await cluster.status({ units: false });
   return new URL(discovery?.url ?? '').origin;
+}
+
+async function stopAndDeleteData(cluster: Cluster, node: string): Promise<void> {
+  // On a process node, commands start in the node's root, and a relative path needs no namespaces.
+  const dataDir = `${cluster.plan.runtime === 'docker' ? '/' : ''}var/lib/etcd2`;
+  await runScript(cluster, node, `systemctl stop etcd2 && rm -r ${dataDir}/*`);
+}
+
+/** Resolves when the new process has found two registrations, and waits for the third. */
+async function restartAndWaitForThird(cluster: Cluster, node: string): Promise<void> {
+  const countReports = async (): Promise<number> => {
+    const log = await readMemberLog(cluster, node, 1_000);
+    expect(log, `the log of ${node}`).not.toContain('previously registered');
+    return log.split('found 2 peer(s), waiting').length;
+  };
+  const before = await countReports();
+  await runScript(cluster, node, 'systemctl restart --no-block etcd2');
+  await pollNodes(
+    `${node} to wait for its peers`,
+    async () => (await countReports()) > before || undefined,
+  );
 }
 
 async function createToken(cluster: Cluster, size?: number): Promise<string> {

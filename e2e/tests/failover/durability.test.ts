@@ -1,5 +1,6 @@
 // An acknowledged write is on the disks of a majority. Disk and power faults need Corral's etcd.
-import { expect, failoverTest } from 'corral/vitest';
+import { compactLogs, expect, failoverTest, saveSnapshots } from 'corral/vitest';
+import { trackSentSnapshots } from './support/snapshots.js';
 
 const test = failoverTest.extend('spec', { store: 'corral' });
 
@@ -26,6 +27,43 @@ test.concurrent('acknowledged writes and terms survive when all members lose pow
     expect(after.raft?.term, 'the term').toBeGreaterThan(before.raft?.term ?? 0);
   }
 });
+
+failoverTest
+  .extend('spec', {
+    store: 'corral',
+    set: { 'snapshot-count': 50, 'max-wals': 1, 'election-timeout': 3_000 },
+  })
+  .concurrent(
+    'snapshots and new log segments survive a power loss, after the log that they replace is deleted',
+    async ({ cluster, client, seed }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      const [behind, other] = followers;
+      // A power loss undoes the unsynced changes to directories from a random one on. The more come
+      // before a snapshot's rename, the more likely it is among them.
+      for (let round = 0; round < 4; round += 1) await saveSnapshots(cluster);
+      await cluster.kill(behind);
+      await client.via(leader).put('color', 'red');
+      await compactLogs(cluster, { members: [leader, other] });
+      // These fill more than a segment. Starting the next one makes the deletion of the old ones durable.
+      await using etcd = await cluster.etcd3({ node: leader });
+      const [largeCount, largeValue] = [9, 'x'.repeat(1_000_000)];
+      for (let i = 0; i < largeCount; i += 1) await etcd.put(`large/${i}`, largeValue);
+      // The received snapshot is this follower's only copy of the data.
+      const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, other]);
+      await cluster.heal();
+      await waitForSentSnapshot();
+      await client.via(behind).put('size', 'large');
+
+      await cluster.powerLoss('all', { seed });
+      await cluster.heal();
+      for (const node of [leader, ...followers]) {
+        expect(await client.via(node).get('color'), node).toBe('red');
+        await using member = await cluster.etcd3({ node });
+        const { kvs } = await member.list({ prefix: 'large/' });
+        expect(kvs.filter(({ value }) => value === largeValue).length, node).toBe(largeCount);
+      }
+    },
+  );
 
 test.concurrent('a write is acknowledged only after a follower has synced it', async ({
   cluster,

@@ -1,5 +1,6 @@
 // Leader election, pre-vote and leadership transfer.
 import {
+  connectGrpc,
   expect,
   failoverTest as test,
   listByMemberId,
@@ -125,6 +126,31 @@ test.concurrent('the leadership moves to a chosen member, even over a slow link 
   await cluster.moveLeader(target);
   await workload.progress(10, 30_000);
   await cluster.moveLeader(leader);
+});
+
+test.concurrent('a leader abandons a transfer to an unreachable member, and accepts writes again', async ({
+  cluster,
+  client,
+}) => {
+  // An unplanned election ends a transfer too.
+  const { leader, target } = await repeatSetUp('a transfer to time out', async () => {
+    await cluster.heal();
+    const roles = await cluster.waitFor.roles();
+    const { name, memberId } = await cluster.resolve(roles.followers[0], { units: false });
+    await cluster.isolate(name);
+    using connection = await connectGrpc(cluster, roles.leader);
+    const outcome = await connection
+      .call('moveLeader', { targetId: BigInt(`0x${memberId ?? ''}`) }, { 'grpc-timeout': '2S' })
+      .then(() => 'moved', String);
+    return /timed out|deadline/i.test(outcome) && { leader: roles.leader, target: name };
+  });
+  await client.via(leader).put('color', 'red');
+
+  // The healed link may still deliver the request to campaign, now that the target lacks a write.
+  await cluster.heal();
+  expect(await client.via(target).get('color')).toBe('red');
+  await cluster.moveLeader(target);
+  await client.via(leader).put('color', 'green');
 });
 
 // With this timeout, only a transfer can produce a leader within the wait below.

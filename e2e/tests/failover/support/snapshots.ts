@@ -1,5 +1,5 @@
 // Fills a store with every kind of state, reads it back from one member, and observes snapshot transfers.
-import { expect } from 'corral/vitest';
+import { expect, getClientUrl } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 
 const hourSeconds = 3_600;
@@ -86,13 +86,24 @@ export async function readState(cluster: Cluster, node: string) {
 async function readV2State(cluster: Cluster, node: string): Promise<unknown> {
   const v2 = await cluster.client({ node });
   try {
-    const { node: tree } = await v2.keys.get('/data', { recursive: true, sorted: true });
+    const { node: tree, etcdIndex } = await v2.keys.get('/data', { recursive: true, sorted: true });
     const { node: hidden } = await v2.keys.get('/data/_hidden');
     // A watch from an old index returns an event from the member's history.
     const signal = AbortSignal.timeout(10_000);
     const events = v2.watch('/data/_hidden', { waitIndex: hidden.modifiedIndex, signal });
     const { value: event } = await events.next();
-    const state = { tree, hidden, event: event?.node, roles: await v2.auth.roles() };
+    const url = await getClientUrl(cluster, node);
+    const counters = (await (await fetch(`${url}/v2/stats/store`)).json()) as object;
+    const state = {
+      tree,
+      etcdIndex,
+      hidden,
+      event: event?.node,
+      roles: await v2.auth.roles(),
+      // Each member counts its own reads and watchers.
+      counters: { ...counters, getsSuccess: 0, getsFail: 0, watchers: 0 },
+      version: await (await fetch(`${url}/version`)).text(),
+    };
     // Unlike the expiration time, the remaining TTL changes.
     return JSON.parse(JSON.stringify(state, (key, value: unknown) => (key === 'ttl' ? 0 : value)));
   } finally {
