@@ -102,8 +102,6 @@ failoverTest
       await etcd.put('large', 'x'.repeat(1_000_000));
       await client.via(leader).put('color', 'red');
       await compactLogs(cluster, { members: [leader, other] });
-      const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, other]);
-
       const failuresBefore = await countFailedSnapshots(cluster, [leader, other]);
 
       // At this rate, the transfer takes much longer than the time between two resets.
@@ -128,7 +126,7 @@ failoverTest
       await cluster.heal();
       // Data that is already queued would keep its slow rate.
       await cluster.resetConnections([leader, other], behind);
+      // Only a snapshot has this write. The leader may not count it as sent, if the reset cuts off the response.
       expect(await client.via(behind).get('color')).toBe('red');
-      await waitForSentSnapshot();
     },
   );
