@@ -11,6 +11,7 @@ import { desiredUnitsOn } from '../engine/desired-units.js';
 import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Registry } from '../registry/registry.js';
 import type { SchedulingState, Job, Machine } from '../model/snapshot.js';
+import type { PeerQuorum } from '../peers/peer-quorum.js';
 import { Fence } from './fence.js';
 import type { FenceStorage, FenceOptions } from './fence.js';
 import { HeartbeatSender } from './heartbeat-sender.js';
@@ -33,6 +34,7 @@ export type AgentOptions = {
    * whether units may keep running. If undefined, fencing is off.
    */
   readonly storeMembers: FenceOptions['members'] | undefined;
+  readonly peers: Pick<PeerQuorum, 'hasPeers' | 'confirmOutage' | 'recordHeartbeat'>;
   readonly fenceStorage: FenceStorage;
   readonly onProblem?: ProblemListener | undefined;
 };
@@ -71,7 +73,10 @@ export class Agent {
     }
     this.#heartbeats = new HeartbeatSender({
       ...options,
-      onBeat: (atMs) => this.#fence?.recordHeartbeat(atMs),
+      onBeat: (atMs) => {
+        options.peers.recordHeartbeat(atMs);
+        this.#fence?.recordHeartbeat(atMs);
+      },
       onAlive: () => view.refresh(),
     });
     this.#reconcileTask = new PeriodicTask({

@@ -1,11 +1,12 @@
 // Fencing: stops this machine's units shortly before its TTL expires, because other machines may
-// start them after that. Each successful heartbeat restarts the countdown. It also restarts if
-// probes show that the store has been down for everyone for a long time, because no units can be
-// rescheduled then.
+// start them after that. Each successful heartbeat restarts the countdown. It also restarts while
+// no units can be rescheduled: if probes show that the store has long been down for everyone, or if
+// most machines vote that they cannot reach it.
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { isLongOutage, updateOutage } from '../model/outage.js';
 import type { Outage } from '../model/outage.js';
+import type { PeerQuorum } from '../peers/peer-quorum.js';
 import type { EtcdMemberProber } from './etcd-member-prober.js';
 
 /**
@@ -21,6 +22,7 @@ export interface FenceStorage {
 
 export type FenceOptions = {
   readonly members: Pick<EtcdMemberProber, 'refresh' | 'probeAll' | 'close'>;
+  readonly peers: Pick<PeerQuorum, 'hasPeers' | 'confirmOutage'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
@@ -33,6 +35,8 @@ export type FenceOptions = {
  * before the countdown expires.
  */
 const checksPerTtl = 24;
+/** How many times per TTL a won vote is repeated. Like a heartbeat, it leaves most of the countdown. */
+const votesPerTtl = 6;
 /**
  * Two fractions of the TTL:
  * - `lateHeartbeatFraction`: after this long without a heartbeat, the fence starts probing the
@@ -46,16 +50,19 @@ export class Fence {
   readonly #options: FenceOptions;
   readonly #checkTask: PeriodicTask;
   #deadlineTimer: Timer;
+  #countdownFromMs: number;
   #isFenced = false;
   #lastHeartbeatMs = -Infinity;
   #membersRefreshedMs = -Infinity;
   #outage: Outage | undefined;
+  #isOutageLogged = false;
 
   /** Creates the fence and starts its countdown. */
   constructor(options: FenceOptions) {
     this.#options = options;
     const { clock, ttlMs, logger, storage } = options;
-    this.#deadlineTimer = this.#scheduleDeadline(clock.now() - (storage.ageMs() ?? 0));
+    this.#countdownFromMs = clock.now() - (storage.ageMs() ?? 0);
+    this.#deadlineTimer = this.#scheduleDeadline();
     this.#checkTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
@@ -74,6 +81,7 @@ export class Fence {
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
     this.#lastHeartbeatMs = atMs;
+    this.#isOutageLogged = false;
     this.#restartCountdown(atMs);
   }
 
@@ -86,7 +94,7 @@ export class Fence {
   }
 
   async #check(): Promise<void> {
-    const { members, clock, ttlMs, logger } = this.#options;
+    const { members, clock, ttlMs } = this.#options;
     if (clock.now() - this.#lastHeartbeatMs < ttlMs * lateHeartbeatFraction) {
       this.#outage = undefined;
       if (this.#membersRefreshedMs === this.#lastHeartbeatMs) return;
@@ -94,28 +102,54 @@ export class Fence {
       await members.refresh();
       return;
     }
-    const previousOutage = this.#outage;
+    await this.#probeMembers();
+    await this.#pollPeers();
+  }
+
+  async #probeMembers(): Promise<void> {
+    const { members, peers, clock, ttlMs } = this.#options;
     // Take the timestamp before probing. The store may recover right after it responds, so a later
     // time would overstate the outage.
     const probedAtMs = clock.now();
-    this.#outage = updateOutage(previousOutage, await members.probeAll(), probedAtMs);
+    // A firewall also refuses connections, so trust a refusal only if there is no peer to poll.
+    const results = (await members.probeAll()).map((result) =>
+      result === 'refused' && peers.hasPeers ? 'silent' : result,
+    );
+    this.#outage = updateOutage(this.#outage, results, probedAtMs);
     if (this.#outage === undefined) return;
     const { sinceMs, lastSeenMs } = this.#outage;
-    if (previousOutage === undefined) logger.warn('etcd has no quorum; units keep running');
+    this.#logOutage('etcd has no quorum; units keep running');
     if (isLongOutage(lastSeenMs - sinceMs, ttlMs)) this.#restartCountdown(lastSeenMs);
+  }
+
+  async #pollPeers(): Promise<void> {
+    const { peers, clock, ttlMs } = this.#options;
+    const polledAtMs = clock.now();
+    if (this.#isFenced || polledAtMs - this.#countdownFromMs < ttlMs / votesPerTtl) return;
+    if (!(await peers.confirmOutage())) return;
+    this.#logOutage('most machines cannot reach etcd; units keep running');
+    this.#restartCountdown(polledAtMs);
+  }
+
+  #logOutage(message: string): void {
+    if (!this.#isOutageLogged) this.#options.logger.warn(message);
+    this.#isOutageLogged = true;
   }
 
   #restartCountdown(fromMs: number): void {
     const { storage, clock } = this.#options;
-    storage.keep(clock.now() - fromMs);
+    // A slow heartbeat may have started before the last vote.
+    this.#countdownFromMs = Math.max(this.#countdownFromMs, fromMs);
+    storage.keep(clock.now() - this.#countdownFromMs);
     this.#isFenced = false;
     this.#deadlineTimer.cancel();
-    this.#deadlineTimer = this.#scheduleDeadline(fromMs);
+    this.#deadlineTimer = this.#scheduleDeadline();
   }
 
-  #scheduleDeadline(fromMs: number): Timer {
+  #scheduleDeadline(): Timer {
     const { clock, ttlMs, onFence } = this.#options;
-    return clock.setTimer(fromMs + ttlMs * (1 - stopMarginFraction) - clock.now(), () => {
+    const deadlineMs = this.#countdownFromMs + ttlMs * (1 - stopMarginFraction);
+    return clock.setTimer(deadlineMs - clock.now(), () => {
       this.#isFenced = true;
       onFence();
     });

@@ -6,6 +6,8 @@ import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { outageVotePath } from '../peers/outage-voter.js';
+import type { OutageVoter } from '../peers/outage-voter.js';
 import type { Registry } from '../registry/registry.js';
 import { discoveryResource } from './discovery.js';
 import { explainResource, reportResources, startResources } from './extensions.js';
@@ -65,11 +67,12 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
   return app;
 }
 
-/** Creates a read-only API that serves only unit status and logs. The daemons of other machines call it. */
+/** Creates the API that the daemons of other machines call. It serves only unit status, logs and outage votes. */
 export function createReportsApi(
   options: Pick<FleetApiOptions, 'clock' | 'logger' | 'version'> & {
     readonly registry: Pick<Registry, 'snapshot'>;
     readonly reports: UnitReports;
+    readonly voter: Pick<OutageVoter, 'cast' | 'read'>;
   },
 ): FastifyInstance {
   const app = createApp(options);
@@ -78,6 +81,8 @@ export function createReportsApi(
     '/ext/v1',
     reportResources(options.reports, new SnapshotProvider(options)),
   );
+  app.get(outageVotePath, (_request, reply) => reply.send(options.voter.read()));
+  app.post(outageVotePath, (_request, reply) => reply.send(options.voter.cast()));
   return app;
 }
 

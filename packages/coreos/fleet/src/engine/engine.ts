@@ -6,15 +6,22 @@ import type { ClusterView } from '../registry/cluster-view.js';
 import type { Placements } from '../registry/placements.js';
 import { isLongOutage } from '../model/outage.js';
 import type { SchedulingState } from '../model/snapshot.js';
+import type { PeerQuorum } from '../peers/peer-quorum.js';
 import { planScheduling } from './scheduler.js';
-import type { SchedulingDecision, SchedulingTask } from './scheduler.js';
+import type { SchedulingDecision, SchedulingOptions, SchedulingTask } from './scheduler.js';
 import type { LeaderElection } from './leader-election.js';
-import { updateLiveness } from './liveness.js';
+import {
+  findHoldReason,
+  hasOutlastedVoters,
+  listMissingTargets,
+  updateLiveness,
+} from './liveness.js';
 import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 
 export type EngineOptions = {
-  readonly view: Pick<ClusterView, 'latest' | 'onRead' | 'refresh'>;
+  readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onRead' | 'refresh'>;
+  readonly peers: Pick<PeerQuorum, 'ruleOutOutage'>;
   readonly leadership: LeaderElection;
   readonly placements: Placements;
   readonly clock: Clock;
@@ -93,14 +100,32 @@ export class Engine {
   }
 
   async #schedule(cluster: SchedulingState): Promise<void> {
-    const { clock, agentTtlMs, movesInMinority } = this.#options;
+    const { view, clock, intervalMs, agentTtlMs, movesInMinority } = this.#options;
     const options = { nowMs: clock.now(), liveness: this.#liveness, agentTtlMs, movesInMinority };
-    const decision = planScheduling(cluster, options);
+    const mayHaveOutageVote = !(await this.#confirmLosses(cluster, options));
+    const decision = planScheduling(cluster, { ...options, mayHaveOutageVote });
     this.#logDecision(decision);
+    // The watch may be hanging, and the wait must not end with a view that lacks a returned machine.
+    if (decision.holdReason !== undefined && clock.now() - view.readAtMs >= intervalMs)
+      view.refresh();
     const isDone = await this.#runTasks(decision.tasks);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
     this.#scheduledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
+  }
+
+  /** Whether the missing machines have stopped their units. Polls the others only if that decides a move. */
+  async #confirmLosses(cluster: SchedulingState, options: SchedulingOptions): Promise<boolean> {
+    const { peers, view } = this.#options;
+    const missing = listMissingTargets(cluster);
+    if (missing.length === 0 || findHoldReason(cluster, options) !== undefined) return false;
+    const isConfirmed = await peers.ruleOutOutage({
+      present: [...cluster.machines.values()],
+      knownCount: options.liveness.lastSeenMs.size,
+      trustsSilence: hasOutlastedVoters(cluster, options),
+    });
+    // A machine may have returned during the poll.
+    return isConfirmed && !missing.some((id) => view.latest?.machines.has(id) === true);
   }
 
   async #runTasks(tasks: readonly SchedulingTask[]): Promise<boolean> {

@@ -7,6 +7,8 @@ export type MachineLiveness = {
   /** The time at which the store became available after the last long outage. */
   readonly storeAvailableSinceMs: number;
   readonly lastSeenMs: ReadonlyMap<string, number>;
+  /** The last time at which fewer than half of the machines were up. */
+  readonly lastMinorityMs?: number;
 };
 
 export type LivenessOptions = {
@@ -18,20 +20,43 @@ export type LivenessOptions = {
 
 /** A machine that has units placed on it but was never seen counts as seen now. */
 export function updateLiveness(
-  { machines, jobs }: SchedulingState,
+  cluster: SchedulingState,
   options: LivenessOptions,
 ): MachineLiveness {
+  const { machines, jobs } = cluster;
   const { nowMs, liveness, agentTtlMs } = options;
   const lastSeenMs = new Map(liveness.lastSeenMs);
   for (const { target } of jobs.values()) {
     if (target !== undefined && !lastSeenMs.has(target)) lastSeenMs.set(target, nowMs);
   }
   for (const id of machines.keys()) lastSeenMs.set(id, nowMs);
-  if (isMinority(machines.size, lastSeenMs.size)) return { ...liveness, lastSeenMs };
+  if (isMinority(machines.size, lastSeenMs.size))
+    return { ...liveness, lastSeenMs, lastMinorityMs: nowMs };
+  // Missing machines must still count while they may be voting for an outage.
+  const wasMinority = nowMs - (liveness.lastMinorityMs ?? -Infinity) < 2 * agentTtlMs;
+  if (wasMinority || listMissingTargets(cluster).length > 0) return { ...liveness, lastSeenMs };
   // Forget machines that have been gone for at least one TTL. Machines that fail together all
   // disappear within one TTL, so a later loss counts as a separate failure.
   const recent = [...lastSeenMs].filter(([, seenAtMs]) => nowMs - seenAtMs < agentTtlMs);
   return { ...liveness, lastSeenMs: new Map(recent) };
+}
+
+/** Returns the IDs of the missing machines on which units are placed. */
+export function listMissingTargets({ machines, jobs }: SchedulingState): readonly string[] {
+  const targets = new Set([...jobs.values()].flatMap(({ target }) => target ?? []));
+  return [...targets].filter((id) => !machines.has(id));
+}
+
+/**
+ * Whether the machines that are present have outlasted the latest loss by so long that they cannot
+ * have voted for an outage. A voter's key expires within two TTLs, even if the store still received
+ * heartbeats whose responses were lost.
+ */
+export function hasOutlastedVoters(cluster: SchedulingState, options: LivenessOptions): boolean {
+  const { nowMs, liveness, agentTtlMs } = options;
+  const { storeAvailableSinceMs, lastSeenMs, lastMinorityMs = -Infinity } = liveness;
+  const lossesMs = listMissingTargets(cluster).map((id) => lastSeenMs.get(id) ?? nowMs);
+  return nowMs - Math.max(storeAvailableSinceMs, lastMinorityMs, ...lossesMs) >= 2 * agentTtlMs;
 }
 
 /**

@@ -18,6 +18,8 @@ export type SchedulingTask =
 export type SchedulingOptions = LivenessOptions & {
   /** Whether to move the units of lost machines even while fewer than half of the machines are up. */
   readonly movesInMinority: boolean;
+  /** Whether missing machines may be keeping their units after an outage vote. Defaults to false. */
+  readonly mayHaveOutageVote?: boolean;
 };
 
 export type SchedulingDecision = {
@@ -36,7 +38,11 @@ export function planScheduling(
   cluster: SchedulingState,
   options: SchedulingOptions,
 ): SchedulingDecision {
-  const holdReason = findHoldReason(cluster, options);
+  const holdReason =
+    findHoldReason(cluster, options) ??
+    (options.mayHaveOutageVote === true
+      ? 'too few machines have confirmed that they can reach etcd'
+      : undefined);
   const placement = placeUnits(cluster, () => holdReason !== undefined);
   const { targets, evictions } = placement;
   const jobs = [...cluster.jobs.values()].sort((a, b) => (a.name < b.name ? -1 : 1));

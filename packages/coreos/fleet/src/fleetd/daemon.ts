@@ -1,7 +1,7 @@
 // Wires fleetd's components together. The process, its signals and its sockets are handled in main.ts.
 import type { RequestListener } from 'node:http';
-import { EtcdClient } from '@corral/etcd-client';
-import type { EtcdClientOptions } from '@corral/etcd-client';
+import { EtcdClient, HttpTransport } from '@corral/etcd-client';
+import type { EtcdClientOptions, Transport } from '@corral/etcd-client';
 import { collectProcessMetrics, renderMetricFamily } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
@@ -20,6 +20,8 @@ import { Placements } from '../registry/placements.js';
 import { AgentRegistry } from '../registry/agent-registry.js';
 import { Registry } from '../registry/registry.js';
 import { fleetVersion } from '../model/version.js';
+import { OutageVoter } from '../peers/outage-voter.js';
+import { PeerQuorum } from '../peers/peer-quorum.js';
 import type { FleetdConfig } from './config.js';
 import { MachineReports } from './unit-reports.js';
 
@@ -38,6 +40,8 @@ export type FleetdOptions = {
     | 'reportsPort'
   >;
   readonly etcd: EtcdClientOptions;
+  /** Carries outage votes to the reports port of other machines. Defaults to HTTP. */
+  readonly peerTransport?: Transport;
   readonly machineId: string;
   readonly publicIp: () => string;
   readonly units: UnitManager;
@@ -61,9 +65,12 @@ const pollIntervalMs = 5_000;
 const probeTimeoutMs = (agentTtlMs: number): number => Math.min(1_000, agentTtlMs / 30);
 
 export class Fleetd {
+  /** Responds to outage votes. `report` serves it over HTTP. */
+  readonly voter: OutageVoter;
   readonly #logger: Logger;
   readonly #etcd: EtcdClient;
   readonly #view: ClusterView;
+  readonly #peers: PeerQuorum;
   readonly #agent: Agent;
   readonly #engine: Engine | undefined;
   readonly #api: FastifyInstance;
@@ -91,10 +98,22 @@ export class Fleetd {
     this.#logger = logger;
     this.#etcd = etcd;
     this.#view = view;
+    this.voter = new OutageVoter({ machineId, clock, ttlMs: agentTtlMs });
+    this.#peers = new PeerQuorum({
+      machineId,
+      view,
+      clock,
+      voter: this.voter,
+      transport: options.peerTransport ?? new HttpTransport({ dialMap: options.etcd.dialMap }),
+      port: config.reportsPort,
+      ttlMs: agentTtlMs,
+      movesInMinority: config.movesInMinority,
+    });
     this.#agent = new Agent({
       ...shared,
       machineId,
       view,
+      peers: this.#peers,
       units,
       ttlMs: agentTtlMs,
       fenceStorage: options.fenceMemory,
@@ -122,7 +141,7 @@ export class Fleetd {
       addressOf: (id) => view.latest?.machines.get(id)?.publicIp,
     });
     const apiOptions = { registry, clock, logger, reports, version: fleetVersion };
-    this.#reportsApi = createReportsApi(apiOptions);
+    this.#reportsApi = createReportsApi({ ...apiOptions, voter: this.voter });
     this.#api = createFleetApi({
       ...apiOptions,
       pageLimit: config.pageLimit,
@@ -151,6 +170,7 @@ export class Fleetd {
         ...errorFields(result.reason),
       });
     }
+    this.#peers.close();
     await this.#view.close();
     this.#etcd.close();
   }
@@ -177,6 +197,7 @@ export class Fleetd {
       intervalMs,
       agentTtlMs,
       movesInMinority,
+      peers: this.#peers,
       leadership: new LeaderElection({ keys, clock, machineId, ttlMs }),
       placements: new Placements({ etcd, prefix }),
     });

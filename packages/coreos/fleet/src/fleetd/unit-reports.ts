@@ -6,6 +6,7 @@ import type { Clock, DialMap } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import type { LogOptions, UnitLocation, UnitReports } from '../api/extensions.js';
 import { FleetApiClient } from '../api/api-client.js';
+import { peerUrl } from '../peers/peer-url.js';
 
 export type MachineReportsOptions = {
   readonly machineId: string;
@@ -58,9 +59,8 @@ export class MachineReports implements UnitReports {
     signal: AbortSignal,
   ): Promise<AsyncIterable<string> | undefined> {
     const { port, dialMap, addressOf, clock } = this.#options;
-    const host = addressOf(machineId) ?? '';
-    if (port === 0 || host === '') return undefined;
-    const url = new URL(`http://${host.includes(':') ? `[${host}]` : host}:${port}`);
+    const url = peerUrl(addressOf(machineId) ?? '', port);
+    if (port === 0 || url === undefined) return undefined;
     const trace = (): undefined => undefined;
     const client = new FleetApiClient({
       address: { url, dialMap, tls: {} },

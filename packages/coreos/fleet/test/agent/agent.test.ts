@@ -313,6 +313,31 @@ describe('an agent that cannot reach the store', () => {
     expect(units.calls).toContain('stop a.service');
   });
 
+  it('does not take refused connections as proof of an outage if it has peers', async () => {
+    const { units, connection, store, peers } = await startMachine();
+
+    connection.isCut = true;
+    peers.hasPeers = true;
+    store.probeResults = ['refused', 'refused', 'refused'];
+    await cluster.advance(30_000);
+
+    expect(units.calls).toContain('stop a.service');
+  });
+
+  it('keeps units running for as long as most machines vote for an outage', async () => {
+    const { units, connection, peers } = await startMachine();
+
+    connection.isCut = true;
+    peers.isOutage = true;
+    await cluster.advance(90_000);
+    const stoppedEarly = units.calls.includes('stop a.service');
+    peers.isOutage = false;
+    await cluster.advance(28_000);
+
+    expect(stoppedEarly).toBe(false);
+    expect(units.calls).toContain('stop a.service');
+  });
+
   it('stops its units anyway if the store lost its quorum only briefly', async () => {
     const { units, connection, store } = await startMachine();
 

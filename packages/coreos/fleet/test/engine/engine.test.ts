@@ -6,6 +6,7 @@ import { ClusterView } from '../../src/registry/cluster-view.js';
 import { Engine } from '../../src/engine/engine.js';
 import { LeaderElection } from '../../src/engine/leader-election.js';
 import { EngineLeaseStore } from '../../src/registry/engine-lease-store.js';
+import type { PeerQuorum } from '../../src/peers/peer-quorum.js';
 import { Placements } from '../../src/registry/placements.js';
 import { Registry } from '../../src/registry/registry.js';
 import { TestCluster } from '../support/cluster.js';
@@ -34,12 +35,14 @@ function startEngine(
     intervalMs = 50,
     leaseMs = 1_000,
     agentTtlMs = 30_000,
+    ruleOutOutage = () => Promise.resolve(true),
   }: {
     readonly clock?: Clock;
     readonly logger?: Logger;
     readonly intervalMs?: number;
     readonly leaseMs?: number;
     readonly agentTtlMs?: number;
+    readonly ruleOutOutage?: PeerQuorum['ruleOutOutage'];
   } = {},
 ): StartedEngine {
   const connection = new StoreConnection(client());
@@ -62,6 +65,7 @@ function startEngine(
     intervalMs,
     agentTtlMs,
     movesInMinority: false,
+    peers: { ruleOutOutage },
     leadership: new LeaderElection({ keys, clock, machineId, ttlMs: leaseMs }),
     placements: new Placements({ etcd, prefix }),
   });
@@ -130,6 +134,35 @@ describe('the leading engine', () => {
       await clock.advance(100);
       expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
     });
+  });
+
+  it('waits two more TTLs if the other machines do not respond to its poll', async () => {
+    await cluster.submit('a.service', 'launched');
+    await cluster.place('a.service', 'lost');
+    await cluster.addMachine('m1');
+    const clock = new ManualClock();
+    const startMs = clock.now();
+    const log = new RecordingLog();
+    startEngine('m1', {
+      clock,
+      logger: log,
+      leaseMs: 10_000,
+      agentTtlMs: 1_000,
+      ruleOutOutage: ({ trustsSilence }) => Promise.resolve(trustsSilence),
+    });
+
+    await vi.waitFor(
+      async () => {
+        await clock.advance(50);
+        expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
+      },
+      { timeout: 10_000, interval: 10 },
+    );
+
+    expect(clock.now() - startMs).toBeGreaterThanOrEqual(2_000);
+    expect(log.lines.map(({ fields }) => fields['why'])).toContain(
+      'too few machines have confirmed that they can reach etcd',
+    );
   });
 
   it('moves nothing after a store outage until machines have had time to reconnect', async () => {

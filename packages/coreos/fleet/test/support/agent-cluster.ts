@@ -29,6 +29,8 @@ export type TestMachine = {
   readonly log: RecordingLog;
   /** The results that the machine gets when it probes the store's members. */
   readonly store: { probeResults: readonly ProbeResult[] };
+  /** Whether the machine has peers, and whether most of them vote for an outage. */
+  readonly peers: { hasPeers: boolean; isOutage: boolean };
   /** Simulates a crash of the agent, which leaves its units running. */
   crash(): Promise<void>;
 };
@@ -62,6 +64,12 @@ export class AgentCluster extends TestCluster {
       probeAll: () => Promise.resolve(store.probeResults),
       close: () => undefined,
     };
+    const peers = {
+      hasPeers: false,
+      isOutage: false,
+      confirmOutage: (): Promise<boolean> => Promise.resolve(peers.isOutage),
+      recordHeartbeat: () => undefined,
+    };
     const agent = new Agent({
       ...shared,
       machineId,
@@ -69,6 +77,7 @@ export class AgentCluster extends TestCluster {
       units,
       ttlMs: agentTtlMs,
       storeMembers,
+      peers,
       fenceStorage: { ageMs: () => undefined, keep: () => undefined },
       machine: () => ({ ...buildMachine(machineId, metadata), publicIp }),
       presence: new AgentRegistry({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
@@ -79,7 +88,7 @@ export class AgentCluster extends TestCluster {
       await agent.abandon();
     };
     this.#crashFunctions.push(crash);
-    return { agent, units, connection, log, store, crash };
+    return { agent, units, connection, log, store, peers, crash };
   }
 
   async launch(

@@ -25,8 +25,18 @@ export class SimClientTransport implements Transport {
   readonly #sim: ClientContext;
   readonly #host: string;
   readonly #process: SimProcess;
+  readonly #isFirewalled: () => boolean;
 
-  constructor(sim: ClientContext, from: { readonly host: string; readonly process: SimProcess }) {
+  constructor(
+    sim: ClientContext,
+    from: {
+      readonly host: string;
+      readonly process: SimProcess;
+      /** Whether a firewall refuses the client's new connections. */
+      readonly isFirewalled?: () => boolean;
+    },
+  ) {
+    this.#isFirewalled = from.isFirewalled ?? (() => false);
     this.#sim = sim;
     this.#host = from.host;
     this.#process = from.process;
@@ -52,6 +62,7 @@ export class SimClientTransport implements Transport {
   #dial(member: Machine): SimProcess | 'refused' | 'timeout' {
     const { network } = this.#sim;
     const { process, app, host } = member;
+    if (this.#isFirewalled()) return 'refused';
     const isReachable = network.isLinkUp(this.#host, host) && network.isLinkUp(host, this.#host);
     if (!isReachable || (process === undefined && member.isOff)) return 'timeout';
     return process === undefined || app === undefined ? 'refused' : process;

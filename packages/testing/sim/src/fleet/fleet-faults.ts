@@ -10,6 +10,8 @@ import type { FleetMachine } from './fleet-machine.js';
 /** The delay before systemd restarts a killed fleetd. */
 const restartMs = 300;
 
+type Host = Machine | FleetMachine;
+
 export type FleetFaultOptions = {
   readonly sim: SimContext;
   readonly machines: readonly FleetMachine[];
@@ -36,7 +38,7 @@ export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): 
       sim.log(`${description} for ${Math.round(durationMs)} ms`);
       sim.verdicts.count(kind);
       onFault(kind, machine);
-      inject(nemesis, { kind, sim, machine, member, durationMs, prng: faultPrng });
+      inject(nemesis, { kind, sim, machines, machine, member, durationMs, prng: faultPrng });
     });
   }
 }
@@ -46,17 +48,18 @@ function inject(
   fault: {
     readonly kind: FleetFaultKind;
     readonly sim: SimContext;
+    readonly machines: readonly FleetMachine[];
     readonly machine: FleetMachine;
     readonly member: Machine;
     readonly durationMs: number;
     readonly prng: Prng;
   },
 ): void {
-  const { kind, sim, machine, member, durationMs, prng } = fault;
-  const cut = (...members: readonly Machine[]): void => {
-    for (const { host } of members) {
-      sim.network.cut(machine.host, host);
-      nemesis.schedule(durationMs, () => sim.network.restore(machine.host, host));
+  const { kind, sim, machines, machine, member, durationMs, prng } = fault;
+  const cut = (targets: readonly Host[], source: Host = machine): void => {
+    for (const { host } of targets) {
+      sim.network.cut(source.host, host);
+      nemesis.schedule(durationMs, () => sim.network.restore(source.host, host));
     }
   };
   switch (kind) {
@@ -73,18 +76,30 @@ function inject(
       nemesis.schedule(durationMs, () => machine.startDaemon());
       break;
     case 'machine cut off':
-      cut(...sim.machines);
+      cut(sim.machines);
       break;
     case 'fleetd killed while cut off':
-      cut(...sim.machines);
+      cut(sim.machines);
       nemesis.schedule(durationMs * prng.next(), () => {
         machine.killDaemon();
         nemesis.schedule(restartMs, () => machine.startDaemon());
       });
       break;
     case 'link to a member cut':
-      cut(member);
+      cut([member]);
       break;
+    case 'connections refused':
+      machine.firewalledUntilMs = Math.max(machine.firewalledUntilMs, sim.loop.now + durationMs);
+      if (prng.next() < 0.5) cut(machines);
+      break;
+    case 'machines partitioned': {
+      // The side without the quorum keeps one member.
+      const side = [member, ...machines.filter((other) => other === machine || prng.next() < 0.5)];
+      const otherSide = [...sim.machines, ...machines].filter((other) => !side.includes(other));
+      for (const source of side) cut(otherSide, source);
+      for (const source of otherSide) cut(side, source);
+      break;
+    }
     case 'store without majority':
       for (const lostMember of sim.machines.filter((other) => other !== member)) {
         lostMember.kill('process');

@@ -9,6 +9,7 @@ import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
 import { SimClientTransport } from './client-transport.js';
 import type { ClientContext } from './client-transport.js';
+import { SimPeerTransport } from './peer-transport.js';
 
 export const keyPrefix = '/fleet/';
 /** The longest time that systemd takes to start or stop a unit. */
@@ -21,6 +22,8 @@ export type FleetMachineOptions = {
   readonly engineIntervalMs: number;
   readonly isFencing: boolean;
   readonly prng: Prng;
+  /** Returns the fleetd that runs on another machine. */
+  readonly findDaemon: (host: string) => Fleetd | undefined;
   /** Called when a unit such as "web.service" starts or stops. */
   readonly onUnit: (unit: string, isActive: boolean) => void;
 };
@@ -28,6 +31,8 @@ export type FleetMachineOptions = {
 export class FleetMachine {
   readonly host: string;
   readonly metadata: ReadonlyMap<string, string>;
+  /** Until this time of the event loop, a firewall refuses connections to the members. */
+  firewalledUntilMs = 0;
   readonly #sim: ClientContext;
   readonly #options: FleetMachineOptions;
   readonly #clock: ClockState;
@@ -55,6 +60,10 @@ export class FleetMachine {
     return this.#running;
   }
 
+  get daemon(): Fleetd | undefined {
+    return this.#fleetd;
+  }
+
   get isUp(): boolean {
     return this.#units !== undefined;
   }
@@ -72,7 +81,7 @@ export class FleetMachine {
 
   startDaemon(): void {
     if (this.#process !== undefined || this.#units === undefined) return;
-    const { host, metadata, ttlMs, engineIntervalMs, isFencing, prng } = this.#options;
+    const { host, metadata, ttlMs, engineIntervalMs, isFencing, prng, findDaemon } = this.#options;
     const process = this.#sim.spawn(this.#clock);
     this.#process = process;
     const machineNumber = Number(host.slice(1));
@@ -83,7 +92,7 @@ export class FleetMachine {
         engineIntervalMs,
         agentTtlMs: ttlMs,
         metadata,
-        reportsPort: 0,
+        reportsPort: 4002,
         isEngineDisabled: false,
         isWatching: true,
         isFencing,
@@ -98,10 +107,15 @@ export class FleetMachine {
         ],
         timeoutMs: ttlMs / 6,
         clock: process,
-        exchange: new SimClientTransport(this.#sim, { host, process }),
+        exchange: new SimClientTransport(this.#sim, {
+          host,
+          process,
+          isFirewalled: () => this.#sim.loop.now < this.firewalledUntilMs,
+        }),
       },
+      peerTransport: new SimPeerTransport(this.#sim.network, { host, process, findDaemon }),
       machineId: host,
-      publicIp: () => `10.0.0.${machineNumber}`,
+      publicIp: () => host,
       units: bindUnitsToProcess(this.#units, process, () => unitLatencyMaxMs * prng.next()),
       fenceMemory: {
         ageMs: () =>

@@ -37,6 +37,7 @@ export class FleetWorkload {
         engineIntervalMs,
         isFencing,
         prng: prng.fork(host),
+        findDaemon: (peer) => this.#machines.find((machine) => machine.host === peer)?.daemon,
         metadata: new Map([['zone', zones[i % zones.length] ?? '']]),
         onUnit: (unit, isActive) => this.#checkUnitChange(host, unit, isActive),
       });
@@ -61,7 +62,10 @@ export class FleetWorkload {
   }
 
   heal(): void {
-    for (const machine of this.#machines) machine.boot();
+    for (const machine of this.#machines) {
+      machine.firewalledUntilMs = 0;
+      machine.boot();
+    }
   }
 
   /** Describes a unit that is not in its desired state, or returns undefined if there is none. */

@@ -43,6 +43,8 @@ export const fleetFaultKinds = [
   'machine cut off',
   'fleetd killed while cut off',
   'link to a member cut',
+  'connections refused',
+  'machines partitioned',
   'store without majority',
 ] as const;
 export type FleetFaultKind = (typeof fleetFaultKinds)[number];

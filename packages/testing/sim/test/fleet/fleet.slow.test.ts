@@ -35,6 +35,16 @@ it("stops a partitioned machine's units in time, even if its fleetd restarts dur
   expect(counts.get(faults[0])).toBeGreaterThan(0);
 });
 
+it('never runs a unit twice while machines are firewalled or partitioned', async () => {
+  const faults = ['connections refused', 'machines partitioned'] as const;
+  const { failure, counts } = await runSeed(6, {
+    change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, faults } }),
+  });
+
+  expect(failure).toBeUndefined();
+  expect(faults.filter((kind) => !counts.has(kind))).toEqual([]);
+});
+
 it("reschedules a lost machine's units within 5 seconds of its TTL expiring", async () => {
   const faults = ['machine lost'] as const;
   const { failure, counts } = await runSeed(15, {

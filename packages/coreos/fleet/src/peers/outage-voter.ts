@@ -1,0 +1,71 @@
+// This machine's part in outage votes. A machine that cannot reach the store votes that there is an
+// outage, so that other machines may keep their units. For one TTL afterward, it admits the vote to
+// any engine that wants to reschedule units.
+import type { Clock } from '@corral/kit';
+
+export type OutageVote = {
+  readonly machineId: string;
+  /** Whether the machine has voted for an outage within the last TTL. */
+  readonly hasVoted: boolean;
+  /** The time since the machine's last heartbeat or won vote. Set only in the response that casts a vote. */
+  readonly isolatedMs?: number;
+};
+
+/** The path on the reports port. POST requests a vote, and GET reads it. */
+export const outageVotePath = '/ext/v1/outage-vote';
+
+/** A machine votes after this fraction of the TTL without a heartbeat. By then it has missed two. */
+const voteAfterFraction = 1 / 3;
+
+export type OutageVoterOptions = {
+  readonly machineId: string;
+  readonly clock: Clock;
+  readonly ttlMs: number;
+};
+
+export class OutageVoter {
+  readonly #options: OutageVoterOptions;
+  #lastHeartbeatMs: number | undefined;
+  #lastVoteMs = -Infinity;
+  #lastMajorityMs = -Infinity;
+
+  constructor(options: OutageVoterOptions) {
+    this.#options = options;
+  }
+
+  recordHeartbeat(atMs: number): void {
+    this.#lastHeartbeatMs = atMs;
+  }
+
+  /** Records that a majority voted for an outage at this machine's request. */
+  recordMajority(atMs: number): void {
+    this.#lastMajorityMs = atMs;
+  }
+
+  /** Votes for an outage if heartbeats have stopped. A machine that has never registered does not vote. */
+  cast(): OutageVote {
+    const { clock, ttlMs } = this.#options;
+    const nowMs = clock.now();
+    const heartbeatAgeMs = nowMs - (this.#lastHeartbeatMs ?? nowMs);
+    if (heartbeatAgeMs < ttlMs * voteAfterFraction) return this.read();
+    this.#lastVoteMs = nowMs;
+    return { ...this.read(), isolatedMs: Math.min(heartbeatAgeMs, nowMs - this.#lastMajorityMs) };
+  }
+
+  read(): OutageVote {
+    const { machineId, clock, ttlMs } = this.#options;
+    return { machineId, hasVoted: clock.now() - this.#lastVoteMs < ttlMs };
+  }
+}
+
+/** Returns undefined unless `text` is a vote of this machine. Another machine may have taken its address. */
+export function decodeVote(text: string, machineId: string): OutageVote | undefined {
+  try {
+    const vote = JSON.parse(text) as Readonly<Record<string, unknown>>;
+    const { hasVoted, isolatedMs } = vote;
+    if (vote['machineId'] !== machineId || typeof hasVoted !== 'boolean') return undefined;
+    return { machineId, hasVoted, ...(typeof isolatedMs === 'number' && { isolatedMs }) };
+  } catch {
+    return undefined;
+  }
+}

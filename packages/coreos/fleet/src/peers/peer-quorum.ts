@@ -1,0 +1,135 @@
+// Polls the fleetds of other machines directly, because an agent cannot tell a member that is down
+// from one that only it cannot reach. An agent keeps its units without the store if more than half
+// of the machines vote for an outage. An engine reschedules units if at least half have not voted.
+// Those two groups would share a machine, so both cannot happen at once.
+import type { Transport } from '@corral/etcd-client';
+import type { Clock } from '@corral/kit';
+import type { Machine } from '../model/snapshot.js';
+import type { ClusterView } from '../registry/cluster-view.js';
+import { decodeVote, outageVotePath } from './outage-voter.js';
+import type { OutageVote, OutageVoter } from './outage-voter.js';
+import { peerUrl } from './peer-url.js';
+
+export type PeerQuorumOptions = {
+  readonly machineId: string;
+  readonly voter: OutageVoter;
+  readonly view: Pick<ClusterView, 'onRead'>;
+  readonly transport: Transport;
+  /** The reports port of all machines. With 0, machines do not vote. */
+  readonly port: number;
+  readonly clock: Clock;
+  readonly ttlMs: number;
+  readonly movesInMinority: boolean;
+};
+
+type Peer = Pick<Machine, 'id' | 'publicIp'>;
+
+/** How long a machine that is gone still counts, because it may return on the other side of a partition. */
+const peerMemoryMs = 3_600_000;
+
+export class PeerQuorum {
+  readonly #options: PeerQuorumOptions;
+  readonly #peers = new Map<string, Peer & { readonly lastSeenMs: number }>();
+  readonly #unsubscribeView: () => void;
+
+  constructor(options: PeerQuorumOptions) {
+    this.#options = options;
+    this.#unsubscribeView = options.view.onRead(({ machines }) => this.#remember(machines));
+  }
+
+  /** Whether there is another machine to poll. */
+  get hasPeers(): boolean {
+    return this.#peers.size > 0;
+  }
+
+  /** Records a successful heartbeat, which ends this machine's part in an outage. */
+  recordHeartbeat(atMs: number): void {
+    this.#options.voter.recordHeartbeat(atMs);
+  }
+
+  /** If this resolves to true, no engine reschedules units within one TTL from the call. */
+  async confirmOutage(): Promise<boolean> {
+    if (!this.hasPeers) return false;
+    const { voter, clock, ttlMs } = this.#options;
+    const startMs = clock.now();
+    const { isolatedMs } = voter.cast();
+    if (isolatedMs === undefined) return false;
+    const peers = [...this.#peers.values()];
+    // Engines may have forgotten a machine that was cut off much earlier, so its vote binds nobody.
+    const isolatedMaxMs = isolatedMs + ttlMs / 2;
+    const isOutage = await reachesCount(
+      this.#outageQuorum(peers.length + 1) - 1,
+      peers.map(async (peer) => {
+        const vote = await this.#request('POST', peer);
+        return vote?.isolatedMs !== undefined && vote.isolatedMs <= isolatedMaxMs;
+      }),
+    );
+    if (isOutage) voter.recordMajority(startMs);
+    return isOutage;
+  }
+
+  /**
+   * Whether so many of the `present` machines have not voted that no missing machine can be keeping
+   * its units. With `trustsSilence`, a machine that does not respond counts as not having voted.
+   */
+  async ruleOutOutage(options: {
+    readonly present: readonly Peer[];
+    readonly knownCount: number;
+    readonly trustsSilence: boolean;
+  }): Promise<boolean> {
+    const { present, knownCount, trustsSilence } = options;
+    const { port, machineId, voter } = this.#options;
+    if (port === 0) return true;
+    return reachesCount(
+      knownCount - this.#outageQuorum(knownCount) + 1,
+      present.map(async (peer) => {
+        const vote = peer.id === machineId ? voter.read() : await this.#request('GET', peer);
+        return vote === undefined ? trustsSilence : !vote.hasVoted;
+      }),
+    );
+  }
+
+  close(): void {
+    this.#unsubscribeView();
+    this.#options.transport.close();
+  }
+
+  #remember(machines: ReadonlyMap<string, Machine>): void {
+    const { machineId, port, clock } = this.#options;
+    if (port === 0) return;
+    const nowMs = clock.now();
+    for (const { id, publicIp } of machines.values()) {
+      if (id !== machineId) this.#peers.set(id, { id, publicIp, lastSeenMs: nowMs });
+    }
+    for (const { id, lastSeenMs } of this.#peers.values()) {
+      if (nowMs - lastSeenMs > peerMemoryMs) this.#peers.delete(id);
+    }
+  }
+
+  /** If engines reschedule units for any number of machines, an outage needs the votes of all. */
+  #outageQuorum(machineCount: number): number {
+    return this.#options.movesInMinority ? machineCount : Math.floor(machineCount / 2) + 1;
+  }
+
+  async #request(method: 'GET' | 'POST', { id, publicIp }: Peer): Promise<OutageVote | undefined> {
+    const { transport, port, ttlMs } = this.#options;
+    // The timeout leaves an agent time for several polls before its countdown expires.
+    const request = { method, path: outageVotePath, timeoutMs: Math.min(1_000, ttlMs / 8) };
+    const url = peerUrl(publicIp, port);
+    if (url === undefined) return undefined;
+    const result = await transport.exchange(url.origin, request);
+    return result.ok ? decodeVote(result.answer.body, id) : undefined;
+  }
+}
+
+/** Resolves as soon as `count` results are true, so that silent machines do not delay a quorum. */
+function reachesCount(count: number, results: readonly Promise<boolean>[]): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    let trueCount = 0;
+    const counted = results.map(async (result) => {
+      if (await result) trueCount += 1;
+      if (trueCount >= count) resolve(true);
+    });
+    Promise.all(counted).then(() => resolve(false), reject);
+  });
+}

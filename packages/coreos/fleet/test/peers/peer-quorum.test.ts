@@ -1,0 +1,198 @@
+// Outage votes between machines m1, m2, and so on, whose links the test controls.
+import type { Transport } from '@corral/etcd-client';
+import { ManualClock } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import type { SchedulingState } from '../../src/model/snapshot.js';
+import { OutageVoter, decodeVote } from '../../src/peers/outage-voter.js';
+import { PeerQuorum } from '../../src/peers/peer-quorum.js';
+import type { PeerQuorumOptions } from '../../src/peers/peer-quorum.js';
+import { buildMachine } from '../support/builders.js';
+
+const ttlMs = 30_000;
+
+class Machines {
+  readonly clock = new ManualClock();
+  /** Connections to these machines fail at once. */
+  unreachable: readonly string[] = [];
+  /** Requests to these machines never end. */
+  hanging: readonly string[] = [];
+  readonly #voters = new Map<string, OutageVoter>();
+  readonly #quorums = new Map<string, PeerQuorum>();
+  readonly #listeners: ((cluster: SchedulingState) => void)[] = [];
+
+  constructor(count: number, overrides: Partial<PeerQuorumOptions> = {}) {
+    const ids = Array.from({ length: count }, (_, i) => `m${i + 1}`);
+    const shared = { clock: this.clock, ttlMs };
+    const onRead = (listener: (cluster: SchedulingState) => void): (() => void) => {
+      this.#listeners.push(listener);
+      return () => undefined;
+    };
+    for (const machineId of ids) {
+      const voter = new OutageVoter({ ...shared, machineId });
+      const options = { ...shared, machineId, voter, port: 4002, movesInMinority: false };
+      const transport = this.#transport;
+      this.#voters.set(machineId, voter);
+      this.#quorums.set(
+        machineId,
+        new PeerQuorum({ ...options, view: { onRead }, transport, ...overrides }),
+      );
+    }
+    this.sendHeartbeats(ids);
+    this.register(ids);
+  }
+
+  /** Lets all machines read a registry that lists these machines. */
+  register(ids: readonly string[]): void {
+    const machines = new Map(ids.map((id) => [id, { ...buildMachine(id), publicIp: id }]));
+    for (const listener of this.#listeners) listener({ machines, jobs: new Map(), index: 1 });
+  }
+
+  sendHeartbeats(ids: readonly string[]): void {
+    for (const id of ids) this.#quorums.get(id)!.recordHeartbeat(this.clock.now());
+  }
+
+  /** Lets `ms` pass, in which only the `connected` machines reach the store. */
+  async advance(ms: number, connected: readonly string[]): Promise<void> {
+    await this.clock.advance(ms);
+    this.sendHeartbeats(connected);
+  }
+
+  keepsUnits(id: string): Promise<boolean> {
+    return this.#quorums.get(id)!.confirmOutage();
+  }
+
+  /** The first machine of `present` runs the engine. */
+  movesUnits(present: readonly string[], trustsSilence = false): Promise<boolean> {
+    return this.#quorums.get(present[0]!)!.ruleOutOutage({
+      present: present.map((id) => ({ id, publicIp: id })),
+      knownCount: this.#quorums.size,
+      trustsSilence,
+    });
+  }
+
+  readonly #transport: Transport = {
+    exchange: (endpoint, { method }) => {
+      const id = new URL(endpoint).hostname;
+      if (this.hanging.includes(id)) return new Promise(() => undefined);
+      if (this.unreachable.includes(id))
+        return Promise.resolve({ ok: false, failure: { kind: 'not-sent', error: new Error(id) } });
+      const voter = this.#voters.get(id)!;
+      const body = JSON.stringify(method === 'POST' ? voter.cast() : voter.read());
+      return Promise.resolve({ ok: true, answer: { status: 200, headers: {}, body } });
+    },
+    close: () => undefined,
+  };
+}
+
+it.each([
+  [2, false],
+  [3, false],
+  [4, false],
+  [5, false],
+  [4, true],
+])(
+  'lets exactly one side of a partition run the units (%i machines, movesInMinority: %s)',
+  async (count, movesInMinority) => {
+    const ids = Array.from({ length: count }, (_, i) => `m${i + 1}`);
+    for (let cutOffCount = 1; cutOffCount < count; cutOffCount += 1) {
+      const machines = new Machines(count, { movesInMinority });
+      const connected = ids.slice(cutOffCount);
+      await machines.advance(ttlMs / 2, connected);
+
+      const keeps = await machines.keepsUnits('m1');
+
+      expect(keeps).toBe(!movesInMinority && cutOffCount * 2 > count);
+      expect(await machines.movesUnits(connected)).toBe(!keeps);
+    }
+  },
+);
+
+describe('an agent without the store', () => {
+  it('does not count machines that it cannot reach', async () => {
+    const machines = new Machines(5);
+    await machines.advance(ttlMs / 2, []);
+    machines.unreachable = ['m3', 'm4', 'm5'];
+
+    expect(await machines.keepsUnits('m1')).toBe(false);
+  });
+
+  it('does not wait for silent machines once it has a majority', async () => {
+    const machines = new Machines(5);
+    await machines.advance(ttlMs / 2, []);
+    machines.hanging = ['m2', 'm3'];
+
+    expect(await machines.keepsUnits('m1')).toBe(true);
+  });
+
+  it('does not count a machine that lost the store much earlier', async () => {
+    const machines = new Machines(3);
+    await machines.advance(ttlMs, ['m1', 'm3']);
+    await machines.advance(ttlMs / 2, ['m3']);
+
+    expect(await machines.keepsUnits('m1')).toBe(false);
+  });
+
+  it('counts a machine that missed a brief return of the store', async () => {
+    const machines = new Machines(3);
+    await machines.advance(ttlMs, []);
+    await machines.keepsUnits('m2');
+    machines.sendHeartbeats(['m1', 'm3']);
+    await machines.advance(ttlMs / 2, []);
+    machines.unreachable = ['m3'];
+
+    expect(await machines.keepsUnits('m1')).toBe(true);
+  });
+
+  it.each([
+    [60_000, false],
+    [3_700_000, true],
+  ])('counts machines that left %i ms ago as gone for good: %s', async (ms, isForgotten) => {
+    const machines = new Machines(5);
+    await machines.advance(ms, ['m1', 'm2']);
+    machines.register(['m1', 'm2']);
+    machines.unreachable = ['m3', 'm4', 'm5'];
+    await machines.advance(ttlMs / 2, []);
+
+    expect(await machines.keepsUnits('m1')).toBe(isForgotten);
+  });
+});
+
+describe('an engine', () => {
+  it('does not count a voter for one TTL, even if the voter reaches the store again', async () => {
+    const machines = new Machines(3);
+    const connected = ['m3', 'm2'];
+    await machines.advance(ttlMs / 2, ['m3']);
+    await machines.keepsUnits('m1');
+
+    await machines.advance(ttlMs - 1, connected);
+    const movesEarly = await machines.movesUnits(connected, true);
+    await machines.advance(1, connected);
+
+    expect([movesEarly, await machines.movesUnits(connected)]).toEqual([false, true]);
+  });
+
+  it('counts a machine that does not respond only if it trusts silence', async () => {
+    const machines = new Machines(3);
+    machines.unreachable = ['m2'];
+
+    expect(await machines.movesUnits(['m3', 'm2'])).toBe(false);
+    expect(await machines.movesUnits(['m3', 'm2'], true)).toBe(true);
+  });
+});
+
+it('holds no votes without a reports port', async () => {
+  const machines = new Machines(3, { port: 0 });
+  await machines.advance(ttlMs / 2, []);
+
+  expect([await machines.keepsUnits('m1'), await machines.movesUnits(['m3'])]).toEqual([
+    false,
+    true,
+  ]);
+});
+
+it.each(['', 'null', '{"error":{"code":404}}', '{"machineId":"m2","hasVoted":false}'])(
+  'does not take %j for a vote of m1',
+  (text) => {
+    expect(decodeVote(text, 'm1')).toBeUndefined();
+  },
+);
