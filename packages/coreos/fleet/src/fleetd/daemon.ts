@@ -55,7 +55,7 @@ export type FleetdOptions = {
 
 /**
  * How often to reread the registry even if the watch reports no change. The watch may be hanging on
- * a broken connection.
+ * a broken connection. A shorter agent TTL takes its place, so that a failover is not much slower then.
  */
 const rereadIntervalMs = 30_000;
 /** How often to poll the registry when watches are disabled. The original fleet uses the same interval. */
@@ -93,7 +93,7 @@ export class Fleetd {
     const view = new ClusterView({
       ...shared,
       enableWatches,
-      rereadIntervalMs: enableWatches ? rereadIntervalMs : pollIntervalMs,
+      rereadIntervalMs: enableWatches ? Math.min(rereadIntervalMs, agentTtlMs) : pollIntervalMs,
     });
     this.#logger = logger;
     this.#etcd = etcd;

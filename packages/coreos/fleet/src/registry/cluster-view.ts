@@ -22,6 +22,8 @@ export type ClusterViewOptions = {
 
 /** Changes within this time are picked up by a single read. */
 const batchDelayMs = 50;
+/** The delay after a failed read. No watch is open then, so nothing else would trigger the next one. */
+const retryIntervalMs = 1_000;
 /**
  * The pause after a read, as a multiple of the read's duration. It is limited to one second. Each
  * read fetches all units, so without the pause a stream of small changes would keep every machine
@@ -42,6 +44,7 @@ export class ClusterView {
     this.#readTask = new PeriodicTask({
       clock: options.clock,
       periodMs: options.rereadIntervalMs,
+      retryMs: Math.min(retryIntervalMs, options.rereadIntervalMs),
       gatherMs: batchDelayMs,
       rest: readPauseFactor,
       round: () => this.#read(),

@@ -127,6 +127,22 @@ describe('Agent', () => {
     expect(await readStates('a.service')).toEqual(['m1 loaded active']);
   });
 
+  it('soon repeats a failed read of the registry', async () => {
+    await cluster.launch('a.service', { on: 'm1' });
+    const { units, connection, log } = cluster.start('m1');
+    await waitForStates('a.service', 'm1 loaded active');
+    connection.cutKeys = /\/job$/;
+    await cluster.registry.destroyUnit('a.service');
+    await cluster.advanceUntil(() =>
+      expect(log.lines.map(({ message }) => message)).toContain('cannot read the registry'),
+    );
+
+    connection.cutKeys = undefined;
+    await cluster.advance(3_000, connection);
+
+    expect(units.calls).toContain('unload a.service');
+  });
+
   it('runs the global units that fit its machine', async () => {
     await cluster.launch('a.service', {
       text: '[X-Fleet]\nGlobal=true\nMachineMetadata=disk=ssd',
