@@ -289,7 +289,13 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   if (fleet === null)
     return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
   const { units } = fleet;
-  const activeUnits = units.filter((unit) => unit.wanted !== 'inactive');
+  // Units that run twice come first, so that the limit does not hide them.
+  const activeUnits = [
+    ...units.filter(({ duplicatedOn }) => duplicatedOn !== undefined),
+    ...units.filter(
+      ({ duplicatedOn, wanted }) => duplicatedOn === undefined && wanted !== 'inactive',
+    ),
+  ];
   if (activeUnits.length === 0) return [];
   const listedUnits = wide ? activeUnits : activeUnits.slice(0, listedUnitsMax);
   const hiddenCount = activeUnits.length - listedUnits.length;
@@ -304,7 +310,9 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
 }
 
 /** For example "running on n1 w1, failed on w2". */
-function formatPlacement({ places: placements, why: reason }: FleetUnit): string {
+function formatPlacement({ places: placements, why: reason, duplicatedOn }: FleetUnit): string {
+  if (duplicatedOn !== undefined)
+    return `DUPLICATED: running on ${duplicatedOn.join(' ')}, but should run on only one node`;
   if (placements.length === 0) return `not scheduled: ${reason ?? 'it has not been started'}`;
   const nodes = new Map<string, string[]>();
   for (const { node, sub: subState } of placements)

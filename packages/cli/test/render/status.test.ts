@@ -330,6 +330,19 @@ describe('fleet units', () => {
     ]);
   });
 
+  it('come first if they run twice, with all their nodes', () => {
+    const unit = { wanted: 'launched', places: [placement('w2', 'running')] } as const;
+    const units = [
+      { ...unit, name: 'a.service' },
+      { ...unit, name: 'b.service', duplicatedOn: ['w1', 'w2'] },
+    ];
+
+    expect(renderFleetLines({ nodes: ['w2'], units })).toEqual([
+      '  b.service  DUPLICATED: running on w1 w2, but should run on only one node',
+      '  a.service  running on w2',
+    ]);
+  });
+
   it('are capped at 20 rows, and omitted if there are none', () => {
     const units = Array.from({ length: 25 }, (_, i) => {
       return { name: `a${i}.service`, wanted: 'launched', places: [] } as const;

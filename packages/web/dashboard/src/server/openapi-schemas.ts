@@ -324,6 +324,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
         wanted: { enum: ['inactive', 'loaded', 'launched'] },
         places: list(objectSchema({ node: string, active: string, sub: string })),
         'why?': string,
+        'duplicatedOn?': list(string),
       }),
     ),
   }),

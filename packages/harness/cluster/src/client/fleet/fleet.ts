@@ -38,7 +38,7 @@ export type FleetWaitOptions = {
 
 export type FleetCluster = {
   readonly plan: ClusterPlan;
-  status(options: { readonly units: false }): Promise<ClusterStatus>;
+  status(options: { readonly units: boolean }): Promise<ClusterStatus>;
 };
 
 const storeTimeoutMs = 5_000;
@@ -52,13 +52,15 @@ export class Fleet {
     this.#cluster = cluster;
   }
 
+  /** Also queries the nodes, to find units that run twice. */
   status(): Promise<FleetStatus> {
-    return this.#withRegistry((registry) => this.#readStatus(registry));
+    return this.#withRegistry((registry) => this.#readStatus(registry, { units: true }));
   }
 
   /** Returns undefined if fleet has no such unit. */
   async unit(name: string): Promise<FleetUnit | undefined> {
-    return findUnit(await this.status(), withUnitType(name));
+    const status = await this.#withRegistry((registry) => this.#readStatus(registry));
+    return findUnit(status, withUnitType(name));
   }
 
   /**
@@ -158,23 +160,24 @@ export class Fleet {
     });
   }
 
-  async #readStatus(registry: Registry): Promise<FleetStatus> {
+  async #readStatus(registry: Registry, options = { units: false }): Promise<FleetStatus> {
     const [snapshot, status] = await Promise.all([
       registry.snapshot(),
-      this.#cluster.status({ units: false }),
+      this.#cluster.status(options),
     ]);
     const ids = new Map(this.#cluster.plan.nodes.map(({ name, machineId }) => [name, machineId]));
-    const nodes = status.nodes.map(({ name, state }) => {
-      return { name, state, machineId: ids.get(name) ?? '' };
+    const nodes = status.nodes.map(({ name, state, units }) => {
+      return { name, state, units, machineId: ids.get(name) ?? '' };
     });
     return toFleetStatus(snapshot, nodes);
   }
 
   async #withRegistry<T>(work: (registry: Registry) => Promise<T>): Promise<T> {
-    const { name, nodes } = await this.#cluster.status({ units: false });
-    // Prefer running members that reported their Raft status, then other running nodes.
-    const rank = ({ state, raft }: NodeStatus): number =>
-      state !== 'running' ? 2 : raft === null ? 1 : 0;
+    const { name, nodes, leader } = await this.#cluster.status({ units: false });
+    // Prefer the leader, because another member may be cut off. Then prefer running members that
+    // reported their Raft status, then other running nodes.
+    const rank = ({ name: node, state, raft }: NodeStatus): number =>
+      state !== 'running' ? 3 : raft === null ? 2 : Number(node !== leader);
     const endpoints = [...nodes]
       .sort((a, b) => rank(a) - rank(b))
       .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));

@@ -2,6 +2,7 @@
 // Does no I/O.
 import { explainUnit } from '@corral/fleet/client';
 import type { Job, Snapshot, TargetState } from '@corral/fleet/client';
+import type { UnitStatus } from '../../model/status/unit-status.js';
 
 export type FleetPlacement = {
   readonly node: string;
@@ -24,6 +25,11 @@ export type FleetUnit = {
   readonly places: readonly FleetPlacement[];
   /** Why the unit is not on any running node. Set only if its target state is `loaded` or `launched`. */
   readonly why?: string;
+  /**
+   * Set if a unit that is not global runs on several nodes. The nodes report this themselves, because
+   * the registry does not know what a node runs that has lost contact. Only `Fleet.status` sets it.
+   */
+  readonly duplicatedOn?: readonly string[];
 };
 
 export type FleetStatus = {
@@ -37,6 +43,8 @@ export type FleetNode = {
   readonly name: string;
   readonly machineId: string;
   readonly state: 'running' | 'killed' | 'paused' | 'stopped';
+  /** The units as the node's systemd reports them. Omitted or empty if they were not read. */
+  readonly units?: readonly UnitStatus[];
 };
 
 /** Ignores nodes that are not running, because the registry keeps their stale unit states for a while. */
@@ -54,13 +62,14 @@ export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): 
         return [{ node: name, active: state.activeState, sub: state.subState }];
       });
       const { name, targetState } = job;
-      if (placements.length > 0 || targetState === 'inactive')
-        return { name, wanted: targetState, places: placements };
+      const hosts = job.requirements.isGlobal ? [] : running.filter((node) => runsUnit(node, name));
+      const isUnplaced = placements.length === 0 && targetState !== 'inactive';
       return {
         name,
         wanted: targetState,
         places: placements,
-        why: explainUnplaced(job, snapshot, nodes),
+        ...(isUnplaced && { why: explainUnplaced(job, snapshot, nodes) }),
+        ...(hosts.length > 1 && { duplicatedOn: hosts.map((node) => node.name) }),
       };
     }),
   };
@@ -107,6 +116,12 @@ export function describeUnit({
   }
   const descriptions = placements.map(({ node, active, sub }) => `${active} (${sub}) on ${node}`);
   return `${name} is ${descriptions.join(', ')}`;
+}
+
+function runsUnit({ units = [] }: FleetNode, unit: string): boolean {
+  return units.some(
+    ({ name, state, reason }) => name === unit && state === 'active' && reason !== 'completed',
+  );
 }
 
 function explainUnplaced(job: Job, snapshot: Snapshot, nodes: readonly FleetNode[]): string {

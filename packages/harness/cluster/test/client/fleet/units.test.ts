@@ -52,6 +52,24 @@ function getUnit(snapshot: Snapshot, fleetNodes = nodes): FleetUnit {
 }
 
 describe('fleet unit status', () => {
+  it.each([
+    ['a unit that runs on two nodes', '', {}, 'running', ['n1', 'w1']],
+    ['a global unit', 'Global=true', {}, 'running', undefined],
+    ['a unit that has completed on one node', '', { reason: 'completed' }, 'running', undefined],
+    ['a unit that has stopped on one node', '', { state: 'skipped' }, 'running', undefined],
+    ['a unit on a paused node', '', {}, 'paused', undefined],
+  ] as const)('reports the duplicates of %s', (_, text, change, state, duplicatedOn) => {
+    const active = { name: 'web.service', state: 'active' } as const;
+    const fleetNodes = [
+      { ...nodes[0]!, state, units: [{ ...active, ...change }] },
+      { ...nodes[1]!, units: [active] },
+    ];
+
+    const unit = getUnit(createSnapshot(toMachineId('w1'), text), fleetNodes);
+
+    expect(unit.duplicatedOn).toEqual(duplicatedOn);
+  });
+
   it('shows a unit on the node whose machine ID it is scheduled to', () => {
     const unit = getUnit(createSnapshot(toMachineId('w1')));
 

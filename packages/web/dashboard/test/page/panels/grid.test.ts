@@ -40,6 +40,13 @@ describe('unit grid', () => {
   const rows = buildUnitGrid(fleet);
   const findRow = (name: string) => rows.find((candidate) => candidate.name.startsWith(name));
 
+  it('marks a unit that runs twice, even if the registry shows one healthy copy', () => {
+    const duplicatedOn = ['w2', 'w3'];
+    const units = [{ ...fleet.units[0]!, duplicatedOn }];
+
+    expect(buildUnitGrid({ ...fleet, units })).toMatchObject([{ health: 'bad', duplicatedOn }]);
+  });
+
   it('has a cell for each machine', () => {
     expect(findRow('web')?.cells).toEqual([
       undefined,

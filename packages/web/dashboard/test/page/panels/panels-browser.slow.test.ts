@@ -110,6 +110,10 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
       '● active (running)',
     ]);
     await page.getByText('no machine has disk=ssd').waitFor();
+
+    const [web] = source.fleetStatus.units;
+    source.fleetStatus = { nodes: ['n2'], units: [{ ...web!, duplicatedOn: ['n1', 'n2'] }] };
+    await page.getByText('running on n1, n2, but should run on only one node').waitFor();
   });
 
   it("shows a loading message until a panel's data arrives", async () => {

@@ -20,6 +20,8 @@ export type UnitRow = {
   readonly health: UnitHealth;
   /** Why the unit is not running on any machine. Undefined if there is nothing to explain. */
   readonly reason: string | undefined;
+  /** The nodes that run the unit, if it should run on only one. They need not have a column. */
+  readonly duplicatedOn: readonly string[] | undefined;
   /** One cell per machine, in machine order. Undefined for a machine that does not have the unit. */
   readonly cells: readonly (Cell | undefined)[];
 };
@@ -36,11 +38,13 @@ export function buildUnitGrid({ nodes, units }: FleetStatus): readonly UnitRow[]
       const { active, sub } = placement;
       return { label: `${active} (${sub})`, health: classifyState(unit, active) };
     });
+    const { duplicatedOn } = unit;
     return {
       name: unit.name,
       desiredState: desiredStateLabels[unit.wanted],
-      health: findWorstHealth(unit, cells),
-      reason: unit.why,
+      health: duplicatedOn === undefined ? findWorstHealth(unit, cells) : 'bad',
+      reason: duplicatedOn === undefined ? unit.why : undefined,
+      duplicatedOn,
       cells,
     };
   });

@@ -66,15 +66,25 @@ function Grid({ machines, rows }: GridProps) {
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, desiredState, health, reason, cells }) => (
+          {rows.map(({ name, desiredState, health, reason, duplicatedOn, cells }) => (
             <Fragment key={name}>
-              <tr class={reason === undefined ? undefined : 'explained'}>
+              <tr class={(reason ?? duplicatedOn) === undefined ? undefined : 'explained'}>
                 <th scope="row">{name}</th>
                 <td class="aside">{desiredState}</td>
                 {cells.map((cell, index) => (
                   <td key={machines[index]}>{cell !== undefined && <UnitState {...cell} />}</td>
                 ))}
               </tr>
+              {duplicatedOn !== undefined && (
+                <tr>
+                  <td colSpan={machines.length + 2}>
+                    <p class="why">
+                      <UnitState health={health} label="duplicated" />: running on{' '}
+                      {duplicatedOn.join(', ')}, but should run on only one node.
+                    </p>
+                  </td>
+                </tr>
+              )}
               {reason !== undefined && (
                 <tr>
                   <td colSpan={machines.length + 2}>
