@@ -1,0 +1,100 @@
+// A machine that loses etcd stops its units before they move, unless most machines have lost it too.
+import { expect } from 'corral/vitest';
+import { pollNodes } from '../../support/helpers.js';
+import {
+  agentTtlMs,
+  findOverlaps,
+  fleetTest,
+  occupyMachines,
+  readRuns,
+  signalFleetd,
+  waitForAgents,
+  waitForMachines,
+  waitForMove,
+  waitForRuns,
+} from './support/fleet.js';
+import { unitRuntime } from './support/machines.js';
+
+const members = ['n1', 'n2', 'n3'];
+const machines = [...members, 'w1', 'w2'];
+const listOthers = (...nodes: readonly string[]): readonly string[] =>
+  machines.filter((node) => !nodes.includes(node));
+
+fleetTest('links', { central: 3, workers: 2 })(
+  'no link fault makes a unit run twice',
+  async ({ cluster }) => {
+    /** Each round costs a TTL, so it cuts off two machines. */
+    const expectSafeMove = async (
+      lostNodes: readonly string[],
+      inject: () => Promise<unknown>,
+    ): Promise<void> => {
+      const before = await occupyMachines(cluster);
+      await inject();
+      expect(findOverlaps(await waitForMove(cluster, before, lostNodes))).toEqual([]);
+      await cluster.heal();
+    };
+    const findFollower = async (): Promise<string> => (await cluster.waitFor.roles()).followers[0];
+
+    await expectSafeMove(['w1', 'w2'], async () => {
+      await cluster.refuse(['w1', 'w2'], members);
+    });
+
+    const refused = await findFollower();
+    await expectSafeMove([refused, 'w1'], async () => {
+      await cluster.refuse(listOthers(refused), refused);
+      await cluster.refuse(refused, listOthers(refused));
+      await cluster.partition(members, 'w1', { oneWay: true });
+    });
+
+    await expectSafeMove(['w1', 'w2'], async () => {
+      await cluster.slow('w1', members, { delayMs: 3_000 });
+      await cluster.refuse('w2', listOthers('w2'));
+      // A reload waits for the requests in flight, but must not suspend the countdown.
+      await signalFleetd(cluster, 'w2', 'HUP');
+    });
+
+    const side = [await findFollower(), 'w2'];
+    await expectSafeMove(side, async () => {
+      await cluster.partition(side, listOthers(...side));
+      await cluster.resetConnections('w1', members);
+    });
+
+    if (unitRuntime === 'docker')
+      await expectSafeMove(['w1'], () => cluster.drop('w1', members, { lossRatio: 0.95 }));
+
+    expect(findOverlaps(await waitForAgents(cluster))).toEqual([]);
+  },
+);
+
+fleetTest('outages', { central: 3, workers: 2 })(
+  'units keep running without a quorum, and while most machines are cut off from it',
+  async ({ cluster }) => {
+    const forMs = 1.5 * agentTtlMs;
+    const waitUntilHealed = async (): Promise<void> => {
+      const isHealed = async (): Promise<boolean> => (await cluster.faults()).length === 0;
+      await pollNodes('the fault to end', async () => (await isHealed()) || undefined, 120_000);
+      await cluster.waitFor.healthy({ within: '60s' });
+      await waitForMachines(cluster);
+    };
+    const before = await occupyMachines(cluster);
+    const { leader, followers } = await cluster.waitFor.roles();
+    const killed = [leader, followers[0]];
+
+    await cluster.kill(killed, { forMs });
+    await waitUntilHealed();
+
+    const untouched = before.filter(({ node }) => !killed.includes(node));
+    expect(await readRuns(cluster)).toEqual(expect.arrayContaining(untouched));
+    const afterOutage = await waitForRuns(
+      cluster,
+      'the units of the killed members to start again',
+      (runs) => runs.length >= before.length,
+    );
+
+    const side = [(await cluster.waitFor.roles()).followers[0], 'w1', 'w2'];
+    await cluster.partition(side, listOthers(...side), { forMs });
+    await waitUntilHealed();
+
+    expect(await waitForAgents(cluster)).toEqual(afterOutage);
+  },
+);

@@ -1,0 +1,214 @@
+// Boots fleet clusters for the stories, and runs units that record their own starts and stops.
+import { poll, systemClock } from '@corral/kit';
+import { failoverTest } from 'corral/vitest';
+import type { Cluster } from 'corral/vitest';
+import { pollNodes } from '../../../support/helpers.js';
+import { canRunUnits, runScript, unitRuntime } from './machines.js';
+
+/** One execution of a unit. All nodes share the clock of one kernel. */
+export type Run = {
+  readonly unit: string;
+  readonly node: string;
+  readonly startMs: number;
+  /** Undefined while the unit runs. */
+  readonly stopMs: number | undefined;
+};
+
+type StoryTest = (title: string, story: (context: { cluster: Cluster }) => Promise<void>) => void;
+
+/** Long enough that a busy host does not cost a healthy machine its units. */
+export const agentTtlMs = unitRuntime === 'docker' ? 12_000 : 7_000;
+/** An engine waits one more TTL after an outage, and two if machines do not respond to its poll. */
+const moveTimeoutMs = 5 * agentTtlMs;
+/** A boot empties /run, so a killed node leaves no run that seems to last. */
+const runLog = '/run/unit-runs.log';
+const canRunFleet = canRunUnits('fleet');
+
+/** A reset keeps fleet's units, so each story needs its own `name`, which gives it a new cluster. */
+export function fleetTest(
+  name: string,
+  size: { readonly central: number; readonly workers: number },
+): StoryTest {
+  const cloudConfig = (etcdOptions: string) => ({
+    file: `${name}.yaml`,
+    text: `#cloud-config
+coreos:
+  etcd2:
+    discovery: https://discovery.etcd.io/3f1c9a7be2d04c58a6e1b7d09c4f2e85
+    listen-client-urls: http://0.0.0.0:2379
+${etcdOptions}
+  fleet:
+    agent_ttl: ${agentTtlMs / 1_000}s
+    engine_reconcile_interval: 1
+    etcd_request_timeout: 1.5
+  units:
+    - name: etcd2.service
+      command: start
+    - name: fleet.service
+      command: start
+    # On a process node, only units share the PID namespace of fleetd.
+    - name: signal-fleetd@.service
+      content: |
+        [Service]
+        Type=oneshot
+        ExecStart=/bin/sh -c 'kill -s %i $$(systemctl show --property=MainPID --value fleet.service)'
+`,
+  });
+  const cloudConfigs = {
+    central: cloudConfig(`    advertise-client-urls: http://$private_ipv4:2379
+    initial-advertise-peer-urls: http://$private_ipv4:2380
+    listen-peer-urls: http://$private_ipv4:2380`),
+    worker: cloudConfig('    proxy: on'),
+  };
+  return failoverTest
+    .extend('spec', { ...size, runtime: unitRuntime, cloudConfigs })
+    .extend('apis', ['v2'])
+    .runIf(canRunFleet).concurrent;
+}
+
+/** Returns the text of a unit that runs until it is stopped, or of a job that ends at once. */
+export function unitText(xFleet: readonly string[] = [], type = 'simple'): string {
+  const record = (event: string): string => `echo %n ${event} $$(date +%%s%%3N) >>${runLog}`;
+  return `[Service]
+Type=${type}
+ExecStart=/bin/sh -c '${record('start')}${type === 'oneshot' ? '' : '; exec sleep infinity'}'
+ExecStopPost=/bin/sh -c '${record('stop')}'
+
+[X-Fleet]
+${xFleet.join('\n')}
+`;
+}
+
+/** Reads the runs since each node's last boot. Nodes that are down or paused are left out. */
+export async function readRuns(cluster: Cluster): Promise<readonly Run[]> {
+  const { nodes } = await cluster.status({ units: false });
+  const runningNodes = nodes.filter(({ state }) => state === 'running');
+  const runsByNode = runningNodes.map(async ({ name: node }) => {
+    const log = await runScript(cluster, node, `[ ! -e ${runLog} ] || cat ${runLog}`);
+    const events = log.split('\n').map((line) => line.split(' '));
+    return events.flatMap(([unit = '', event, ms], i) => {
+      if (event !== 'start') return [];
+      const stop = events.slice(i + 1).find(([name, next]) => name === unit && next === 'stop');
+      return { unit, node, startMs: Number(ms), stopMs: stop && Number(stop[2]) };
+    });
+  });
+  return (await Promise.all(runsByNode)).flat();
+}
+
+export function isRunning({ stopMs }: Run): boolean {
+  return stopMs === undefined;
+}
+
+/** Returns the nodes on which `unit` runs now. */
+export function listHosts(runs: readonly Run[], unit: string): readonly string[] {
+  return runs.filter((run) => run.unit === unit && isRunning(run)).map(({ node }) => node);
+}
+
+/** Returns the pairs of runs in which one unit was on two nodes at the same time. */
+export function findOverlaps(runs: readonly Run[]): readonly (readonly [Run, Run])[] {
+  return runs.flatMap((first) =>
+    runs
+      .filter(({ unit, node }) => unit === first.unit && node !== first.node)
+      .filter(({ startMs }) => first.startMs <= startMs && startMs < (first.stopMs ?? Infinity))
+      .map((second) => [first, second] as const),
+  );
+}
+
+export function waitForRuns(
+  cluster: Cluster,
+  description: string,
+  condition: (runs: readonly Run[]) => boolean,
+  timeoutMs = moveTimeoutMs,
+): Promise<readonly Run[]> {
+  const check = async (): Promise<readonly Run[] | undefined> => {
+    const runs = await readRuns(cluster);
+    return condition(runs) ? runs : undefined;
+  };
+  return pollNodes(description, check, timeoutMs);
+}
+
+/** Waits until the units of `runs` have started on other nodes than `lostNodes`. */
+export async function waitForMove(
+  cluster: Cluster,
+  runs: readonly Run[],
+  lostNodes: readonly string[],
+): Promise<readonly Run[]> {
+  const units = runs.filter((run) => isRunning(run) && lostNodes.includes(run.node));
+  const description = `the units of ${lostNodes.join(' and ')} to move`;
+  const isElsewhere = (node: string): boolean => !lostNodes.includes(node);
+  for (const { unit } of units)
+    await waitUntilReported(cluster, unit, (nodes) => nodes.some(isElsewhere));
+  return waitForRuns(cluster, description, (current) =>
+    units.every(({ unit }) => listHosts(current, unit).some(isElsewhere)),
+  );
+}
+
+/** Waits until all machines have registered. */
+export async function waitForMachines(cluster: Cluster): Promise<void> {
+  await using v2 = await cluster.client();
+  await pollRegistry('all machines to register', async () => {
+    const { node } = await v2.keys.get('/_coreos.com/fleet/machines', {
+      recursive: true,
+      quorum: true,
+    });
+    return node.nodes.filter(({ nodes }) => nodes.length > 0).length === cluster.plan.nodes.length;
+  });
+}
+
+/** Starts a new unit for each machine that runs none. fleet gives a unit to the machine with the fewest. */
+export async function occupyMachines(cluster: Cluster): Promise<readonly Run[]> {
+  await waitForMachines(cluster);
+  const listIdle = (runs: readonly Run[]): readonly unknown[] =>
+    cluster.plan.nodes.filter(
+      ({ name }) => !runs.some((run) => run.node === name && isRunning(run)),
+    );
+  const runs = await readRuns(cluster);
+  const names = listIdle(runs).map((_, i) => `app${runs.length + i}.service`);
+  await Promise.all(names.map((name) => cluster.fleet().start(name, unitText())));
+  for (const name of names) await waitUntilReported(cluster, name, (nodes) => nodes.length > 0);
+  return waitForRuns(
+    cluster,
+    'a unit on each machine',
+    (current) => listIdle(current).length === 0,
+  );
+}
+
+/**
+ * Starts a global unit and waits until it runs everywhere, which proves that each agent has acted on
+ * the current registry. Returns the runs of all other units.
+ */
+export async function waitForAgents(cluster: Cluster): Promise<readonly Run[]> {
+  const marker = 'marker.service';
+  await waitForMachines(cluster);
+  await cluster.fleet().start(marker, unitText(['Global=true']));
+  await waitUntilReported(cluster, marker, (nodes) => nodes.length === cluster.plan.nodes.length);
+  const runs = await waitForRuns(
+    cluster,
+    'a global unit on each machine',
+    (current) => listHosts(current, marker).length === cluster.plan.nodes.length,
+  );
+  return runs.filter(({ unit }) => unit !== marker);
+}
+
+export async function signalFleetd(cluster: Cluster, node: string, signal: string): Promise<void> {
+  await runScript(cluster, node, `systemctl start signal-fleetd@${signal}.service`);
+}
+
+/** Waits for the nodes that the registry lists for a unit, which costs much less than polling the nodes. */
+async function waitUntilReported(
+  cluster: Cluster,
+  unit: string,
+  condition: (nodes: readonly string[]) => boolean,
+): Promise<void> {
+  await pollRegistry(`fleet to start ${unit} on a new machine`, async () => {
+    const { places = [] } = (await cluster.fleet().unit(unit)) ?? {};
+    return condition(places.filter(({ sub }) => sub === 'running').map(({ node }) => node));
+  });
+}
+
+/** An election or a link fault makes single requests fail. */
+function pollRegistry(what: string, condition: () => Promise<boolean>): Promise<true> {
+  const check = async (): Promise<true | undefined> =>
+    (await condition().catch(() => false)) || undefined;
+  return poll(check, { clock: systemClock, what, timeoutMs: moveTimeoutMs, intervalMaxMs: 300 });
+}
