@@ -112,10 +112,11 @@ export class Agent {
     this.#unsubscribeView();
     await Promise.all([
       this.#reconcileTask.close(),
-      this.#fence?.close(),
       this.#statePublisher.abandon(),
       this.#heartbeats.abandon(),
     ]);
+    // The countdown may expire while the other tasks wait for their last requests.
+    await this.#fence?.close();
   }
 
   /** Returns the agent's state for a debug dump, under the component names of the original fleet. */

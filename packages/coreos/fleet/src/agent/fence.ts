@@ -86,9 +86,7 @@ export class Fence {
   }
 
   async close(): Promise<void> {
-    this.#deadlineTimer.cancel();
     await this.#checkTask.close();
-    // The last check may have set the timer again.
     this.#deadlineTimer.cancel();
     this.#options.members.close();
   }

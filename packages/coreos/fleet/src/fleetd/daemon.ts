@@ -156,7 +156,9 @@ export class Fleetd {
 
   /** Stops the daemon, leaving the units and the registry untouched for this machine's next fleetd. */
   async abandon(): Promise<void> {
-    await this.#shutDown([this.#agent.abandon(), this.#engine?.abandon() ?? Promise.resolve()]);
+    // Requests in flight can take seconds, so the agent stays until the end to stop units in time.
+    await Promise.all([this.#engine?.abandon(), this.#view.close()]);
+    await this.#shutDown([this.#agent.abandon()]);
   }
 
   describe(): Readonly<Record<string, unknown>> {

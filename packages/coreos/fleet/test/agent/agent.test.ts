@@ -354,6 +354,21 @@ describe('an agent that cannot reach the store', () => {
     expect(units.calls).toContain('stop a.service');
   });
 
+  it('stops its units in time while a reload waits for a request in flight', async () => {
+    const { agent, units, connection } = await startMachine();
+    let failRequests = (): void => undefined;
+    connection.stall = new Promise((resolve) => (failRequests = resolve));
+    connection.isCut = true;
+    await cluster.advance(10_000);
+
+    const abandoned = agent.abandon();
+    await cluster.advance(20_000);
+    failRequests();
+    await abandoned;
+
+    expect(units.calls).toContain('stop a.service');
+  });
+
   it('stops its units anyway if the store lost its quorum only briefly', async () => {
     const { units, connection, store } = await startMachine();
 

@@ -8,6 +8,8 @@ export class StoreConnection {
   isCut = false;
   /** If set, requests for matching keys fail even when `isCut` is false. */
   cutKeys: RegExp | undefined;
+  /** If set, requests on a cut connection hang until this resolves. */
+  stall: Promise<void> | undefined;
   #inFlight = 0;
 
   constructor(client: EtcdClient) {
@@ -30,8 +32,10 @@ export class StoreConnection {
   }
 
   async #send(key: string, request: () => Promise<unknown>): Promise<unknown> {
-    if (this.isCut || this.cutKeys?.test(key) === true)
+    if (this.isCut || this.cutKeys?.test(key) === true) {
+      await this.stall;
       throw new ClientError('E_NO_ENDPOINT', 'the connection is cut');
+    }
     this.#inFlight += 1;
     try {
       return await request();
