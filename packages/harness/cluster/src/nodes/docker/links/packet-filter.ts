@@ -106,23 +106,29 @@ function routedRules(rules: readonly PeerRules[], nodeAddress: string): readonly
   ];
 }
 
-/**
- * Returns a shell script that installs the iptables chains and verifies that all rules are in
- * place. If the kernel cannot match MAC addresses, the script falls back to the IP rules alone. It
- * fails instead if the node routes traffic for containers.
- */
+/** Returns a shell script that installs the iptables chains and verifies that all rules are in place. */
 export function filterScript(rules: readonly PeerRules[], nodeAddress: string): string {
-  const restoreScript = (table: string): string => `iptables-restore -w -n <<'END'
-${table}END
-code=$?
-count=${table.split('\n').filter((line) => line.startsWith('-A')).length}`;
-  return `${restoreScript(filterTable(rules, nodeAddress))}
-if [ $code != 0 ] && ! ip -4 route show dev ${device} | grep -v ^default | grep -q ' via '; then
-${restoreScript(formatTable(rules.flatMap(rulesByAddress)))}
-fi
+  const tableByAddress = formatTable(rules.flatMap(rulesByAddress));
+  return `${restoreScript(filterTable(rules, nodeAddress), tableByAddress)}
 [ $code = 0 ] || exit 1
 ${hookScript}
 [ "$(iptables -w -S | grep -cE -- '^-A (${chain}|${inboundChain}) ')" = $count ] || exit 2`;
+}
+
+/**
+ * Returns a shell script that replaces the chains of `table` in one transaction. If the kernel cannot
+ * match MAC addresses, it falls back to `tableByAddress`, unless the node routes traffic for
+ * containers. It sets `$code` to the exit code, and `$count` to the number of rules.
+ */
+export function restoreScript(table: string, tableByAddress: string): string {
+  const restore = (text: string): string => `iptables-restore -w -n <<'END'
+${text}END
+code=$?
+count=${text.split('\n').filter((line) => line.startsWith('-A')).length}`;
+  return `${restore(table)}
+if [ $code != 0 ] && ! ip -4 route show dev ${device} | grep -v ^default | grep -q ' via '; then
+${restore(tableByAddress)}
+fi`;
 }
 
 /**
