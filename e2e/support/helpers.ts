@@ -103,6 +103,24 @@ export async function execOnNode(
   return { code, stdout: stdout.text, stderr: stderr.text };
 }
 
+/** Runs ping with `args` on a container node. Returns NaN without a reply. */
+export async function measureRoundTripMs(
+  cluster: Cluster,
+  name: string,
+  ...args: readonly string[]
+): Promise<number> {
+  const { stdout } = await execOnNode(cluster, name, [
+    'ping',
+    '-n',
+    '-c',
+    '1',
+    '-W',
+    '20',
+    ...args,
+  ]);
+  return Number(/time=([\d.]+) ms/.exec(stdout)?.[1]);
+}
+
 /** Polls with a check that runs programs on nodes. Without long pauses, that would occupy a whole core. */
 export function pollNodes<T>(
   what: string,

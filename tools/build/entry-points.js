@@ -9,6 +9,17 @@ export async function writeEntryPoints() {
   const nodesDir = join(packagesDir, 'harness/cluster/dist/nodes');
   await writeClientProxyWorker(join(nodesDir, 'client-proxy/worker-bundle.js'));
   await writeMachineFaults(join(nodesDir, 'machine/machine-faults.cjs'));
+  await writeDelayProgram(join(nodesDir, 'docker/links/delay-program.cjs'));
+}
+
+/**
+ * Bundles the program that delays packets. The daemon copies it to a container node that needs it.
+ *
+ * @param {string} file
+ */
+export async function writeDelayProgram(file) {
+  const main = join(packagesDir, 'harness/cluster/dist/nodes/docker/links/delay-program/main.js');
+  await bundleModule(main, file);
 }
 
 /**

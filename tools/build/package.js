@@ -25,7 +25,7 @@ import {
   inlineRunnerPlugins,
   stubUnusedDockerModules,
 } from './bundle-plugins.js';
-import { writeClientProxyWorker, writeMachineFaults } from './entry-points.js';
+import { writeClientProxyWorker, writeDelayProgram, writeMachineFaults } from './entry-points.js';
 import { collectTypes } from './package-types.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -66,6 +66,7 @@ const [modules, { stderr }] = await Promise.all([
   promisify(execFile)(process.execPath, [...bundleArgs, ...allPrograms]),
   writeClientProxyWorker(join(outDir, 'doors.js')),
   writeMachineFaults(join(outDir, 'machine-faults.cjs')),
+  writeDelayProgram(join(outDir, 'delay-program.cjs')),
 ]);
 process.stderr.write(stderr);
 writeLicenses(modules);

@@ -8,7 +8,7 @@ import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { sharedTest, test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
-import { createClient, execOnNode, pollNodes } from '../../support/helpers.js';
+import { createClient, execOnNode, measureRoundTripMs, pollNodes } from '../../support/helpers.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
@@ -73,6 +73,17 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     expect(await canReachEcho()).toBe(true);
   }
 
+  /** Both addresses are in flannel's subnets, so neither identifies a node. */
+  async function expectDelayAffectsTraffic(): Promise<void> {
+    const source = await sh('n1', '. /run/flannel/subnet.env; echo ${FLANNEL_SUBNET%/*}');
+    const target = await fetchEchoAddress('w1');
+    await cluster.slow('n1', 'w1', { delayMs: 100 });
+    await cluster.slow('w1', 'n1', { delayMs: 50 });
+    const roundTripMs = await measureRoundTripMs(cluster, 'n1', '-I', source, target);
+    await cluster.heal();
+    expect(roundTripMs).toBeGreaterThanOrEqual(150);
+  }
+
   // The `cluster` fixture would reset the store before each test, and so delete flannel's config and leases.
   it.beforeAll(async ({ booted }) => {
     cluster = booted;
@@ -91,10 +102,11 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     expect(connectionLog).toContain(`from AF=2 ${subnet}`);
   });
 
-  it('a partition or bandwidth limit between nodes also affects their containers', async () => {
+  it('a partition, delay or bandwidth limit between nodes also affects their containers', async () => {
     await waitUntilReachable();
 
     await expectPartitionBlocksTraffic();
+    await expectDelayAffectsTraffic();
     const links = [{ from: 'n1', to: 'w1' }];
     const rate = { delayMs: 0, jitterMs: 0, bytesPerSecond: 100_000 };
     await cluster.inject({ kind: 'slow', links, ...rate });
@@ -150,8 +162,9 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     expect(await sh('n1', `ip route get ${await fetchEchoAddress('w1')}`)).toContain(
       'dev flannel.1',
     );
-    // A partition also drops vxlan packets.
+    // Link faults also affect vxlan packets.
     await expectPartitionBlocksTraffic();
+    await expectDelayAffectsTraffic();
   });
 
   it('resetting the link between nodes also resets connections between containers', async () => {

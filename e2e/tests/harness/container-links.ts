@@ -1,14 +1,15 @@
-// Docker-only tests of link faults, which the kernel enforces. The effects are measured by programs
+// Docker-only tests of link faults, which act on packets. The effects are measured by programs
 // inside the nodes.
 import type { Cluster } from '@corral/cluster';
 import type { sharedTest } from 'corral/vitest';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { killDaemon } from '../../support/docker.js';
 import {
   centralNodeNames,
   createClient,
   execOnNode,
   expectReplicated,
+  measureRoundTripMs,
 } from '../../support/helpers.js';
 
 /** With 50% packet loss, the chance of losing all or none of these datagrams is below one in a million. */
@@ -48,12 +49,78 @@ async function countDeliveredDatagrams(
   return Number((await execOnNode(cluster, to, ['sh', '-c', readCount])).stdout);
 }
 
-/** Returns curl's exit code: 0 on success and 28 on a timeout. */
-async function curlVersion(cluster: Cluster, from: string, to: string): Promise<number> {
+/** Appends a line with the sender, the number and the latency of each datagram to /tmp/datagrams. */
+const recorderScript = `
+const fs = require('fs');
+const socket = require('dgram').createSocket({ type: 'udp4', recvBufferSize: 4_000_000 });
+socket.on('message', (data) => {
+  const [from, number, sentAt] = data.toString().split(' ');
+  const latencyMs = Number(process.hrtime.bigint() - BigInt(sentAt)) / 1e6;
+  fs.appendFileSync('/tmp/datagrams', JSON.stringify({ from, number: Number(number), latencyMs }) + '\\n');
+});
+socket.bind(7002, () => fs.writeFileSync('/tmp/datagrams', ''));`;
+/** Sends numbered datagrams until /tmp/streaming is removed, and then writes their count to /tmp/sent. */
+const streamScript = `
+const fs = require('fs');
+const [, from, to] = process.argv;
+const socket = require('dgram').createSocket('udp4');
+let count = 0;
+const send = () => {
+  if (count === 10) fs.writeFileSync('/tmp/streaming', '');
+  if (count > 10 && !fs.existsSync('/tmp/streaming')) fs.writeFileSync('/tmp/sent', count + '\\n'), process.exit();
+  socket.send([from, count++, process.hrtime.bigint()].join(' '), () => setTimeout(send, 5));
+};
+socket.connect(7002, to, send);`;
+
+type Datagram = { readonly from: string; readonly number: number; readonly latencyMs: number };
+
+async function sh(cluster: Cluster, node: string, ...args: readonly string[]): Promise<string> {
+  return (await execOnNode(cluster, node, ['sh', '-c', ...args])).stdout;
+}
+
+/** Returns a function that lists the datagrams that `node` has received so far. */
+async function recordDatagrams(
+  cluster: Cluster,
+  node: string,
+): Promise<() => Promise<readonly Datagram[]>> {
+  const start = `rm -f /tmp/datagrams; node -e "$0" >/dev/null 2>&1 </dev/null & echo $!
+    until [ -e /tmp/datagrams ]; do sleep 0.05; done`;
+  const pid = await sh(cluster, node, start, recorderScript);
+  onTestFinished(async () => {
+    await sh(cluster, node, `kill ${pid}`);
+  });
+  return async () =>
+    (await sh(cluster, node, 'cat /tmp/datagrams'))
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line) as Datagram);
+}
+
+/** Returns a function that ends the stream, and lists the numbers of the datagrams that were sent. */
+async function streamDatagrams(
+  cluster: Cluster,
+  from: string,
+  to: string,
+): Promise<() => Promise<readonly number[]>> {
+  const start = `rm -f /tmp/sent; node -e "$0" ${from} ${to} >/dev/null 2>&1 </dev/null &
+    until [ -e /tmp/streaming ]; do sleep 0.05; done`;
+  await sh(cluster, from, start, streamScript);
+  return async () => {
+    const stop = 'rm /tmp/streaming; until [ -s /tmp/sent ]; do sleep 0.05; done; cat /tmp/sent';
+    return Array.from({ length: Number(await sh(cluster, from, stop)) }, (_, i) => i);
+  };
+}
+
+/** Returns curl's exit code: 0 on success, 7 if the connection is refused, and 28 on a timeout. */
+async function curlVersion(
+  cluster: Cluster,
+  from: string,
+  to: string,
+  timeoutSeconds = 1,
+): Promise<number> {
   const url = `http://${to}:2379/version`;
-  return (
-    await execOnNode(cluster, from, ['curl', '-s', '-o', '/dev/null', '--max-time', '1', url])
-  ).code;
+  const args = ['curl', '-s', '-o', '/dev/null', '--max-time', String(timeoutSeconds), url];
+  return (await execOnNode(cluster, from, args)).code;
 }
 
 export function defineContainerLinkTests(it: typeof sharedTest): void {
@@ -136,12 +203,79 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     const send = `head -c 50000 /dev/zero | socat -u -b 1000 - UDP4-SENDTO:${receiver}:7001`;
     await execOnNode(cluster, sender, ['sh', '-c', send]);
 
+    // A change of another link must not allow a new burst.
+    await cluster.slow(sender, 'w1', { bytesPerSecond: 1_000_000 });
+    const bytesAfterOtherChange = await readBytes();
     await cluster.heal({ id: strictFault?.id ?? NaN });
     const bytesWhileLimited = await readBytes();
     await cluster.heal();
 
+    expect(bytesAfterOtherChange).toBeLessThan(30_000);
     expect(bytesWhileLimited).toBeLessThan(50_000);
     await expect.poll(readBytes, { timeout: 20_000 }).toBe(50_000);
+  });
+
+  it('delays packets in order and keeps a cut, while other rules of the same nodes change', async ({
+    cluster,
+  }) => {
+    const listReceived = await recordDatagrams(cluster, 'w1');
+    await cluster.slow('n1', 'w1', { delayMs: 100, jitterMs: 50, bytesPerSecond: 1_000_000 });
+    await cluster.partition(['n2'], ['w1']);
+    const [stopDelayed, stopCut] = await Promise.all([
+      streamDatagrams(cluster, 'n1', 'w1'),
+      streamDatagrams(cluster, 'n2', 'w1'),
+    ]);
+
+    const faults = [
+      await cluster.slow('n3', 'w1', { delayMs: 10 }),
+      await cluster.slow('n1', 'w1', { delayMs: 20 }),
+      await cluster.slow('n2', 'n1', { delayMs: 1 }),
+      await cluster.refuse('n1', 'w1'),
+    ];
+    const refusedCode = await curlVersion(cluster, 'n1', 'w1', 30);
+    for (const fault of faults) await cluster.heal({ id: fault?.id ?? NaN });
+    const [sentNumbers] = await Promise.all([stopDelayed(), stopCut()]);
+
+    await expect
+      .poll(async () => (await listReceived()).map(({ from, number }) => `${from} ${number}`), {
+        timeout: 20_000,
+      })
+      .toEqual(sentNumbers.map((number) => `n1 ${number}`));
+    expect((await listReceived()).filter(({ latencyMs }) => latencyMs < 100)).toEqual([]);
+    expect(refusedCode).toBe(7);
+  });
+
+  it('delivers the packets that a delay holds when it is healed, and leaves nothing behind', async ({
+    cluster,
+  }) => {
+    const listReceived = await recordDatagrams(cluster, 'w1');
+    await cluster.slow('n1', 'w1', { delayMs: 3_600_000 });
+    const sentNumbers = await (await streamDatagrams(cluster, 'n1', 'w1'))();
+    const receivedWhileDelayed = await listReceived();
+
+    await cluster.heal();
+
+    expect(receivedWhileDelayed).toEqual([]);
+    await expect
+      .poll(async () => (await listReceived()).map(({ number }) => number), { timeout: 20_000 })
+      .toEqual(sentNumbers);
+    const listLeftovers = '{ iptables -t raw -S; ls /run; ps -e -o comm; } | grep -i corral-delay';
+    await expect.poll(() => sh(cluster, 'w1', listLeftovers), { timeout: 20_000 }).toBe('');
+  });
+
+  it("keeps a delay across a reboot and a pause, and when the user's saved iptables rules are restored", async ({
+    cluster,
+  }) => {
+    await cluster.slow('n1', 'w1', { delayMs: 100 });
+    await cluster.act('w1', 'reboot');
+    await cluster.heal({ id: (await cluster.pause('w1'))?.id ?? NaN });
+    const roundTripMs = await measureRoundTripMs(cluster, 'n1', 'w1');
+    const restoreRules = `printf '*raw\\nCOMMIT\\n' >/var/lib/iptables/rules-save
+      /usr/lib/corral/restore-rules && echo restored; rm /var/lib/iptables/rules-save`;
+
+    expect(roundTripMs).toBeGreaterThanOrEqual(100);
+    expect(await sh(cluster, 'w1', restoreRules)).toBe('restored\n');
+    expect(await measureRoundTripMs(cluster, 'n1', 'w1')).toBeGreaterThanOrEqual(100);
   });
 
   it('enforces a partition that was injected while one of its nodes was paused', async ({

@@ -48,8 +48,7 @@ Process nodes:
   on a node connect to other nodes directly, so link faults do not affect them.
 
 Container nodes:
-  Packets are dropped inside the node, so link faults affect every program. "drop" is supported.
-  Delays need a kernel with netem.`,
+  Packets are dropped inside the node, so link faults affect every program. "drop" is supported.`,
     );
   addNodeFaults(fault, context);
   addPartitions(fault, context);

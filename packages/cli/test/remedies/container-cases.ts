@@ -52,18 +52,22 @@ export function containerCases() {
     ),
     {
       remedy: 'corral fault slow *:* --rate 64kbit%',
+      setup: ['corral exec w1 -n box -- mv /usr/bin/perl /usr/bin/perl.off'],
       trigger: slow,
-      skipReason: 'this kernel has netem',
       expectedOutput: /slowed: 64kbit/,
-      cleanup: [heal],
-    },
-    {
-      remedy: 'corral up OTHER-NAME --runtime process',
-      trigger: slow,
-      skipReason: 'this kernel has netem',
-      placeholders: { 'OTHER-NAME': 'plain' },
-      verify: 'corral fault slow n1:w1 --delay 5ms -n plain',
-      cleanup: ['corral down plain'],
+      casesSharingSetup: [
+        {
+          remedy: 'corral up OTHER-NAME --runtime process',
+          trigger: slow,
+          placeholders: { 'OTHER-NAME': 'plain' },
+          verify: 'corral fault slow n1:w1 --delay 5ms -n plain',
+        },
+      ],
+      cleanup: [
+        'corral exec w1 -n box -- mv /usr/bin/perl.off /usr/bin/perl',
+        heal,
+        'corral down plain',
+      ],
     },
     {
       remedy: 'corral fault partition * / * --for 2s%',

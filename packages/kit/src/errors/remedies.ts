@@ -48,7 +48,7 @@ export type CommandTemplate =
   | 'export DOCKER_HOST=unix:///var/run/docker.sock'
   | 'unset DOCKER_HOST'
   | 'sudo apt-get install *'
-  | `sudo ${'corral image build' | 'modprobe sch_netem' | 'sysctl -w *=*' | 'usermod -aG docker *'}`
+  | `sudo ${'corral image build' | 'sysctl -w *=*' | 'usermod -aG docker *'}`
   | 'chmod +x *'
   | 'cp -r* .'
   | 'df -h*'

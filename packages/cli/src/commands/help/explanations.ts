@@ -200,7 +200,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     meaning: 'This fault cannot be injected here, so Corral refuses it instead of faking it.',
     causes: [
       'Packet loss is not available for process nodes: they share one TCP stack, which hides lost packets.',
-      'Delays between container nodes require a kernel with netem.',
+      'Delays between container nodes require a kernel with NFQUEUE, and Perl on the node.',
       'Connection resets between container nodes require a kernel with INET_DIAG_DESTROY, which WSL2 lacks.',
       "Disk, power and clock faults act inside Corral's own programs, so they are not available with --store etcd, or on nodes that an older version started.",
       'no-leader needs a cluster with more than one central node.',

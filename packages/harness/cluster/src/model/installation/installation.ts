@@ -37,6 +37,8 @@ export type Installation = {
   readonly standIn: string;
   /** The bundle that a node's programs preload for disk, power and clock faults. */
   readonly machineFaults: string;
+  /** The bundle that delays the packets between container nodes. */
+  readonly delayProgram: string;
   /** Corral's standalone `etcd` command, which is not installed on nodes. */
   readonly etcd: string;
   /** Lists marker files. At least one of them is rewritten whenever Corral's programs change. */
@@ -105,6 +107,7 @@ function findPackage(from: string): Installation | undefined {
     doors: join(from, 'doors.js'),
     standIn: join(from, 'stand-in.js'),
     machineFaults: join(from, 'machine-faults.cjs'),
+    delayProgram: join(from, 'delay-program.cjs'),
     etcd: join(from, 'programs', 'etcd.mjs'),
   };
 }
@@ -132,6 +135,7 @@ function findClone(from: string): Installation {
     doors: join(packages, 'harness/cluster/dist/nodes/client-proxy/worker-bundle.js'),
     standIn: join(packages, 'try/kubernetes/dist/envtest/shim-main.js'),
     machineFaults: join(packages, 'harness/cluster/dist/nodes/machine/machine-faults.cjs'),
+    delayProgram: join(packages, 'harness/cluster/dist/nodes/docker/links/delay-program.cjs'),
     etcd: join(packages, 'kv-raft/bin/etcd.js'),
     marks: () => (cloneRoot === undefined ? [] : listBuildInfoFiles(cloneRoot)),
   };

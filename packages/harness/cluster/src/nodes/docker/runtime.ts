@@ -24,6 +24,7 @@ import { DockerDiscovery } from './discovery.js';
 import { watchContainerEvents } from './engine/events.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
+import { readDelayProgram } from './links/packet-delay.js';
 import { ensureNetwork } from './engine/network.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
@@ -99,6 +100,7 @@ export class DockerRuntime implements NodeRuntime {
         const node = this.#nodes.get(name);
         return node !== undefined && (await node.isRunning()) ? node.run(script) : undefined;
       },
+      getDelayProgram: readDelayProgram,
     });
   }
 

@@ -13,15 +13,18 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../exec/exec.js';
+import { delayScript, delayUnavailableCode, isDelayed } from './packet-delay.js';
 import { filterScript } from './packet-filter.js';
 import type { PeerRules } from './packet-filter.js';
-import { isDelayed, trafficScript } from './traffic-shaping.js';
+import { trafficScript } from './traffic-shaping.js';
 import { isCentral } from '../../../model/status/status.js';
 
 export type DockerLinksOptions = {
   readonly plan: ClusterPlan;
   /** Runs a script in a node. Returns undefined if the node is not running. */
   readonly run: (node: string, script: string) => Promise<ExecResult | undefined>;
+  /** Returns the source of the program that delays packets. */
+  readonly getDelayProgram: () => string;
 };
 
 const probeTimeoutSeconds = 0.5;
@@ -33,10 +36,6 @@ const curlTlsFailedCodes = [35, 60];
 export class DockerLinks {
   readonly #options: DockerLinksOptions;
   readonly #rules = new Map<string, LinkRule>();
-  /** The latest argument of `setRule` for each link. It enters `#rules` once the kernel is known to support it. */
-  readonly #requestedRules = new Map<string, LinkRule>();
-  /** The checks for netem that are running, by node. A second one on the same node would fail. */
-  readonly #delayChecks = new Map<string, Promise<ExecResult | undefined>>();
   /** The nodes whose last update failed, so that their kernel may still have older rules. */
   readonly #staleNodes = new Set<string>();
   /** The latest rule update of each node. A node's updates run one at a time. */
@@ -61,16 +60,13 @@ export class DockerLinks {
     }
   }
 
-  /** Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support the rule. */
+  /**
+   * Throws ClusterError E_FAULT_UNAVAILABLE if the receiver cannot delay packets. The caller must then
+   * replace the rule.
+   */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
-    const key = linkKey(link);
-    this.#requestedRules.set(key, rule);
-    if (isDelayed(rule)) await this.#checkDelaySupport(link);
-    // The fault may have been healed during the check.
-    if (this.#requestedRules.get(key) === rule) {
-      if (rule === healthyLinkRule) this.#rules.delete(key);
-      else this.#rules.set(key, rule);
-    }
+    if (rule === healthyLinkRule) this.#rules.delete(linkKey(link));
+    else this.#rules.set(linkKey(link), rule);
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
 
@@ -169,14 +165,19 @@ export class DockerLinks {
     const node = this.#plan.nodes.find((candidate) => candidate.name === name);
     if (node === undefined) return;
     const rules = this.#rulesForNode(node);
-    // Run both scripts, even if the first one fails.
-    const script = `(${filterScript(rules, node.address)})
-filter=$?
+    // Run all scripts, even if one fails.
+    const script = `failed=
+(${filterScript(rules, node.address)}) || failed=yes
 (${trafficScript(rules, clusterNetwork(this.#plan.number).prefix)})
-[ $? = 0 ] || exit 1
-exit $filter`;
+[ $? = 0 ] || failed=yes
+(${delayScript(rules, this.#options.getDelayProgram)})
+code=$?
+[ -z "$failed" ] || exit 1
+exit $code`;
     const result = await this.#options.run(name, script);
     if (result === undefined || result.code === 0) return;
+    if (result.code === delayUnavailableCode)
+      throw this.#delayUnavailableError(name, result.stderr);
     throw new ClusterError(
       'E_FAILED',
       `cannot apply the link rules of ${name}: ${result.stderr.trim() || `exit code ${result.code}`}`,
@@ -201,27 +202,19 @@ exit $filter`;
     });
   }
 
-  /** Briefly adds netem to the loopback device, to see whether the kernel supports it. */
-  async #checkDelaySupport({ from, to }: DirectedLink): Promise<void> {
-    const script =
-      'tc qdisc add dev lo root netem delay 1ms 2>&1 && tc qdisc del dev lo root 2>/dev/null';
-    const check =
-      this.#delayChecks.get(from) ??
-      this.#options.run(from, script).finally(() => this.#delayChecks.delete(from));
-    this.#delayChecks.set(from, check);
-    const result = await check;
-    if (result === undefined || result.code === 0) return;
-    throw new ClusterError(
+  #delayUnavailableError(node: string, stderr: string): ClusterError {
+    const { name: from = clientEndpoint } =
+      this.#plan.nodes.find(({ name }) =>
+        isDelayed(this.#rules.get(linkKey({ from: name, to: node }))),
+      ) ?? {};
+    return new ClusterError(
       'E_FAULT_UNAVAILABLE',
-      `delay is not available here, because ${this.#kernelName} has no netem ` +
-        `(${result.stdout.trim().split('\n')[0] ?? ''}); a rate limit is available`,
+      `delay is not available here, because ${node} cannot queue packets ` +
+        `(${stderr.trim().split('\n')[0] ?? ''}); that needs Perl on the node, and NFQUEUE in ${this.#kernelName}`,
       {
         details: { fault: 'slow' },
         remedies: [
-          `corral fault slow ${from}:${to} --rate 64kbit${nameFlag(this.#plan.name)}`,
-          ...(this.#plan.isEngineInVm === true
-            ? []
-            : (['sudo modprobe sch_netem  # if the kernel has it as a module'] as const)),
+          `corral fault slow ${from}:${node} --rate 64kbit${nameFlag(this.#plan.name)}  # limits the rate instead`,
           ...onLinuxOnly('corral up OTHER-NAME --runtime process  # supports delays'),
         ],
       },

@@ -11,87 +11,74 @@ import { createTempDir } from '../../../support/temp-dir.js';
 import { testPlan } from '../../../support/plan.js';
 
 const plan = testPlan({ name: 'plain', central: 2, runtime: 'docker' });
+const getDelayProgram = (): string => '// the delay program';
 
-it('rejects a delay without changing links if the kernel lacks netem', async () => {
-  const scripts: string[] = [];
-  const links = new DockerLinks({
+/** Returns links whose scripts run on the host, with the given shell scripts as the only programs. */
+function createLinksWithPrograms(programs: Readonly<Record<string, string>>): DockerLinks {
+  const binDir = createTempDir();
+  for (const [name, script] of Object.entries(programs)) {
+    writeFileSync(join(binDir, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
+  return new DockerLinks({
     plan,
-    run: (_node, script) => {
-      scripts.push(script);
-      const stdout = 'Error: Specified qdisc kind is unknown.\n';
-      return Promise.resolve({ code: 2, stdout, stderr: '' });
+    getDelayProgram,
+    run: (_node, text) => {
+      const options = { env: { PATH: binDir }, encoding: 'utf8' } as const;
+      const { status, stdout, stderr } = spawnSync('/bin/sh', ['-c', text], options);
+      return Promise.resolve({ code: status ?? -1, stdout, stderr });
     },
   });
-
-  const result = links.setRule({ from: 'n1', to: 'n2' }, { ...healthyLinkRule, delayMs: 50 });
-
-  await expect(result).rejects.toMatchObject({
-    code: 'E_FAULT_UNAVAILABLE',
-    message:
-      "delay is not available here, because this machine's kernel has no netem " +
-      '(Error: Specified qdisc kind is unknown.); a rate limit is available',
-    remedies: expect.arrayContaining(['corral fault slow n1:n2 --rate 64kbit -n plain']) as unknown,
-  });
-  expect(scripts).toHaveLength(1);
-});
-
-it("suggests process nodes, but not the host's modprobe, if a virtual machine on Linux lacks netem", async ({
-  skip,
-}) => {
-  skip(process.platform !== 'linux', 'process nodes need Linux');
-  const links = new DockerLinks({
-    plan: { ...plan, isEngineInVm: true },
-    run: () => Promise.resolve({ code: 2, stdout: '', stderr: '' }),
-  });
-
-  const result = links.setRule({ from: 'n1', to: 'n2' }, { ...healthyLinkRule, delayMs: 50 });
-
-  await expect(result).rejects.toMatchObject({
-    remedies: [
-      'corral fault slow n1:n2 --rate 64kbit -n plain',
-      'corral up OTHER-NAME --runtime process  # supports delays',
-    ],
-  });
-});
-
-/** Returns links whose scripts all succeed, and the list of those scripts. */
-function createRecordingLinks(): readonly [DockerLinks, readonly string[]] {
-  const scripts: string[] = [];
-  const run: DockerLinksOptions['run'] = (_node, script) => {
-    scripts.push(script);
-    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
-  };
-  return [new DockerLinks({ plan, run }), scripts];
 }
 
-it('leaves no delay behind if two delays on one link are healed together', async () => {
-  const [links, scripts] = createRecordingLinks();
+it('rejects a delay if the receiver cannot queue packets, and can still heal it', async () => {
+  const links = createLinksWithPrograms({
+    'iptables-restore': '',
+    iptables: '',
+    grep: 'echo 0',
+    tc: '',
+  });
   const link = { from: 'n1', to: 'n2' };
-  await links.setRule(link, { ...healthyLinkRule, delayMs: 80 });
+
+  await expect(links.setRule(link, { ...healthyLinkRule, delayMs: 50 })).rejects.toMatchObject({
+    code: 'E_FAULT_UNAVAILABLE',
+    message:
+      'delay is not available here, because n2 cannot queue packets (perl is not installed); ' +
+      "that needs Perl on the node, and NFQUEUE in this machine's kernel",
+    remedies: expect.arrayContaining([
+      'corral fault slow n1:n2 --rate 64kbit -n plain  # limits the rate instead',
+    ]) as unknown,
+  });
+  await expect(links.setRule(link, healthyLinkRule)).resolves.toBeUndefined();
+});
+
+it('gives the delay program only to the receiver of a delayed link, until it is healed', async () => {
+  const lastScripts = new Map<string, string>();
+  const run: DockerLinksOptions['run'] = (node, script) => {
+    lastScripts.set(node, script);
+    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+  };
+  const listNodesWithProgram = (): readonly string[] =>
+    [...lastScripts].flatMap(([node, script]) =>
+      script.includes(getDelayProgram()) ? [node] : [],
+    );
+  const links = new DockerLinks({ plan, getDelayProgram, run });
+  const link = { from: 'n1', to: 'n2' };
+
+  await links.setRule(link, { ...healthyLinkRule, jitterMs: 80 });
+  expect(listNodesWithProgram()).toEqual(['n2']);
 
   await Promise.all([
     links.setRule(link, { ...healthyLinkRule, delayMs: 50 }),
     links.setRule(link, healthyLinkRule),
   ]);
-  await links.apply('n1');
-
-  expect(scripts.at(-1)).not.toContain('netem');
-});
-
-it("checks a node's support for delays once for concurrent rules, because two checks would collide", async () => {
-  const [links, scripts] = createRecordingLinks();
-
-  await Promise.all(
-    ['n2', 'n3'].map((to) => links.setRule({ from: 'n1', to }, { ...healthyLinkRule, delayMs: 5 })),
-  );
-
-  expect(scripts.filter((script) => script.includes('dev lo'))).toHaveLength(1);
+  expect(listNodesWithProgram()).toEqual([]);
 });
 
 it("retries the removal of a client's packet loss if it failed", async () => {
   const codes = [0, 1, 0];
   const links = new DockerLinks({
     plan,
+    getDelayProgram,
     run: () => Promise.resolve({ code: codes.shift() ?? 0, stdout: '', stderr: '' }),
   });
   const link = { from: 'client', to: 'n1' };
@@ -121,6 +108,7 @@ fi
   writeFileSync(join(binDir, 'nsenter'), '#!/bin/sh\nshift 3\nexec "$@"\n', { mode: 0o755 });
   return new DockerLinks({
     plan,
+    getDelayProgram,
     run: (node, text) => {
       const env = { PATH: `${binDir}:${process.env['PATH'] ?? ''}`, ASKED: join(binDir, node) };
       const { status, stdout, stderr } = spawnSync('sh', ['-c', text], { env, encoding: 'utf8' });
@@ -168,9 +156,17 @@ function kernelWithoutMacMatch(routes: string): { readonly run: DockerLinksOptio
 it('cuts a link on a kernel without MAC matching, unless the nodes route container traffic', async () => {
   const cutRule = { ...healthyLinkRule, cut: true };
   const link = { from: 'n1', to: 'n2' };
-  const linksWithoutRoutes = new DockerLinks({ plan, ...kernelWithoutMacMatch('') });
+  const linksWithoutRoutes = new DockerLinks({
+    plan,
+    getDelayProgram,
+    ...kernelWithoutMacMatch(''),
+  });
   const routes = '10.1.2.0/24 via 10.0.0.2';
-  const linksWithRoutes = new DockerLinks({ plan, ...kernelWithoutMacMatch(routes) });
+  const linksWithRoutes = new DockerLinks({
+    plan,
+    getDelayProgram,
+    ...kernelWithoutMacMatch(routes),
+  });
 
   await expect(linksWithoutRoutes.setRule(link, cutRule)).resolves.toBeUndefined();
   await expect(linksWithRoutes.setRule(link, cutRule)).rejects.toThrow(
@@ -185,6 +181,7 @@ it.each([
   const scripts: string[] = [];
   const links = new DockerLinks({
     plan: { ...plan, ...engineFields },
+    getDelayProgram,
     run: (_node, script) => {
       scripts.push(script);
       return Promise.resolve({ code: 0, stdout: '', stderr: '' });

@@ -9,23 +9,27 @@ import { trafficScript } from '../../../../src/nodes/docker/links/traffic-shapin
 import { createTempDir } from '../../../support/temp-dir.js';
 
 type Kernel = {
-  /** The kind of qdisc that already slows the link to peer 2. */
-  readonly leaf?: 'tbf' | 'netem';
+  /** The existing limit of the link to peer 2. */
+  readonly bytesPerSecond?: number;
   readonly hasTbf?: boolean;
 };
 
 /** `rules` are for the packets to each peer, by its last octet. Returns the commands that changed something. */
 function runScript(
   rules: Readonly<Record<number, Partial<LinkRule>>>,
-  { leaf, hasTbf = true }: Kernel = {},
+  { bytesPerSecond, hasTbf = true }: Kernel = {},
 ): readonly string[] {
   const dir = createTempDir();
   const [qdiscs, classes] =
-    leaf === undefined
+    bytesPerSecond === undefined
       ? ['qdisc noqueue 0: root', '']
-      : [`qdisc htb c0: root\nqdisc ${leaf} 2: parent c0:2`, 'class htb c0:2 root leaf 2:'];
+      : [
+          `qdisc htb c0: root\n${hasTbf ? 'qdisc tbf 2: parent c0:2' : ''}`,
+          'class htb c0:2 root leaf 2:',
+        ];
   const tc = `case "$*" in
 'qdisc show'*) echo '${qdiscs}' ;;
+'-json qdisc show'*) echo '[{"kind":"tbf","handle":"2:","options":{"rate":${bytesPerSecond ?? 0},"burst":1}}]' ;;
 *'class show'*) echo '${classes}' ;;
 *) case "$*" in *tbf*) ${hasTbf} || exit 2 ;; esac; echo "$*" >>"${dir}/log" ;;
 esac`;
@@ -43,8 +47,8 @@ esac`;
   return readFileSync(join(dir, 'log'), 'utf8').trim().replaceAll(' dev eth0', '').split('\n');
 }
 
-it('adds nothing if no outgoing link is slowed', () => {
-  expect(runScript({ 2: { cut: true } })).toEqual(['qdisc del root']);
+it('adds nothing if no outgoing link has a rate limit', () => {
+  expect(runScript({ 2: { cut: true, delayMs: 80 } })).toEqual(['qdisc del root']);
 });
 
 it('limits the rate to each peer separately, in bits per second', () => {
@@ -55,7 +59,6 @@ it('limits the rate to each peer separately, in bits per second', () => {
   expect(log).toContain('match ether dst 02:42:0a:d5:00:02 flowid c0:2');
   expect(log).toContain('parent c0:13 handle 13: tbf rate 8000bit');
   expect(log).toContain('match ip dst 10.213.0.13/32 flowid c0:13');
-  expect(log).not.toContain('netem');
 });
 
 it('limits the rate with the class if the kernel lacks tbf', () => {
@@ -65,14 +68,14 @@ it('limits the rate with the class if the kernel lacks tbf', () => {
 });
 
 it('changes a rate limit in place, which keeps its queue', () => {
-  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, { leaf: 'tbf' })).toEqual([
+  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, { bytesPerSecond: 10_000 })).toEqual([
     expect.stringMatching(/^qdisc replace parent c0:2 handle 2: tbf rate 8000bit /),
     'wake',
   ]);
 });
 
 it('lifts a rate limit before it deletes the class', () => {
-  expect(runScript({}, { leaf: 'tbf' })).toEqual([
+  expect(runScript({}, { bytesPerSecond: 1_000 })).toEqual([
     expect.stringMatching(/^qdisc replace parent c0:2 handle 2: tbf rate 10gbit /),
     'wake',
     'filter del parent c0: prio 2',
@@ -80,13 +83,14 @@ it('lifts a rate limit before it deletes the class', () => {
   ]);
 });
 
-it('replaces a delay, and centers it between `delayMs` and `delayMs + jitterMs`', () => {
-  const rule = { delayMs: 80, jitterMs: 20, bytesPerSecond: 1_000 };
+it('leaves an unchanged rate limit alone, because a change would allow a new burst', () => {
+  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, { bytesPerSecond: 1_000 })).toEqual(['']);
+});
 
-  expect(runScript({ 2: rule }, { leaf: 'netem' }).slice(0, 4)).toEqual([
-    'filter del parent c0: prio 2',
-    'class del classid c0:2',
-    expect.stringContaining('classid c0:2 htb quantum 60000 rate 8000bit'),
-    'qdisc add parent c0:2 handle 2: netem delay 90ms 10ms limit 100000',
+it('keeps the class that limits the rate on a kernel without tbf', () => {
+  const kernel = { bytesPerSecond: 1_000, hasTbf: false };
+
+  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, kernel)).toEqual([
+    expect.stringMatching(/^class replace parent c0: classid c0:2 .* rate 8000bit /),
   ]);
 });

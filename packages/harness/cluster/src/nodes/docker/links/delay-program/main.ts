@@ -1,0 +1,55 @@
+// The program that delays the packets that a container node receives. It uses only Node's own modules,
+// and inherits its two sockets from the launcher in packet-delay.ts.
+//
+//   node PROGRAM NETLINK_FD LISTENER_FD
+import { createServer } from 'node:net';
+import { createInterface } from 'node:readline';
+import { NetfilterQueues } from './netfilter-queues.js';
+import { PacketScheduler } from './packet-scheduler.js';
+import type { DelayRequest } from './protocol.js';
+
+/** Node fires a longer timer immediately. The scheduler sets another timer if one fires early. */
+const timerMsMax = 2 ** 31 - 1;
+
+process.title = 'corral-delay';
+process.on('uncaughtException', (error) => {
+  console.error(error);
+  exit();
+});
+
+const queues = new NetfilterQueues(Number(process.argv[2]));
+const scheduler = new PacketScheduler({
+  clock: {
+    now: () => performance.now(),
+    setTimer(delayMs, callback) {
+      const timer = setTimeout(callback, Math.min(delayMs, timerMsMax));
+      return { cancel: () => clearTimeout(timer) };
+    },
+  },
+  prng: { next: Math.random },
+  release: (queue, lastId) => queues.release(queue, lastId),
+});
+const bindError = queues.bind();
+if (bindError === undefined) void queues.receive((queue, id) => scheduler.add(queue, id));
+
+createServer((socket) => {
+  const lines = createInterface(socket);
+  // A client that is killed must not end the delays.
+  for (const emitter of [socket, lines] as NodeJS.EventEmitter[])
+    emitter.on('error', () => undefined);
+  lines.once('line', (line) => {
+    const request = JSON.parse(line) as DelayRequest;
+    if (request === 'stop') {
+      queues.releaseAll();
+      exit();
+      return;
+    }
+    scheduler.setDelays(request);
+    socket.end(bindError === undefined ? 'ok\n' : `cannot bind a netfilter queue: ${bindError}\n`);
+  });
+}).listen({ fd: Number(process.argv[3]) });
+
+/** `process.exit` would wait forever for the thread that reads the netlink socket. */
+function exit(): void {
+  process.kill(process.pid, 'SIGKILL');
+}

@@ -1,0 +1,61 @@
+// Decides when each queued packet is released. As between process nodes (relay/shaped-pipe.ts), a
+// packet never overtakes an earlier one of its link, and a new delay also applies to the packets that wait.
+import type { Clock, Prng, Timer } from '@corral/kit';
+import type { QueueDelay } from './protocol.js';
+
+export type PacketSchedulerOptions = {
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly prng: Pick<Prng, 'next'>;
+  /** Releases all packets of `queue` up to `lastId`. */
+  readonly release: (queue: number, lastId: number) => void;
+};
+
+type WaitingPacket = {
+  readonly id: number;
+  readonly arrivedAt: number;
+  /** The packet's share of `jitterMs`, from 0 to 1. */
+  readonly jitterShare: number;
+};
+
+type Link = { readonly packets: WaitingPacket[]; timer?: Timer };
+
+export class PacketScheduler {
+  readonly #options: PacketSchedulerOptions;
+  /** By queue number. */
+  readonly #links = new Map<number, Link>();
+  #delays: readonly QueueDelay[] = [];
+
+  constructor(options: PacketSchedulerOptions) {
+    this.#options = options;
+  }
+
+  /** A queue that is not listed has no delay. */
+  setDelays(delays: readonly QueueDelay[]): void {
+    this.#delays = delays;
+    for (const [queue, link] of this.#links) this.#releaseDue(queue, link);
+  }
+
+  add(queue: number, id: number): void {
+    const { clock, prng } = this.#options;
+    const link = this.#links.get(queue) ?? { packets: [] };
+    this.#links.set(queue, link);
+    link.packets.push({ id, arrivedAt: clock.now(), jitterShare: prng.next() });
+    if (link.packets.length === 1) this.#releaseDue(queue, link);
+  }
+
+  #releaseDue(queue: number, link: Link): void {
+    const { clock, release } = this.#options;
+    const { delayMs = 0, jitterMs = 0 } = this.#delays.find((delay) => delay.queue === queue) ?? {};
+    const now = clock.now();
+    const remainingMs = ({ arrivedAt, jitterShare }: WaitingPacket): number =>
+      arrivedAt + delayMs + jitterShare * jitterMs - now;
+    const { packets } = link;
+    const firstWaiting = packets.findIndex((packet) => remainingMs(packet) > 0);
+    const lastDue = packets.splice(0, firstWaiting === -1 ? packets.length : firstWaiting).at(-1);
+    if (lastDue !== undefined) release(queue, lastDue.id);
+    link.timer?.cancel();
+    const [next] = packets;
+    if (next === undefined) return;
+    link.timer = clock.setTimer(Math.ceil(remainingMs(next)), () => this.#releaseDue(queue, link));
+  }
+}

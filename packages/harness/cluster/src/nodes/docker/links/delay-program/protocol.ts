@@ -1,0 +1,16 @@
+// The requests that the delay program accepts on its Unix socket. A connection carries one request as
+// a line of JSON. The response is a line with `ok`, or with the reason why the kernel cannot queue packets.
+
+/** The delay of the packets from one peer, which iptables sends to the netfilter queue `queue`. */
+export type QueueDelay = {
+  readonly queue: number;
+  readonly delayMs: number;
+  readonly jitterMs: number;
+};
+
+/** A list replaces all delays. `stop` releases all packets and ends the program, without a response. */
+export type DelayRequest = readonly QueueDelay[] | 'stop';
+
+/** A peer's queue is this number plus the last octet of its address. Other programs tend to use low numbers. */
+export const firstQueue = 0xc000;
+export const queueCount = 256;
