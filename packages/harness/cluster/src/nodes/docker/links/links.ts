@@ -143,12 +143,17 @@ export class DockerLinks {
 
   /**
    * Probes a link by connecting from the source node to etcd on the destination node. If the
-   * destination is not an etcd member, probes in the opposite direction.
+   * destination is not an etcd member, probes in the opposite direction. That shows a cut, but not
+   * a refusal, which is therefore probed at the destination's proxy.
    */
   async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const [source, target] = [this.#getNode(from), this.#getNode(to)];
     const targetUrl = memberUrl(target);
     if (targetUrl !== undefined) return this.#probeUrl(source, targetUrl);
+    if (this.#rules.get(linkKey({ from, to }))?.refuse === true) {
+      const [port = 2379] = currentClientPorts(target);
+      return this.#probeUrl(source, `http://${target.address}:${port}`);
+    }
     const sourceUrl = memberUrl(source);
     return sourceUrl === undefined ? 'refused' : this.#probeUrl(target, sourceUrl);
   }
