@@ -103,21 +103,16 @@ export async function execOnNode(
   return { code, stdout: stdout.text, stderr: stderr.text };
 }
 
-/** Runs ping with `args` on a container node. Returns NaN without a reply. */
+/**
+ * Runs ping with `args` on a container node. Returns NaN without a reply. Without `-U`, ping uses the
+ * time at which the kernel received the reply, which is before the delay of that direction.
+ */
 export async function measureRoundTripMs(
   cluster: Cluster,
   name: string,
   ...args: readonly string[]
 ): Promise<number> {
-  const { stdout } = await execOnNode(cluster, name, [
-    'ping',
-    '-n',
-    '-c',
-    '1',
-    '-W',
-    '20',
-    ...args,
-  ]);
+  const { stdout } = await execOnNode(cluster, name, ['ping', '-Un', '-c1', '-W20', ...args]);
   return Number(/time=([\d.]+) ms/.exec(stdout)?.[1]);
 }
 

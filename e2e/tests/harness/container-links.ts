@@ -59,18 +59,21 @@ socket.on('message', (data) => {
   fs.appendFileSync('/tmp/datagrams', JSON.stringify({ from, number: Number(number), latencyMs }) + '\\n');
 });
 socket.bind(7002, () => fs.writeFileSync('/tmp/datagrams', ''));`;
-/** Sends numbered datagrams until /tmp/streaming is removed, and then writes their count to /tmp/sent. */
+/**
+ * Sends numbered datagrams until /tmp/streaming is removed, and then writes their count to /tmp/sent.
+ * The socket is not connected, because a reset of the link would close it.
+ */
 const streamScript = `
 const fs = require('fs');
 const [, from, to] = process.argv;
 const socket = require('dgram').createSocket('udp4');
 let count = 0;
-const send = () => {
+const send = (address) => {
   if (count === 10) fs.writeFileSync('/tmp/streaming', '');
   if (count > 10 && !fs.existsSync('/tmp/streaming')) fs.writeFileSync('/tmp/sent', count + '\\n'), process.exit();
-  socket.send([from, count++, process.hrtime.bigint()].join(' '), () => setTimeout(send, 5));
+  socket.send([from, count++, process.hrtime.bigint()].join(' '), 7002, address, () => setTimeout(send, 5, address));
 };
-socket.connect(7002, to, send);`;
+require('dns').lookup(to, 4, (error, address) => send(address));`;
 
 type Datagram = { readonly from: string; readonly number: number; readonly latencyMs: number };
 
@@ -102,7 +105,7 @@ async function streamDatagrams(
   from: string,
   to: string,
 ): Promise<() => Promise<readonly number[]>> {
-  const start = `rm -f /tmp/sent; node -e "$0" ${from} ${to} >/dev/null 2>&1 </dev/null &
+  const start = `rm -f /tmp/sent /tmp/streaming; node -e "$0" ${from} ${to} >/dev/null 2>&1 </dev/null &
     until [ -e /tmp/streaming ]; do sleep 0.05; done`;
   await sh(cluster, from, start, streamScript);
   return async () => {
