@@ -182,6 +182,16 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
 
     expect(await sh('n1', 'docker wait held && docker logs held 2>&1')).toMatch(/reset|abort/i);
   });
+
+  it('a new subnet does not stop containers that run outside its network', async () => {
+    const joinScript = `echo FLANNEL_NETWORK=10.0.0.0/16 FLANNEL_SUBNET=10.0.1.1/24 >/run/other.env
+      FLANNELD_SUBNET_FILE=/run/other.env /usr/lib/corral/renew-engine`;
+    const readDockerPid = (): Promise<string> => sh('n1', 'systemctl show -p MainPID docker');
+    const pid = await readDockerPid();
+
+    expect(await sh('n1', joinScript)).toContain('systemctl restart docker');
+    expect(await readDockerPid()).toBe(pid);
+  });
 });
 
 const processTest = test.extend('spec', {
