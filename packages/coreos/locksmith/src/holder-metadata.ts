@@ -36,7 +36,8 @@ export class HolderMetadataStore {
     const nodes = await this.#keys.get(this.#dir, { ...options, quorum: true }).then(
       ({ node }) => node.nodes,
       (error: unknown) => {
-        if (error instanceof EtcdApiError) return [];
+        // A server error, such as a timeout during an election, does not mean that there is none.
+        if (error instanceof EtcdApiError && error.status < 500) return [];
         throw error;
       },
     );

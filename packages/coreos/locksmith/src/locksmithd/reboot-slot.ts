@@ -1,7 +1,7 @@
 // Acquires this machine's reboot slot: it waits for the reboot window and, if locking is enabled,
 // for the lock. The lock is released while waiting for the window, so that other machines can
 // reboot.
-import { backoff, errorMessage, formatGoDuration } from '@corral/kit';
+import { errorMessage, formatGoDuration } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { describeConnectionError } from '../connect.js';
 import type { LockResult, RebootLock } from '../reboot-lock.js';
@@ -16,6 +16,11 @@ export type RebootSlotOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
 };
+
+// The delays do not grow, unlike locksmith's. Reboots of members make requests and watches fail, and
+// after a long wait one such failure would stall the remaining reboots for minutes.
+const errorRetryMs = 1_000;
+const lockedRetryMs = 10_000;
 
 export class RebootSlot {
   readonly #options: RebootSlotOptions;
@@ -34,15 +39,13 @@ export class RebootSlot {
   /** Resolves when the machine may reboot. */
   async acquire(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    let retryDelays = createBackoff();
     for (;;) {
       const waitMs = this.#msUntilWindow();
       if (waitMs > 0) {
         await this.release(signal);
         logger.info(`Waiting for ${formatGoDuration(waitMs)} to reboot.`);
         await clock.sleep(waitMs, { signal });
-        retryDelays = createBackoff();
-      } else if (await this.#tryLock(retryDelays, signal)) {
+      } else if (await this.#tryLock(signal)) {
         // The window may have closed while the lock request was in flight.
         if (this.isInWindow()) return;
       }
@@ -55,16 +58,11 @@ export class RebootSlot {
 
   /** Releases the lock, retrying until it succeeds. */
   async release(signal: AbortSignal): Promise<void> {
-    const retryDelays = createBackoff();
     while (this.#mayHoldLock) {
       const problem = await this.#releaseOnce(signal);
       signal.throwIfAborted();
       if (problem !== undefined) {
-        await this.#warnAndSleep(
-          `Unlocking old locks failed: ${problem}`,
-          retryDelays.next(),
-          signal,
-        );
+        await this.#warnAndSleep(`Unlocking old locks failed: ${problem}`, errorRetryMs, signal);
       }
     }
   }
@@ -103,7 +101,7 @@ export class RebootSlot {
   }
 
   /** Makes one attempt to acquire the lock. On failure, waits until it is time to retry and returns false. */
-  async #tryLock(retryDelays: Backoff, signal: AbortSignal): Promise<boolean> {
+  async #tryLock(signal: AbortSignal): Promise<boolean> {
     const { lock, machineId } = this.#options;
     if (lock === undefined) return true;
     this.#mayHoldLock = true;
@@ -116,7 +114,7 @@ export class RebootSlot {
       signal.throwIfAborted();
       await this.#warnAndSleep(
         `Failed to acquire lock: ${describeError(error)}`,
-        retryDelays.next(),
+        errorRetryMs,
         signal,
       );
       return false;
@@ -125,7 +123,7 @@ export class RebootSlot {
     this.#mayHoldLock = false;
     if (result.kind !== 'full') {
       const problem = `Failed to acquire lock: ${owner} holds it for this machine`;
-      await this.#warnAndSleep(problem, retryDelays.next(), signal);
+      await this.#warnAndSleep(problem, lockedRetryMs, signal);
       return false;
     }
     const finished = new AbortController();
@@ -134,10 +132,9 @@ export class RebootSlot {
     const lockChanged = lock.changed(result, { signal: waitSignal });
     // Retry as soon as the lock changes, or after the delay. If the watch fails, only the delay
     // applies.
-    await Promise.any([
-      this.#warnAndSleep(problem, retryDelays.next(), waitSignal),
-      lockChanged,
-    ]).catch(() => undefined);
+    await Promise.any([this.#warnAndSleep(problem, lockedRetryMs, waitSignal), lockChanged]).catch(
+      () => undefined,
+    );
     finished.abort();
     signal.throwIfAborted();
     return false;
@@ -160,12 +157,6 @@ export class RebootSlot {
     const { window, clock } = this.#options;
     return window === undefined ? 0 : currentOrNextPeriod(window, clock).begin - clock.wallTime();
   }
-}
-
-type Backoff = ReturnType<typeof createBackoff>;
-
-function createBackoff(): ReturnType<typeof backoff> {
-  return backoff({ firstMs: 10_000, maxMs: 300_000 });
 }
 
 /** A connection error includes the endpoints that were tried. */

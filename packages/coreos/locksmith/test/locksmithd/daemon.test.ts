@@ -2,12 +2,12 @@
 // the lock.
 import { seededPrng, systemClock } from '@corral/kit';
 import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
-import { EtcdClient } from '@corral/etcd-client';
+import { EtcdApiError, EtcdClient } from '@corral/etcd-client';
 import { RebootLock } from '@corral/locksmith';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startDaemon } from '../support/daemon.js';
 import type { TestDaemon } from '../support/daemon.js';
-import { lockKey, useCluster } from '../support/cluster.js';
+import { lockKey, lockRoot, useCluster } from '../support/cluster.js';
 
 const cluster = useCluster();
 let lock: RebootLock;
@@ -60,6 +60,32 @@ describe('locksmithd main loop', () => {
     await waitForReboot(daemon);
   });
 
+  it("keeps another program's lock if etcd times out reading the holder metadata", async () => {
+    await lock.lock('self', 'an upgrade', { releasedBy: 'corral upgrade' });
+    const { keys } = cluster().client;
+    const get = keys.get.bind(keys);
+    const timeout = new EtcdApiError({
+      errorCode: 300,
+      message: 'Raft Internal Error',
+      cause: 'etcdserver: request timed out',
+      index: 0,
+      status: 500,
+      endpoint: '',
+    });
+    const getSpy = vi
+      .spyOn(keys, 'get')
+      .mockImplementation((key, options) =>
+        key === `${lockRoot}/holders` ? Promise.reject(timeout) : get(key, options),
+      );
+    onTestFinished(() => getSpy.mockRestore());
+
+    const { messages } = startDaemon(cluster().client);
+
+    await waitFor(() => expect(messages()).toHaveLength(1));
+    expect(messages()[0]).toContain('Unlocking old locks failed: 300');
+    expect(await cluster().readValue(lockKey)).toContain('["self"]');
+  });
+
   it('does not reboot until an update requires it', async () => {
     const daemon = startDaemon(cluster().client);
     daemon.updates.setOperation('UPDATE_STATUS_DOWNLOADING');
@@ -102,6 +128,24 @@ describe('locksmithd main loop', () => {
     await waitForReboot(daemon);
 
     expect(daemon.messages()).toEqual([lockFullMessage, 'Reboot sent. Going to sleep.']);
+  });
+
+  it('tries every ten seconds, however long it has waited, if the watch fails', async () => {
+    await lock.lock('m1', 'a reboot');
+    const watchSpy = vi.spyOn(cluster().client, 'watch').mockImplementation(() => {
+      throw new Error('401: The event in requested index is outdated and cleared');
+    });
+    onTestFinished(() => watchSpy.mockRestore());
+    const daemon = startDaemon(cluster().client);
+    daemon.updates.requireReboot();
+
+    for (let retry = 1; retry <= 3; retry += 1) {
+      await waitFor(() => expect(watchSpy).toHaveBeenCalledTimes(retry));
+      if (retry === 3) await lock.unlock('m1');
+      await daemon.clock.advance(10_000);
+    }
+
+    await waitForReboot(daemon);
   });
 
   it('reboots one machine at a time', async () => {
@@ -192,13 +236,13 @@ describe('locksmithd main loop', () => {
     daemon.updates.requireReboot();
     await waitFor(() => expect(daemon.messages()).toHaveLength(1));
     expect(daemon.messages()[0]).toMatch(
-      /^Unlocking old locks failed: client: etcd cluster is unavailable[^]*ECONNREFUSED[^]*Retrying in 10s\.$/,
+      /^Unlocking old locks failed: client: etcd cluster is unavailable[^]*ECONNREFUSED[^]*Retrying in 1s\.$/,
     );
 
-    for (const waitMs of [10_000, 20_000, 40_000]) {
+    for (let retry = 1; retry <= 3; retry += 1) {
       await waitFor(() => expect(daemon.clock.pendingTimers).toBe(1));
-      if (waitMs === 40_000) client = cluster().client;
-      await daemon.clock.advance(waitMs);
+      if (retry === 3) client = cluster().client;
+      await daemon.clock.advance(1_000);
     }
 
     await waitForReboot(daemon);
