@@ -90,10 +90,9 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await cluster.kill('w1');
     await cluster.loseLeader();
 
-    await Promise.all([
-      machines.provoke('w1', () => cluster.heal({ node: 'w1' }), unlockFailed),
-      machines.queueForReboot(['n2'], 'Retrying in'),
-    ]);
+    await machines.queueForReboot(['n2'], 'Retrying in');
+    // The holder's request has to time out, which gives n2 the time for another attempt.
+    await machines.provoke('w1', () => cluster.heal({ node: 'w1' }), unlockFailed);
     expect(await machines.listReboots()).toEqual(['w1']);
 
     await cluster.heal();
