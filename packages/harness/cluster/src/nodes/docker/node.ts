@@ -37,6 +37,8 @@ import { halt } from './container/halt.js';
 import { isLeftDown, leafWrapper, toNodeState } from './container/node-container.js';
 import { NodeContainerFactory } from './container/container-factory.js';
 import type { DockerNodeOptions } from './container/node-options.js';
+import { RunningStateCache } from './container/state-cache.js';
+import type { ContainerState } from './container/state-cache.js';
 import { waitForForwardedPorts, waitForFreePorts } from './forwarded-ports.js';
 import { ContainerMachine } from './machine.js';
 import { publishedUrls } from './published-ports.js';
@@ -64,6 +66,7 @@ export class DockerNode implements NodeHandle {
   readonly devDir: string;
   readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafWrapper]);
   readonly machine: ContainerMachine;
+  readonly stateCache: RunningStateCache;
   plan: NodePlan;
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
@@ -78,6 +81,7 @@ export class DockerNode implements NodeHandle {
   constructor(options: DockerNodeOptions) {
     this.#options = options;
     this.#unitCache = new UnitCache(options.clock, () => this.exec(['/usr/lib/corral/units']));
+    this.stateCache = new RunningStateCache(options.clock, () => this.#readState());
     this.cluster = options.key.name;
     this.plan = options.node;
     this.#factory = new NodeContainerFactory(options);
@@ -142,14 +146,17 @@ export class DockerNode implements NodeHandle {
     if (info === undefined) return;
     await this.#setRestartPolicy('no');
     if (!info.State.Running) return;
-    await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
-    await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
+    await this.stateCache.bypassDuring(async () => {
+      await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
+      await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
+    });
   }
 
   async pause(): Promise<void> {
     const { state } = await this.#readState();
     if (state !== 'running') throw notPausableError(this, state);
-    await this.#container.pause().catch((error: unknown) => {
+    const pause = (): Promise<unknown> => this.#container.pause();
+    await this.stateCache.bypassDuring(pause).catch((error: unknown) => {
       throw this.#wrapError('paused', error);
     });
   }
@@ -230,8 +237,10 @@ export class DockerNode implements NodeHandle {
     await this.#cancelStart();
     await this.recoverImageChange();
     const exists = (await this.#inspectContainer()) !== undefined;
-    if (exists) await removeContainer(this.#options.engine, this.containerName);
-    await removeVolume(this.#options.engine, this.#factory.volume);
+    const { engine } = this.#options;
+    if (exists)
+      await this.stateCache.bypassDuring(() => removeContainer(engine, this.containerName));
+    await removeVolume(engine, this.#factory.volume);
   }
 
   async replaceFile(path: string, text: string): Promise<void> {
@@ -242,7 +251,8 @@ export class DockerNode implements NodeHandle {
   }
 
   async inspect(options?: InspectOptions): Promise<NodeInfo> {
-    const { state, ...info } = await this.#readState();
+    const isQuick = options?.units === false && options.fresh !== true;
+    const { state, ...info } = await (isQuick ? this.stateCache.read() : this.stateCache.refresh());
     if (options?.units === false) return { state, ...info, pid: null, root: null, units: [] };
     if (options?.fresh === true) this.#unitCache.invalidate();
     // A paused node cannot be queried, so report the units' last known state.
@@ -303,7 +313,8 @@ export class DockerNode implements NodeHandle {
       // Its units must not shut down behind a link fault that was healed during the pause.
       await this.#options.onResumed(this.plan).catch(() => undefined);
     }
-    return halt(this.#container, this.#options.clock).catch((error: unknown) => {
+    const shutDown = (): Promise<NodeStopResult> => halt(this.#container, this.#options.clock);
+    return this.stateCache.bypassDuring(shutDown).catch((error: unknown) => {
       throw this.#wrapError('stopped', error);
     });
   }
@@ -437,7 +448,7 @@ export class DockerNode implements NodeHandle {
     }
   }
 
-  async #readState(): Promise<Pick<NodeInfo, 'state' | 'container' | 'isGone' | 'image' | 'code'>> {
+  async #readState(): Promise<ContainerState> {
     const info = await this.#inspectContainer();
     if (info === undefined)
       return { state: 'stopped', container: null, ...(!this.#options.isNew() && { isGone: true }) };

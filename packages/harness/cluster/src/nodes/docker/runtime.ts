@@ -266,9 +266,14 @@ export class DockerRuntime implements NodeRuntime {
         });
       }
     };
+    const invalidateState = (node: string): void => this.#nodes.get(node)?.stateCache.invalidate();
     return watchContainerEvents(engine, key, clock, {
       onStart,
-      onExit: (node) => setProxyState(node, false),
+      onExit: (node) => {
+        invalidateState(node);
+        setProxyState(node, false);
+      },
+      onPause: invalidateState,
       onShutdown: (node) => this.#onShutdown(node),
       onReconnect,
     });

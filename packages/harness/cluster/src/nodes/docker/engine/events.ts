@@ -1,6 +1,6 @@
-// Watches Docker's event stream for nodes that start or exit, which can happen without Corral, as
-// after a reboot inside a node or a restart of the Docker daemon. The stream ends when the daemon
-// stops, and is then reopened.
+// Watches Docker's event stream for nodes that start, exit or are paused, which can happen without
+// Corral, as after a reboot inside a node or a restart of the Docker daemon. The stream ends when the
+// daemon stops, and is then reopened.
 import { Readable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
@@ -12,6 +12,7 @@ const reconnectDelayMs = 500;
 export type NodeEventHandlers = {
   readonly onStart: (node: string) => void;
   readonly onExit: (node: string) => void;
+  readonly onPause: (node: string) => void;
   /** Called if the node exited because a program on it requested a reboot or a power-off. */
   readonly onShutdown: (node: string) => void;
 };
@@ -35,7 +36,7 @@ export function watchContainerEvents(
 ): { close(): void } {
   const abortController = new AbortController();
   let closeStream = (): void => undefined;
-  const filters = { ...clusterFilter(key), type: ['container'], event: ['start', 'die'] };
+  const filters = { ...clusterFilter(key), type: ['container'], event: ['start', 'die', 'pause'] };
   // On a reconnect, Docker replays the events since this time, so none is missed.
   let lastConnectedMs = clock.wallTime();
   const listen = async (): Promise<void> => {
@@ -70,7 +71,7 @@ export function watchContainerEvents(
 /** A chunk may hold several lines or part of one. */
 export async function readEvents(
   stream: AsyncIterable<unknown>,
-  { onStart, onExit, onShutdown }: NodeEventHandlers,
+  { onStart, onExit, onPause, onShutdown }: NodeEventHandlers,
 ): Promise<void> {
   let partialLine = '';
   for await (const chunk of stream) {
@@ -83,12 +84,11 @@ export async function readEvents(
       };
       const { [nodeLabel]: node, exitCode = '' } = event.Actor?.Attributes ?? {};
       if (node === undefined) continue;
-      if (event.Action !== 'die') {
-        onStart(node);
-        continue;
-      }
-      onExit(node);
-      if (shutdownExitCodes.includes(exitCode)) onShutdown(node);
+      if (event.Action === 'die') {
+        onExit(node);
+        if (shutdownExitCodes.includes(exitCode)) onShutdown(node);
+      } else if (event.Action === 'pause') onPause(node);
+      else onStart(node);
     }
   }
 }
