@@ -11,9 +11,8 @@ import { readStoreProcess } from '../../src/nodes/process/store-observer.js';
 
 const script = join(import.meta.dirname, '../../../../../docker/node/usr/lib/corral/store-process');
 
-/** The argument skips the change of user, which needs root. */
 function runScript(pid: number): string {
-  return execFileSync('sh', [script, String(pid), 'as-owner'], { encoding: 'utf8' });
+  return execFileSync('perl', [script, String(pid)], { encoding: 'utf8' });
 }
 
 /** Runs `prefix etcd suffix` in a shell that stays the parent, and returns the shell's PID. */
