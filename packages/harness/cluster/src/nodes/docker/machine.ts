@@ -54,12 +54,17 @@ export class ContainerMachine extends Machine {
     return super.findUnsupportedReason();
   }
 
-  /** Uploads one at a time, so that the latest rule is the last to arrive. */
-  writeRule(): Promise<void> {
+  /**
+   * Uploads one at a time, so that the latest rule is the last to arrive. `otherFiles` go into the
+   * same archive, because each upload makes Docker mount the container and start a program.
+   */
+  writeRule(otherFiles: readonly ArchiveFile[] = []): Promise<void> {
     const upload = this.#lastUpload.then(async () => {
       const info = await this.#options.inspect();
-      if (info === undefined || !supportsFaults(info)) return;
-      await this.#upload({ path: `${machineDir}/${ruleFileName}`, text: this.ruleText });
+      if (info === undefined) return;
+      const rule = { path: `${machineDir}/${ruleFileName}`, text: this.ruleText };
+      const files = supportsFaults(info) ? [...otherFiles, rule] : otherFiles;
+      if (files.length > 0) await this.#upload(...files);
     });
     this.#lastUpload = upload.catch(() => undefined);
     return upload;

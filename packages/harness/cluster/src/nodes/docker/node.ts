@@ -364,13 +364,17 @@ export class DockerNode implements NodeHandle {
       throw containerGoneError(this.plan, this.#options.plan);
     }
     await this.#prepareStart(info !== undefined, throwIfCanceled);
-    if (info === undefined || neverRan) await (this.#creation = this.#factory.recreate(info));
-    else {
+    if (info === undefined || neverRan) {
+      await (this.#creation = this.#factory.recreate(info));
+      if (neverRan || this.machine.hasRule) await this.syncMachineRule();
+    } else {
       await this.#setRestartPolicy('on-failure');
-      await this.#factory.updateConfigFiles(this.#container);
+      const files = await this.#factory.renderRestartFiles();
+      await this.machine.writeRule(files).catch((error: unknown) => {
+        throw this.#wrapError('given its cloud-config', error);
+      });
       await this.syncDevDir();
     }
-    if (info !== undefined || this.machine.hasRule) await this.syncMachineRule();
     // Creating the container is slow and starting it is slower, so check for cancellation in between.
     throwIfCanceled();
     const reportsBoot = info === undefined || reportsBootLabel in info.Config.Labels;

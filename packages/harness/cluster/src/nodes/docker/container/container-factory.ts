@@ -19,7 +19,7 @@ import { nodeFiles, unitFiles } from './node-files.js';
 import type { DockerNodeOptions } from './node-options.js';
 import { adaptForPodman } from './podman.js';
 import { toNodeError, removeContainer } from '../engine/removal.js';
-import { createTar } from '../archive/tar.js';
+import type { ArchiveFile } from '../archive/tar.js';
 import { replaceDirectory } from '../archive/upload.js';
 
 /** Where a container has its scripts and its rule for disk, power and clock faults. docker/ has the same paths. */
@@ -86,16 +86,13 @@ export class NodeContainerFactory {
   }
 
   /** The cloud-config is applied at each boot, and may have changed since the last one. */
-  async updateConfigFiles(container: Docker.Container): Promise<void> {
+  async renderRestartFiles(): Promise<readonly ArchiveFile[]> {
     const { node } = this.#options;
     const dropIn = {
       path: storeDropInPath,
       text: storeDropIn(withAdvertisedProxy(node), this.#command, this.#preStartCommand),
     };
-    const files = await createTar([...(await this.#configFiles()), dropIn]);
-    await container.putArchive(files, { path: '/' }).catch((error: unknown) => {
-      throw toNodeError(node.name, 'given its cloud-config', error);
-    });
+    return [...(await this.#configFiles()), dropIn];
   }
 
   async #configFiles(): Promise<ReturnType<typeof nodeFiles>> {

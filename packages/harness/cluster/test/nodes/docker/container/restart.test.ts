@@ -5,7 +5,11 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import type { Engine } from '@corral/images/engine';
 import type { ExecResult } from '../../../../src/nodes/docker/exec/exec.js';
-import { nodeLabels, pinnedImageLabel } from '../../../../src/nodes/docker/engine/labels.js';
+import {
+  machineFaultsLabel,
+  nodeLabels,
+  pinnedImageLabel,
+} from '../../../../src/nodes/docker/engine/labels.js';
 import { DockerNode } from '../../../../src/nodes/docker/node.js';
 import type { DockerNodeOptions } from '../../../../src/nodes/docker/container/node-options.js';
 import type { NodePlan } from '../../../../src/model/plan/cluster-plan.js';
@@ -81,6 +85,19 @@ it('uploads the cloud-config before a restart even if it is unchanged', async ()
   await expect(new DockerNode(options).start()).rejects.toThrow('this engine starts nothing');
 
   expect(uploads).toEqual([expect.stringContaining(options.node.cloudConfig.text)]);
+});
+
+it('uploads the cloud-config and the disk and clock faults in one archive', async () => {
+  const uploads: string[] = [];
+  const inspect = (): Promise<object> => {
+    const Labels = { ...nodeLabels(options.key, options.node), [machineFaultsLabel]: 'yes' };
+    return Promise.resolve({ State: { Status: 'exited' }, Config: { Labels } });
+  };
+  const options: DockerNodeOptions = createNodeOptions({}, { ...recordUploads(uploads), inspect });
+
+  await expect(new DockerNode(options).start()).rejects.toThrow('this engine starts nothing');
+
+  expect(uploads).toEqual([expect.stringMatching(/user_data[^]*machine\/rule\.json/)]);
 });
 
 it("updates a worker's member list when it restarts in a real etcd cluster", async () => {
