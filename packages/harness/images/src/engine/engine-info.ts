@@ -13,8 +13,13 @@ export type EngineInfo = {
   readonly SecurityOptions?: readonly string[] | null;
 };
 
+/** The daemon runs several programs for each `docker info`, and the fields do not change while it runs. */
+const infoCache = new WeakMap<Engine['docker'], EngineInfo>();
+
 export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promise<EngineInfo> {
-  return (await docker.info()) as EngineInfo;
+  const info = infoCache.get(docker) ?? ((await docker.info()) as EngineInfo);
+  infoCache.set(docker, info);
+  return info;
 }
 
 /**
