@@ -1,15 +1,15 @@
-// Compares the boot time of a Docker cluster with that of the same number of bare systemd
-// containers from the same image. Most of the time is Docker's own and varies by host, so both are
-// measured in the same run.
+// Compares the boot time of a Docker cluster with its floor: the time that Docker needs to create a
+// network and start as many containers on it that do nothing. The floor varies by host, so both are
+// measured in turns.
 //
 //   node bench/containers.js [--runs 3]
 //
 // Requires a Docker daemon and the node image (corral image build node).
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { parseArgs, promisify } from 'node:util';
 
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '3' } } });
 const corral = join(import.meta.dirname, '../node_modules/.bin/corral');
@@ -17,75 +17,48 @@ const dir = mkdtempSync(join(tmpdir(), 'corral-containers-'));
 const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
 /** @param {readonly number[]} list */
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)] ?? NaN;
-/** @param {string[]} args */
-const docker = (...args) => execFileSync('docker', args, { stdio: ['ignore', 'pipe', 'inherit'] });
-const waitForSystemd =
-  'until [ -S /run/systemd/private ]; do sleep 0.01; done; systemctl is-system-running --wait';
-const nodes = [1, 2, 3, 4, 5];
-/** @param {number} i */
-const name = (i) => `corral-bench-${process.pid}-${i}`;
+/** @param {string} program @param {string[]} args */
+const run = (program, ...args) => promisify(execFile)(program, args, { env });
+const network = `corral-bench-${process.pid}`;
+/** A cluster has five nodes and the discovery service. */
+const containers = [1, 2, 3, 4, 5, 6].map((i) => `${network}-${i}`);
 
-const bareMs = [];
+const floorMs = [];
 const clusterMs = [];
 try {
-  for (let run = 0; run < Number(values.runs); run += 1) {
-    bareMs.push(timeBareContainers());
-    clusterMs.push(measureMs(() => execFileSync(corral, ['up', '--runtime', 'docker'], { env })));
-    execFileSync(corral, ['down'], { env });
+  for (let round = 0; round < Number(values.runs); round += 1) {
+    floorMs.push(await timeEmptyContainers());
+    clusterMs.push(await measureMs(() => run(corral, 'up', '--runtime', 'docker')));
+    await run(corral, 'down');
   }
 } finally {
   rmSync(dir, { recursive: true, force: true });
 }
-printTimes('five bare systemd containers, started at once, all running', bareMs);
+printTimes('six empty containers on a new network, started at once', floorMs);
 printTimes('corral up --runtime docker, 3 central nodes and 2 workers', clusterMs);
-console.log(`ratio: ${(median(clusterMs) / median(bareMs)).toFixed(1)}`);
+console.log(`ratio: ${(median(clusterMs) / median(floorMs)).toFixed(1)}`);
 
-/** Times only the start of the containers. They are created before the measurement and removed after it. */
-function timeBareContainers() {
-  for (const i of nodes) {
-    docker(
-      'create',
-      '--name',
-      name(i),
-      '--cap-add',
-      'SYS_ADMIN',
-      '--cap-add',
-      'NET_ADMIN',
-      '--security-opt',
-      'seccomp=unconfined',
-      '--security-opt',
-      'apparmor=unconfined',
-      '--cgroupns',
-      'private',
-      '--tmpfs',
-      '/run',
-      '--tmpfs',
-      '/run/lock',
-      '--tmpfs',
-      '/tmp',
-      '--env',
-      'container=docker',
-      '--label',
-      'io.corral.bench=1',
-      'corral/node:latest',
-    );
-  }
-  const startMs = performance.now();
+/** The removal is not timed. */
+async function timeEmptyContainers() {
+  const flags = ['--detach', '--pull=never', `--network=${network}`, '--entrypoint=sleep'];
+  /** @param {string} name */
+  const start = (name) =>
+    run('docker', 'run', `--name=${name}`, ...flags, 'corral/node:latest', 'infinity');
   try {
-    const commands = nodes.map(
-      (i) => `docker start ${name(i)} && docker exec ${name(i)} sh -c '${waitForSystemd}'`,
-    );
-    execFileSync('sh', ['-c', `${commands.map((command) => `(${command}) &`).join('\n')}\nwait`]);
-    return performance.now() - startMs;
+    return await measureMs(async () => {
+      await run('docker', 'network', 'create', network);
+      await Promise.all(containers.map(start));
+    });
   } finally {
-    docker('rm', '--force', '--volumes', ...nodes.map(name));
+    await run('docker', 'rm', '--force', ...containers);
+    await run('docker', 'network', 'rm', network);
   }
 }
 
-/** @param {() => unknown} run */
-function measureMs(run) {
+/** @param {() => Promise<unknown>} work */
+async function measureMs(work) {
   const startMs = performance.now();
-  run();
+  await work();
   return performance.now() - startMs;
 }
 
