@@ -76,7 +76,7 @@ export function systemctlUnitManager(
       const args = ['--all', '--timestamp=unix', `--property=${showProperties}`];
       const result = await systemctl(...args, 'show', '--', ...(names ?? ['*']));
       throwIfFailed(result);
-      const statuses = parseShowOutput(result.output);
+      const statuses = await resolveRuntimeLinks(parseShowOutput(result.output), run);
       // systemd resolves an alias to the real unit name. Report the name that the caller used instead.
       return statuses.map((status, i) => ({ ...status, name: names?.[i] ?? status.name }));
     },
@@ -100,6 +100,24 @@ const writeFileScript = 'umask 022 && mkdir -p "${1%/*}" && rm -f "$1" && cat >"
 function unitFilePath(unit: string): string {
   checkUnitName(unit);
   return `/run/fleet/units/${unit}`;
+}
+
+/** For a unit from `load`, systemd reports the link, but fleet recognizes its units by their files. */
+async function resolveRuntimeLinks(
+  statuses: readonly UnitStatus[],
+  run: ProgramRunner,
+): Promise<readonly UnitStatus[]> {
+  const links = statuses.flatMap(({ fragmentPath = '' }) =>
+    fragmentPath.startsWith('/run/systemd/system/') ? fragmentPath : [],
+  );
+  if (links.length === 0) return statuses;
+  const result = await run('readlink', ['-m', '--', ...links]);
+  throwIfFailed(result);
+  const files = result.output.split('\n');
+  return statuses.map((status) => ({
+    ...status,
+    fragmentPath: files[links.indexOf(status.fragmentPath ?? '')] ?? status.fragmentPath,
+  }));
 }
 
 function throwIfFailed(

@@ -33,6 +33,14 @@ ActiveExitTimestamp=
 InactiveEnterTimestamp=
 `;
 
+const showResults = {
+  'systemctl --all': { code: 0, output: showOutput },
+  'readlink -m -- /run/systemd/system/real.service': {
+    code: 0,
+    output: '/run/fleet/units/real.service\n',
+  },
+};
+
 /**
  * Creates a unit manager with a fake systemctl. `results` maps command line prefixes to canned
  * results, and all other commands succeed.
@@ -50,7 +58,7 @@ function fakeSystemctl(results: Readonly<Record<string, ProgramResult>>) {
 
 describe('the systemctl unit manager', () => {
   it('reports an alias under the requested name instead of the real one', async () => {
-    const { units } = fakeSystemctl({ 'systemctl --all': { code: 0, output: showOutput } });
+    const { units } = fakeSystemctl(showResults);
 
     expect(await units.states(['alias.service', 'local-fs.target'])).toEqual([
       {
@@ -61,10 +69,19 @@ describe('the systemctl unit manager', () => {
         result: 'success',
         description: 'Sleeps = rests',
         mainPid: 91,
-        fragmentPath: '/run/systemd/system/real.service',
+        fragmentPath: expect.any(String) as string,
         since: 1_797_763_240_000,
       },
       expect.objectContaining({ name: 'local-fs.target', mainPid: undefined, since: undefined }),
+    ]);
+  });
+
+  it('reports the file of a loaded unit, for which systemd reports the link', async () => {
+    const { units } = fakeSystemctl(showResults);
+
+    expect((await units.states()).map(({ fragmentPath }) => fragmentPath)).toEqual([
+      '/run/fleet/units/real.service',
+      '/lib/systemd/system/local-fs.target',
     ]);
   });
 
