@@ -12,9 +12,12 @@ export interface RootFiles {
    * file stays owned by the current user.
    */
   write(path: string, text: string, mode: number, owner?: string): unknown;
-  /** An existing directory is left unchanged. */
+  /** An existing directory is left unchanged. A new one appears with its mode and owner already set. */
   makeDir(path: string, mode: number, owner?: string): void;
-  /** Returns the sorted entry names, or an empty list if the directory does not exist. */
+  /**
+   * Returns the sorted entry names, or an empty list if the directory does not exist. Omits the
+   * temporary files that a killed run has left.
+   */
   list(path: string): readonly string[];
 }
 
@@ -24,7 +27,11 @@ const defaultGroup =
   'root:x:0:root\nwheel:x:10:root,core\nsudo:x:150:core\nsystemd-journal:x:248:core\n' +
   'docker:x:233:core\ncore:x:500:core\n';
 
-/** Creates the user, or sets the password of one that exists. Throws CloudinitError E_APPLY. */
+/**
+ * Creates the user, or sets the password of one that exists. A user exists once passwd lists it, so
+ * passwd is written last, and the next run completes an interrupted creation. Throws CloudinitError
+ * E_APPLY.
+ */
 export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exists' {
   validateUserFields(user);
   const passwd = parseTable(files.read('/etc/passwd') ?? defaultPasswd);
@@ -39,8 +46,11 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
     }
   }
   const home = resolveHomeDir(user);
+  // An interrupted creation may have added the user's own group, whose ID the home directory has.
   const usedIds = new Set(
-    [...passwd.values(), ...groups.values()].map((line) => line.split(':')[2]),
+    [...passwd, ...groups]
+      .filter(([name]) => name !== user.name)
+      .map(([, line]) => line.split(':')[2]),
   );
   let id = user.system ? 100 : 1000;
   while (usedIds.has(String(id))) id += 1;
@@ -51,15 +61,16 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
   }
   for (const name of user.groups) {
     const line = groups.get(name) ?? '';
+    if (line.split(':')[3]?.split(',').includes(user.name) === true) continue;
     groups.set(name, `${line}${line.endsWith(':') ? '' : ','}${user.name}`);
   }
   const shell = user.shell === '' ? '/bin/bash' : user.shell;
   // A user without a primary group belongs to "users" (GID 100).
   const line = [user.name, 'x', id, gid ?? 100, user.gecos, home, shell].join(':');
-  files.write('/etc/passwd', formatTable(passwd.set(user.name, line)), 0o644);
   files.write('/etc/group', formatTable(groups), 0o644);
   setPassword(files, user.name, user.passwd === '' ? '*' : user.passwd);
   if (!user.noCreateHome) files.makeDir(home, 0o755, `${id}:${gid ?? 100}`);
+  files.write('/etc/passwd', formatTable(passwd.set(user.name, line)), 0o644);
   return 'created';
 }
 

@@ -103,6 +103,8 @@ function isNonCoreosSystemRoot(root: string): boolean {
   );
 }
 
+const tempPrefix = 'cloudinit-temp';
+
 class DirectoryFiles implements RootFiles {
   readonly #root: string;
   #tempFileCount = 0;
@@ -123,15 +125,18 @@ class DirectoryFiles implements RootFiles {
 
   list(path: string): readonly string[] {
     const dir = resolveInRoot(this.#root, path);
-    return pathExists(dir) ? readdirSync(dir).sort() : [];
+    const names = pathExists(dir) ? readdirSync(dir) : [];
+    return names.filter((name) => !name.startsWith(tempPrefix)).sort();
   }
 
   makeDir(path: string, mode: number, owner = ''): void {
     const dir = join(this.preparePath(path));
     if (pathExists(dir)) return;
-    mkdirSync(dir, { mode });
-    chmodSync(dir, mode);
-    if (owner !== '') this.#changeOwner(dir, owner);
+    const tempPath = this.#prepareTempPath(dir);
+    mkdirSync(tempPath, { mode });
+    chmodSync(tempPath, mode);
+    if (owner !== '') this.#changeOwner(tempPath, owner);
+    renameSync(tempPath, dir);
   }
 
   /**
@@ -166,11 +171,8 @@ class DirectoryFiles implements RootFiles {
   write(path: string, bytes: Buffer | string, mode: number, owner = ''): string | undefined {
     const target = this.preparePath(path);
     if (owner === '' && isUpToDate(target, bytes, mode)) return undefined;
-    this.#tempFileCount += 1;
-    const name = `cloudinit-temp${process.pid}-${this.#tempFileCount}`;
-    const tempPath = join(dirname(target), name);
+    const tempPath = this.#prepareTempPath(target);
     try {
-      rmSync(tempPath, { force: true });
       writeFileSync(tempPath, bytes, { flag: 'wx', mode: 0o600 });
       chmodSync(tempPath, mode);
       const problem = owner === '' ? undefined : this.#changeOwner(tempPath, owner);
@@ -181,6 +183,14 @@ class DirectoryFiles implements RootFiles {
       const message = `writing ${path} failed: ${shortenPathInMessage(errorMessage(error), tempPath)}`;
       throw new CloudinitError('E_APPLY', message, { cause: error });
     }
+  }
+
+  /** Returns an unused path beside `target`. A killed run of an earlier boot may have had the same PID. */
+  #prepareTempPath(target: string): string {
+    this.#tempFileCount += 1;
+    const tempPath = join(dirname(target), `${tempPrefix}${process.pid}-${this.#tempFileCount}`);
+    rmSync(tempPath, { force: true, recursive: true });
+    return tempPath;
   }
 
   /**
