@@ -1,10 +1,11 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { freePort, ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { stampCode, writeCode } from '../../../src/model/installation/code-files.js';
 import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery.js';
+import { caCertPath } from '../../../src/nodes/process/environment/node-environment.js';
 import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
 
@@ -30,6 +31,19 @@ it('keeps the discovery service stopped and writes no files if it is stopped whi
 
   expect(discovery.url).toBeUndefined();
   expect(existsSync(clusterDir)).toBe(false);
+});
+
+it('keeps the CA that the nodes trust when it is stopped and started again', async () => {
+  const clusterDir = createTempDir();
+  const discovery = await createDiscovery(clusterDir, systemClock);
+  onTestFinished(() => discovery.stop());
+  await discovery.prepare();
+  const caCert = readFileSync(caCertPath(clusterDir), 'utf8');
+
+  await discovery.stop();
+  await discovery.prepare();
+
+  expect(readFileSync(caCertPath(clusterDir), 'utf8')).toBe(caCert);
 });
 
 describe('a discovery service that has crashed', () => {

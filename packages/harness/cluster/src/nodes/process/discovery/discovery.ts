@@ -59,6 +59,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
   #stopController = new AbortController();
   /** The proxy keeps its port across restarts, because the nodes are already configured with it. */
   #proxyPort = 0;
+  /** Also kept across restarts, because a node that waits for the service has already read the CA. */
+  #certificates: ReturnType<typeof issueCertificates> | undefined;
 
   constructor(options: ClusterDiscoveryOptions) {
     this.#options = options;
@@ -101,11 +103,12 @@ export class ClusterDiscovery implements DiscoveryHandle {
     if (this.#publicProxy !== undefined) return;
     const { plan, clusterDir, clock } = this.#options;
     await requireDiscoveryPort('127.0.0.1', plan.discoveryPort);
-    const { authority: caCert, server: certificate } = issueCertificates({
+    this.#certificates ??= issueCertificates({
       authorityName: `Corral ${plan.name}`,
       hosts: [publicHost],
       now: clock.wallTime(),
     });
+    const { authority: caCert, server: certificate } = this.#certificates;
     writeFileSync(caCertPath(clusterDir), caCert, { mode: 0o644 });
     this.#publicProxy = await startDiscoveryProxy({
       certificate,
