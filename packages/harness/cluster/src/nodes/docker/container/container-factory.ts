@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer } from '@corral/images/engine';
+import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
 import {
   seedDataCommand,
@@ -67,6 +68,7 @@ export class NodeContainerFactory {
       name,
       volume: this.volume,
       mountedDirs: this.mountedDirs,
+      discoveryAddress: clusterNetwork(plan.number).discovery,
       etcd: plan.etcd?.file,
       data: copiesData ? undefined : dataDir,
     });

@@ -3,6 +3,7 @@
 import type Docker from 'dockerode';
 import { macAddress } from '../../../model/plan/addresses.js';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
+import { publicHost } from '../../../model/plan/discovery-url.js';
 import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
 import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
@@ -23,6 +24,7 @@ export type NodeContainerSpec = {
   /** The name of the volume for the Docker daemon inside the node. */
   readonly volume: string;
   readonly mountedDirs: MountedDirs;
+  readonly discoveryAddress: string;
   /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
   /** The host path of etcd's initial data, if the cluster has some. */
@@ -93,6 +95,8 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
     HostConfig: {
       NetworkMode: resourceName(key, undefined),
+      // While the discovery container is down, Docker's DNS would resolve its name to the public service.
+      ExtraHosts: [`${publicHost}:${spec.discoveryAddress}`],
       CapAdd: [...nodeCapabilities],
       SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
       ...cgroupConfig,

@@ -3,20 +3,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
-import { clusterNetwork } from '../../../model/plan/addresses.js';
-import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import { publicHost } from '../../../model/plan/discovery-url.js';
 import { seccompProfile } from './node-container.js';
 
 /**
- * Adapts a node's container options to Podman, which differs from Docker in three ways. It reads
- * the seccomp profile from a file, it does not label the volumes that it creates implicitly, and it
- * may have no DNS server.
+ * Adapts a node's container options to Podman, which differs from Docker in two ways. It reads
+ * the seccomp profile from a file, and it does not label the volumes that it creates implicitly.
  */
 export async function adaptForPodman(
   engine: Pick<Engine, 'docker'>,
   options: Docker.ContainerCreateOptions,
-  { clusterDir, plan }: { readonly clusterDir: string; readonly plan: ClusterPlan },
+  { clusterDir }: { readonly clusterDir: string },
 ): Promise<Docker.ContainerCreateOptions> {
   const { HostConfig: config = {} } = options;
   for (const { Type: type, Source: name, VolumeOptions: volume } of config.Mounts ?? []) {
@@ -34,7 +30,6 @@ export async function adaptForPodman(
       SecurityOpt: securityOptions.map((option) =>
         option.startsWith('seccomp=') ? `seccomp=${profilePath}` : option,
       ),
-      ExtraHosts: [`${publicHost}:${clusterNetwork(plan.number).discovery}`],
     },
   };
 }

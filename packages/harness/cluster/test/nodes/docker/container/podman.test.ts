@@ -22,13 +22,13 @@ it('passes Podman a seccomp file, the capabilities that it omits by default, lab
     name: 'x-n1',
     volume: 'x-n1-docker',
     mountedDirs: new MountedDirs(clusterDir),
+    discoveryAddress: '10.213.7.250',
   });
   const volumes: unknown[] = [];
   const docker = { createVolume: (volume: unknown) => Promise.resolve(volumes.push(volume)) };
 
   const podmanOptions = await adaptForPodman({ docker } as unknown as Engine, dockerOptions, {
     clusterDir,
-    plan,
   });
 
   const profilePath = `${clusterDir}/system-calls.json`;
@@ -38,9 +38,9 @@ it('passes Podman a seccomp file, the capabilities that it omits by default, lab
     HostConfig: {
       ...dockerOptions.HostConfig,
       SecurityOpt: [`seccomp=${profilePath}`, 'apparmor=unconfined'],
-      ExtraHosts: [expect.stringMatching(/^discovery\.etcd\.io:10\.\d+\.\d+\.250$/)],
     },
   });
+  expect(podmanOptions.HostConfig?.ExtraHosts).toEqual(['discovery.etcd.io:10.213.7.250']);
   expect(podmanOptions.HostConfig?.LogConfig?.Config).toMatchObject({ 'max-size': '8m' });
   expect(podmanOptions.HostConfig?.CapAdd).toEqual(
     expect.arrayContaining(['AUDIT_WRITE', 'MKNOD', 'NET_RAW']),
