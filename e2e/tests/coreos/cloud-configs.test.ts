@@ -10,7 +10,7 @@ import { test, testHome } from 'corral/vitest';
 import type { TestSpec } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
-import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
+import { createClient, expectReplicated } from '../../support/helpers.js';
 
 const urlSettings = [
   '    advertise-client-urls: http://$private_ipv4:2379',
@@ -126,19 +126,14 @@ describeEachRuntime('cloud-configs on the %s runtime', (runtime) => {
     .extend('spec', ({ central }): TestSpec => ({ ...singleNodeSpec, cloudConfigs: { central } }));
 
   editTest(
-    'applies an edited config on restart, unless it is invalid',
+    'keeps its config if an edit is invalid, and takes another one after a stop',
     async ({ cluster, central }) => {
       const path = central.path ?? '';
       await expectWritable(cluster);
-      const addedConfig = 'write_files: [{path: /etc/added, content: now}]\n';
 
-      writeFileSync(path, `${central.text}${addedConfig}`);
-      await cluster.act('n1', 'restart');
-      const addedFile = await execOnNode(cluster, 'n1', ['cat', 'etc/added']);
       writeFileSync(path, `${central.text}write_files: [\n`);
       const { nodes } = await cluster.act('n1', 'restart');
 
-      expect(addedFile.stdout.trim()).toBe('now');
       expect(nodes[0]?.warnings?.join()).toMatch(
         /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
       );

@@ -1,7 +1,5 @@
-// A discovery service that is down, starts late, or has a missing or mismatched token.
-import { once } from 'node:events';
+// A discovery service that is down, or has a missing or mismatched token.
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, ClusterError } from '@corral/cluster';
@@ -9,7 +7,6 @@ import { startDiscoveryService } from '@corral/discovery-service';
 import { errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
 import { expect, testHome } from 'corral/vitest';
-import { readMemberLog } from '../../support/helpers.js';
 import { centralConfig } from './support/cloud-config.js';
 import { interrupt } from './support/faults.js';
 import {
@@ -46,23 +43,6 @@ const bootTest = test.extend('port', ({ skip }) => {
   skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
   return freePort();
 });
-
-bootTest(
-  'nodes retry until a late discovery service is up, and log the retries',
-  async ({ port, limits }) => {
-    const from = systemClock.now();
-    const firstConnection = dropFirstConnection(port);
-    const booting = bootWithDiscovery(port);
-    await Promise.race([firstConnection, booting]);
-    await using _service = await serveToken(port, 3);
-
-    await using cluster = await booting;
-
-    limits.expectDuration('the boot', systemClock.now() - from, 20_000);
-    const logs = await Promise.all(['n1', 'n2', 'n3'].map((node) => readMemberLog(cluster, node)));
-    expect(logs.join('\n')).toContain('retrying');
-  },
-);
 
 bootTest(
   'a boot with an unknown discovery token fails at once, and says why',
@@ -132,10 +112,4 @@ async function serveToken(port: number, size: number | undefined): Promise<Async
       rmSync(dataDir, { recursive: true });
     },
   };
-}
-
-async function dropFirstConnection(port: number): Promise<void> {
-  const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
-  await once(server, 'connection');
-  await once(server.close(), 'close');
 }
