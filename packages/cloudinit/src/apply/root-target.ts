@@ -12,7 +12,7 @@ import {
   readdirSync,
   statSync,
 } from 'node:fs';
-import { renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { renameSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { TooLargeError, errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { enableUnit, isFileName, pathExists, resolveInRoot } from '@corral/units';
@@ -189,7 +189,8 @@ class DirectoryFiles implements RootFiles {
   #prepareTempPath(target: string): string {
     this.#tempFileCount += 1;
     const tempPath = join(dirname(target), `${tempPrefix}${process.pid}-${this.#tempFileCount}`);
-    rmSync(tempPath, { force: true, recursive: true });
+    if (lstatSync(tempPath, { throwIfNoEntry: false })?.isDirectory() === true) rmdirSync(tempPath);
+    else rmSync(tempPath, { force: true });
     return tempPath;
   }
 
