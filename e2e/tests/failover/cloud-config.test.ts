@@ -187,7 +187,7 @@ describe.runIf(canRun).concurrent('a cluster', () => {
     async ({ cluster, client }) => {
       await client.via('w1').put('color', 'red');
       await cluster.inject({ kind: 'discovery' });
-      await cluster.powerLoss('all');
+      await cluster.kill('all');
 
       await cluster.heal({ node: 'w1' });
       await waitForFile(cluster, 'w1', '/run/announcement-failed');

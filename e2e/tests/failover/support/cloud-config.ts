@@ -214,9 +214,16 @@ export function describeState(version: Version, cluster: Cluster): MachineState 
       ),
       oem: lines('ID=corral', `VERSION_ID=${pick('v1', 'v2')}`),
       flannel: pick(lines('FLANNELD_ETCD_PREFIX=/network', `FLANNELD_IFACE=${address}`), ''),
-      enabledUnits: lines(
+      unitFiles: lines(
+        '/etc/systemd/system/backup.service',
         '/etc/systemd/system/multi-user.target.wants/backup.service',
-        ...pick(['/run/systemd/system/web.service.wants/sidecar.service'], []),
+        ...pick(
+          [
+            '/run/systemd/system/sidecar.service',
+            '/run/systemd/system/web.service.wants/sidecar.service',
+          ],
+          [],
+        ),
       ),
       services: 'active active active active',
     },
@@ -237,8 +244,8 @@ const probes = {
   update: 'cat /etc/coreos/update.conf',
   oem: 'grep ID= /etc/oem-release',
   flannel: 'cat /run/flannel/options.env',
-  enabledUnits:
-    "find /etc/systemd /run/systemd/system -path '*.wants/*' | grep -E 'backup|sidecar' | sort",
+  unitFiles:
+    'find /etc/systemd /run/systemd/system -name backup.service -o -name sidecar.service | sort',
   services: 'systemctl is-active etcd2 fleet locksmithd web | xargs',
 };
 
