@@ -184,10 +184,10 @@ describe.runIf(canRun).concurrent('a cluster', () => {
 
   failoverTest.extend('spec', { ...baseSpec, workers: 1, cloudConfigs: renderClusterConfigs() })(
     'returns without discovery if its worker boots first, and its first member last',
-    async ({ cluster, client }) => {
+    async ({ cluster, client, seed }) => {
       await client.via('w1').put('color', 'red');
       await cluster.inject({ kind: 'discovery' });
-      await cluster.kill('all');
+      await cluster.powerLoss('all', { seed });
 
       await cluster.heal({ node: 'w1' });
       await waitForFile(cluster, 'w1', '/run/announcement-failed');

@@ -70,7 +70,7 @@ function clusterIdFile(dataDir: string): string {
 
 function replaceFile(path: string, text: string): void {
   try {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    const firstNewDir = mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const file = openSync(`${path}.bak`, 'w', 0o600);
     try {
       writeSync(file, text);
@@ -79,9 +79,22 @@ function replaceFile(path: string, text: string): void {
       closeSync(file);
     }
     renameSync(`${path}.bak`, path);
+    // A proxy that loses these entries to a power loss cannot start while discovery is down.
+    syncDirectory(dirname(path));
+    syncDirectory(dirname(dirname(path)));
+    if (firstNewDir !== undefined) syncDirectory(dirname(firstNewDir));
   } catch (error) {
     throw new ProxyError('E_PROXY_DATA', `cannot write ${path}: ${errorMessage(error)}`, {
       cause: error,
     });
+  }
+}
+
+function syncDirectory(path: string): void {
+  const dir = openSync(path, 'r');
+  try {
+    fsyncSync(dir);
+  } finally {
+    closeSync(dir);
   }
 }
