@@ -25,7 +25,7 @@ if (parsed.kind === 'command') {
   process.exitCode = abortController.signal.aborted ? 130 : exitCode;
 } else if (parsed.kind === 'list') {
   const lines = parsed.selected.map(
-    ({ rule, name, does: description }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${description}\n`,
+    (bug) => `${('rule' in bug ? bug.rule : '-').padEnd(3)} ${bug.name.padEnd(27)} ${bug.does}\n`,
   );
   // Use a single write. `| head` closes the pipe, and a later write would fail with EPIPE.
   process.stdout.write(lines.join(''));

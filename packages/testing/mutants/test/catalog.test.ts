@@ -1,18 +1,34 @@
 // Checks that the catalog of planted bugs matches the sources and the README.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { stackBugs } from '../src/catalog/stack.js';
 import { parseCommand } from '../src/command/args.js';
 import { parseRows, updateTable } from '../src/command/table.js';
 import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
-import { assertPlantable } from '../src/trial/plant.js';
+import { assertPlantable, repoRoot } from '../src/trial/plant.js';
+
+const catalog = [...mutants, ...stackBugs];
 
 describe('mutant catalog', () => {
   it('contains only mutants that match the sources and have unique names', () => {
-    for (const mutant of mutants) assertPlantable(mutant);
+    for (const bug of catalog) assertPlantable(bug);
 
-    expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
+    expect(new Set(catalog.map(({ name }) => name)).size).toBe(catalog.length);
+  });
+
+  it.each(['cloudinit', 'coreos/fleet', 'coreos/locksmith', 'coreos/flannel'])(
+    'has at least two bugs in %s for the suite',
+    (dir) => {
+      expect(stackBugs.filter(({ file }) => file.startsWith(`${dir}/`)).length).toBeGreaterThan(1);
+    },
+  );
+
+  it('names only stories that exist', () => {
+    const files = stackBugs.map(({ story }) => `e2e/tests/failover/${story}.test.ts`);
+
+    expect(files.filter((file) => !existsSync(join(repoRoot, file)))).toEqual([]);
   });
 
   it('has a mutant for every rule', () => {
@@ -41,7 +57,7 @@ describe('mutant catalog', () => {
 
     expect(parsed.selected.map(({ rule }) => rule)).toContain('S9');
     expect(new Set(parsed.selected.map(({ rule }) => rule)).size).toBe(1);
-    expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', selected: mutants });
+    expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', selected: catalog });
   });
 
   it('rejects a mutant whose original text is no longer in the source', () => {

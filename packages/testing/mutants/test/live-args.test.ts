@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { failoverSet } from '../src/catalog/index.js';
+import { stackBugs } from '../src/catalog/stack.js';
 import { parseCommand } from '../src/command/args.js';
 import type { LiveCommand } from '../src/command/args.js';
 import { mutants } from '../src/index.js';
@@ -12,11 +13,19 @@ import { assertPlantable } from '../src/trial/plant.js';
 const edit = { file: 'etcd/raft/src/quorum.ts', from: 'size / 2', to: 'size / 3' };
 
 describe('--against', () => {
-  it.each([[[]], [['failover']]])('selects the whole failover set with the names %j', (names) => {
-    const { bugs, hasControl } = parseLive('--against', 'suite', ...names);
+  it.each(['check', 'suite failover'])('selects the whole failover set with `%s`', (line) => {
+    const { bugs, hasControl } = parseLive('--against', ...line.split(' '));
 
     expect(bugs.map(({ name }) => name).sort()).toEqual([...failoverSet].sort());
     expect([bugs.length, hasControl]).toEqual([15, false]);
+  });
+
+  it('adds the bugs of the whole stack for the suite', () => {
+    expect(parseLive('--against', 'suite', 'stack').bugs).toEqual(stackBugs);
+    expect(parseLive('--against', 'suite').bugs).toEqual([
+      ...parseLive('--against', 'check').bugs,
+      ...stackBugs,
+    ]);
   });
 
   it('selects only the unmodified code with `none`', () => {
@@ -30,6 +39,8 @@ describe('--against', () => {
   it.each([
     ['--against sim', '--against must be suite or check, not "sim"'],
     ['--runs 3', '--runs needs --against'],
+    ['stack', '"stack" needs --against suite'],
+    ['--against check stack', '"stack" needs --against suite'],
     ['none', '"none" needs --against'],
     ['--against suite --update', '--update cannot be used with --against'],
     ['--against suite --runs 0', '--runs must be an integer of at least 1'],

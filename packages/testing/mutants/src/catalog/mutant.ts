@@ -24,6 +24,14 @@ export type Bug = Edit & {
   readonly also?: readonly Edit[];
 };
 
+/** A bug in the catalog that only `--against suite` runs. */
+export type SuiteBug = Bug & {
+  /** What the buggy program does, as a phrase that completes "The program ...". */
+  readonly does: string;
+  /** The file in e2e/tests/failover that must catch the bug, without `.test.ts`. */
+  readonly story: string;
+};
+
 /** A bug in the catalog. */
 export type Mutant = Bug & {
   /**

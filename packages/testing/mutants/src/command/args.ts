@@ -2,7 +2,8 @@
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import { failoverSet } from '../catalog/index.js';
-import type { Bug, Mutant } from '../catalog/mutant.js';
+import type { Bug, Mutant, SuiteBug } from '../catalog/mutant.js';
+import { stackBugs } from '../catalog/stack.js';
 import { controlName } from '../live/run-live.js';
 import type { LiveSettings } from '../live/run-live.js';
 import { readBugFile } from './bug-file.js';
@@ -28,22 +29,24 @@ export type ParseResult =
   | { readonly kind: 'live-command'; readonly command: LiveCommand }
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
-  | { readonly kind: 'list'; readonly selected: readonly Mutant[] }
+  | { readonly kind: 'list'; readonly selected: readonly (Mutant | SuiteBug)[] }
   | { readonly kind: 'usage-error'; readonly message: string };
 
 const failoverSetName = 'failover';
+const stackSetName = 'stack';
 
-export const usage = `corral-mutants: introduce known bugs (mutants) into Corral's etcd, and check that the tests catch them
+export const usage = `corral-mutants: introduce known bugs (mutants) into Corral, and check that the tests catch them
 
 Usage:
-  corral-mutants           Run all mutants
+  corral-mutants           Run all mutants of the store
   corral-mutants NAME...   Run the mutants with these names or rules, such as vote-before-save R20 S9
   corral-mutants --against suite|check [NAME...]
-                           Run the failover suite, or a default corral check run, on process nodes
-                           that have the bug (default NAME: failover)
+                           Run the failover suite, or a default corral check run, on nodes that have
+                           the bug (default NAME: failover, and for the suite also stack)
 
 Special names:
   failover     The ${failoverSet.length} mutants by which the suite and the check are measured
+  stack        With --against suite: ${stackBugs.length} bugs in cloudinit, fleet, locksmith, flannel and the store
   none         With --against: the unmodified code, to count false alarms
 
 Options:
@@ -102,15 +105,17 @@ function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult
     const rule = against === undefined ? 'needs' : 'cannot be used with';
     throw new Error(`--${misplacedOption} ${rule} --against suite or --against check`);
   }
-  if (values.list) return { kind: 'list', selected: selectMutants(positionals, mutants) };
+  const catalog = [...mutants, ...stackBugs];
+  if (values.list) return { kind: 'list', selected: selectMutants(positionals, catalog) };
   if (output !== 'text' && output !== 'json') {
     throw new Error(`unknown output "${output}". Choose one of: text, json`);
   }
   const jobs = parsePositiveInteger('jobs', values.jobs);
   if (against !== undefined) {
     const hasControl = positionals.includes(controlName);
-    const bugs = selectLiveBugs(positionals, values.bugs, mutants);
-    const command = { ...parseLiveSettings(values), bugs, hasControl, jobs, output } as const;
+    const settings = parseLiveSettings(values);
+    const bugs = selectLiveBugs(positionals, values.bugs, against === 'suite' ? catalog : mutants);
+    const command = { ...settings, bugs, hasControl, jobs, output } as const;
     return { kind: 'live-command', command };
   }
   const command = {
@@ -155,11 +160,12 @@ function parseLiveSettings(values: ReturnType<typeof parseOptions>['values']): L
 function selectLiveBugs(
   args: readonly string[],
   bugFile: string | undefined,
-  mutants: readonly Mutant[],
+  mutants: readonly (Mutant | SuiteBug)[],
 ): readonly Bug[] {
   const names = args.filter((arg) => arg !== controlName);
   if (bugFile === undefined) {
-    if (args.length === 0) return selectMutants([failoverSetName], mutants);
+    if (args.length === 0)
+      return mutants.filter((bug) => 'story' in bug || failoverSet.includes(bug.name));
     return names.length === 0 ? [] : selectMutants(names, mutants);
   }
   const bugs = readBugFile(bugFile, [controlName]);
@@ -170,13 +176,22 @@ function selectLiveBugs(
   return names.length === 0 ? bugs : bugs.filter(({ name }) => names.includes(name));
 }
 
-function selectMutants(args: readonly string[], mutants: readonly Mutant[]): readonly Mutant[] {
+function matches(arg: string, bug: Mutant | SuiteBug): boolean {
+  if (arg === bug.name) return true;
+  if ('story' in bug) return arg === stackSetName;
+  return arg === bug.rule || (arg === failoverSetName && failoverSet.includes(bug.name));
+}
+
+function selectMutants<T extends Mutant | SuiteBug>(
+  args: readonly string[],
+  mutants: readonly T[],
+): readonly T[] {
   if (args.length === 0) return mutants;
-  const matches = (arg: string, { name, rule }: Mutant): boolean =>
-    arg === name || arg === rule || (arg === failoverSetName && failoverSet.includes(name));
   for (const arg of args) {
     if (mutants.some((mutant) => matches(arg, mutant))) continue;
     if (arg === controlName) throw new Error(`"${arg}" needs --against suite or --against check`);
+    if (stackBugs.some((bug) => matches(arg, bug)))
+      throw new Error(`"${arg}" needs --against suite`);
     const similarNames = mutants.filter(({ name }) => name.includes(arg)).map(({ name }) => name);
     const hint =
       similarNames.length === 0

@@ -1,9 +1,10 @@
 // Runs the selected bugs against the failover suite or a default check, and prints one line for each
 // and a summary.
 import { shellQuote } from '@corral/kit';
-import type { Bug } from '../catalog/mutant.js';
+import type { Bug, SuiteBug } from '../catalog/mutant.js';
 import { countCaught, firstLine, pickDecidingRun } from '../live/outcomes.js';
 import type { Outcome } from '../live/outcomes.js';
+import { hasNodeImage } from '../live/planted-image.js';
 import { findUnbuiltPackage } from '../live/planted-tree.js';
 import { controlName, runLive } from '../live/run-live.js';
 import type { LiveRun } from '../live/run-live.js';
@@ -40,6 +41,7 @@ export async function runLiveCommand(
   }
   signal.addEventListener('abort', () => err('interrupted: removing the clusters and files\n'));
   const print = output === 'json' ? err : out;
+  const hasContainers = against === 'suite' && (await hasNodeImage(environment));
   const selected: readonly (Bug | undefined)[] = hasControl ? [undefined, ...bugs] : bugs;
   const verdicts = await mapConcurrently(selected, command.jobs, signal, async (bug) => {
     const name = bug?.name ?? controlName;
@@ -48,7 +50,9 @@ export async function runLiveCommand(
       const outcome = nameOutcome(name, run.outcome);
       err(`  ${name}, run ${runNumber}: ${outcome} in ${formatSeconds(run.ms)}: ${run.found}\n`);
     };
-    const runs = await runLive(bug, { ...command, environment, signal, onRun });
+    const testFilters = selectTestFilters(bug, command);
+    const options = { ...command, testFilters, environment, signal, hasContainers, onRun };
+    const runs = await runLive(bug, options);
     if (signal.aborted) return undefined;
     const verdict = toLiveVerdict(name, runs, command);
     print(formatLiveVerdict(verdict));
@@ -58,12 +62,25 @@ export async function runLiveCommand(
   const bugVerdicts = verdicts.filter(({ name }) => name !== controlName);
   const caughtCount = bugVerdicts.filter(({ outcome }) => outcome === 'caught').length;
   if (bugs.length > 0) print(`${caughtCount} of ${bugs.length} caught by the ${against}\n`);
-  if (against === 'suite') print('not run: the tests that need containers\n');
+  if (against === 'suite' && !hasContainers)
+    print(
+      'not run: the tests that need containers. Start Docker, and run: corral image build node\n',
+    );
   print(`code: ${context.codeVersion}\n`);
   if (output === 'json') out(`${JSON.stringify(verdicts)}\n`);
   if (verdicts.some(({ name, outcome }) => name === controlName && outcome !== 'passed'))
     return exitCodes.violation;
   return caughtCount < bugs.length ? exitCodes.survived : exitCodes.caught;
+}
+
+/** The rest of the suite would add minutes for a bug that names its story. */
+function selectTestFilters(
+  bug: Bug | SuiteBug | undefined,
+  { testFilters }: LiveCommand,
+): readonly string[] {
+  return testFilters.length === 0 && bug !== undefined && 'story' in bug
+    ? [`failover/${bug.story}.test.ts`]
+    : testFilters;
 }
 
 /** A bug needs a majority of the runs. The unmodified code passes only if it passes every run. */

@@ -14,9 +14,10 @@ import type { Bug } from '../catalog/mutant.js';
 import { listEdits } from '../trial/plant.js';
 import { classifyCheck, classifySuite, firstLine, isDecided, toFailedCommand } from './outcomes.js';
 import type { RunResult } from './outcomes.js';
+import { buildPlantedImage } from './planted-image.js';
 import { copyWorkingTree, plantAndBuild } from './planted-tree.js';
 import { Sandbox } from './sandbox.js';
-import type { Environment } from './sandbox.js';
+import type { SandboxOptions } from './sandbox.js';
 import { suiteReportName } from './suite-reporter.js';
 import type { SuiteReport } from './suite-reporter.js';
 
@@ -36,11 +37,10 @@ export type LiveRun = RunResult & {
   readonly dir?: string;
 };
 
-export type LiveOptions = LiveSettings & {
-  readonly environment: Environment;
-  readonly signal: AbortSignal;
-  readonly onRun: (run: LiveRun, runNumber: number) => void;
-};
+export type LiveOptions = LiveSettings &
+  SandboxOptions & {
+    readonly onRun: (run: LiveRun, runNumber: number) => void;
+  };
 
 /** The name that selects the unmodified code. */
 export const controlName = 'none';
@@ -53,9 +53,10 @@ export async function runLive(
   bug: Bug | undefined,
   options: LiveOptions,
 ): Promise<readonly LiveRun[]> {
-  const { environment, signal } = options;
+  const { environment, signal, hasContainers } = options;
   const runs: LiveRun[] = [];
-  const buildSandbox = new Sandbox(environment, signal);
+  const buildSandbox = new Sandbox({ environment, signal });
+  let removeImage: (() => Promise<void>) | undefined;
   try {
     const tree = join(buildSandbox.dir, 'tree');
     copyWorkingTree(tree);
@@ -63,6 +64,7 @@ export async function runLive(
     const buildError = await plantAndBuild(tree, edits, buildSandbox);
     if (buildError !== undefined)
       return [{ outcome: 'no-build', found: firstLine(buildError), message: buildError, ms: 0 }];
+    if (hasContainers === true) removeImage = await buildPlantedImage(tree, environment);
     while (bug === undefined ? runs.length < options.runs : !isDecided(runs, options.runs)) {
       const run = await runOnce(tree, bug?.name ?? controlName, options);
       if (signal.aborted) break;
@@ -73,13 +75,14 @@ export async function runLive(
     if (!signal.aborted) runs.push(toErrorRun(error));
   } finally {
     await buildSandbox.close();
+    await removeImage?.();
   }
   return runs;
 }
 
 async function runOnce(tree: string, name: string, options: LiveOptions): Promise<LiveRun> {
-  const { environment, signal, outDir } = options;
-  const sandbox = new Sandbox(environment, signal);
+  const { signal, outDir } = options;
+  const sandbox = new Sandbox(options);
   try {
     const run = await bootAndRun(tree, sandbox, options).catch(toErrorRun);
     if (outDir === undefined || signal.aborted) return run;

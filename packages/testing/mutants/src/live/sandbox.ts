@@ -10,6 +10,13 @@ import { repoRoot } from '../trial/plant.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+export type SandboxOptions = {
+  readonly environment: Environment;
+  readonly signal: AbortSignal;
+  /** Whether commands can reach Docker. If they cannot, the tests that need containers are skipped. */
+  readonly hasContainers?: boolean;
+};
+
 export type CommandResult = {
   /** Undefined if a signal ended the command. */
   readonly exitCode: number | undefined;
@@ -19,8 +26,8 @@ export type CommandResult = {
 
 /** These would select another cluster, store or API than the default, or belong to an outer test run. */
 const ignoredVariablePattern =
-  /^(CORRAL_(NAME|STORE|API|TESTS|TEST_RESULTS|NOT_TESTED)$|VITEST|DOCKER_|FORCE_COLOR$)/;
-/** Only stops a command that hangs. The whole suite needs five minutes on an idle machine. */
+  /^(CORRAL_(NAME|STORE|API|TESTS|TEST_RESULTS|NOT_TESTED)$|VITEST|FORCE_COLOR$)/;
+/** Only stops a command that hangs. The whole suite needs six minutes on an idle machine. */
 const commandTimeoutMs = 30 * 60_000;
 const removalTimeoutMs = 60_000;
 
@@ -32,17 +39,16 @@ export class Sandbox {
   readonly #environment: Environment;
   readonly #signal: AbortSignal;
 
-  constructor(environment: Environment, signal: AbortSignal) {
+  constructor({ environment, signal, hasContainers = false }: SandboxOptions) {
     this.#signal = signal;
+    const isIgnored = (name: string): boolean =>
+      ignoredVariablePattern.test(name) || (!hasContainers && name.startsWith('DOCKER_'));
     this.#environment = {
-      ...Object.fromEntries(
-        Object.entries(environment).filter(([name]) => !ignoredVariablePattern.test(name)),
-      ),
+      ...Object.fromEntries(Object.entries(environment).filter(([name]) => !isIgnored(name))),
       TMPDIR: this.dir,
       CORRAL_HOME: join(this.dir, 'home'),
       CORRAL_RUNTIME: 'process',
-      // Without a Docker daemon, tests that need containers are skipped. The node image lacks the bug.
-      DOCKER_HOST: `unix://${this.dir}/no-docker`,
+      ...(!hasContainers && { DOCKER_HOST: `unix://${this.dir}/no-docker` }),
       NO_COLOR: '1',
     };
   }

@@ -42,7 +42,7 @@ export function assertPlantable(bug: Bug): void {
         ? `packages/${file} does not exist`
         : `its snippet occurs ${occurrences} times in packages/${file}; expected once`;
     const remedy =
-      'rule' in bug
+      'does' in bug
         ? 'The source has changed, so update the mutant in packages/testing/mutants/src/catalog'
         : 'Correct it in the file of --bugs';
     throw new PlantError(
