@@ -97,7 +97,7 @@ export const testGroups = [
     tier: 'slow',
     files: e2e('failover/**/*'),
     phase: 3,
-    workers: 2,
+    workers: 3,
     options: { maxConcurrency: 2, testTimeout: 400_000 },
   },
   // These judge durations, so they run only beside the failover tests.
