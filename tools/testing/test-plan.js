@@ -91,7 +91,7 @@ export const testGroups = [
     phase: 2,
     workers: 1,
   },
-  // These mostly wait for elections. In containers on a busy machine, compacting a log takes minutes.
+  // Three at a time keep two cores busy. In containers on a busy machine, compacting a log takes minutes.
   {
     name: 'failover',
     tier: 'slow',
@@ -100,12 +100,12 @@ export const testGroups = [
     workers: 3,
     options: { maxConcurrency: 2, testTimeout: 400_000 },
   },
-  // These judge durations, so they run only beside the failover tests.
+  // These judge durations, so nothing else runs beside them.
   {
     name: 'fault-sample',
     tier: 'slow',
     files: e2e('faults/{disk-errors,quorum-loss,support/measurements}'),
-    phase: 3,
+    phase: 4,
     workers: 2,
     options: faultOptions,
   },

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { gateTests } from './test-plan.js';
+import { gateTests, selectGroups } from './test-plan.js';
 
 const root = join(import.meta.dirname, '../..');
 const filesByTier = { quick: [] as string[], slow: [] as string[], matrix: [] as string[] };
@@ -33,3 +33,14 @@ it('has a slow test for each entry of the gate', () => {
 
   expect(gateTests.filter(matchesNothing)).toEqual([]);
 });
+
+it.each(['all', 'matrix'])(
+  'gives each phase of %s one number of workers, as vitest requires',
+  (tier) => {
+    const groups = selectGroups(tier, []);
+
+    expect(new Set(groups.map(({ phase, workers }) => `${phase} ${workers}`)).size).toBe(
+      new Set(groups.map(({ phase }) => phase)).size,
+    );
+  },
+);
