@@ -62,7 +62,9 @@ export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): 
         return [{ node: name, active: state.activeState, sub: state.subState }];
       });
       const { name, targetState } = job;
-      const hosts = job.requirements.isGlobal ? [] : running.filter((node) => runsUnit(node, name));
+      // A unit that fleet has not launched may have a namesake from the cloud-config.
+      const isSingle = targetState === 'launched' && !job.requirements.isGlobal;
+      const hosts = isSingle ? running.filter((node) => runsUnit(node, name)) : [];
       const isUnplaced = placements.length === 0 && targetState !== 'inactive';
       return {
         name,

@@ -335,6 +335,7 @@ export class DockerNode implements NodeHandle {
       return;
     }
     throwIfCanceled();
+    if (info?.State.Running !== true) this.#unitCache.clear();
     const containerStart = this.#startContainer(info, throwIfCanceled);
     this.#containerOperation = containerStart;
     const bootReport = await containerStart;

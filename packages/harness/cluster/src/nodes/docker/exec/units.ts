@@ -124,6 +124,12 @@ export class UnitCache {
     this.#lastQuery = { startedAt: this.#clock.now(), done: Promise.resolve() };
   }
 
+  /** For a node that boots again. Its old units may run elsewhere by now. */
+  clear(): void {
+    this.set('');
+    this.invalidate();
+  }
+
   invalidate(): void {
     this.#lastQuery = undefined;
   }
