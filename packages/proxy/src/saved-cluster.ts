@@ -9,7 +9,7 @@ import {
   renameSync,
   writeSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
 
 const fileBytesMax = 1024 * 1024;
@@ -80,9 +80,7 @@ function replaceFile(path: string, text: string): void {
     }
     renameSync(`${path}.bak`, path);
     // A proxy that loses these entries to a power loss cannot start while discovery is down.
-    syncDirectory(dirname(path));
-    syncDirectory(dirname(dirname(path)));
-    if (firstNewDir !== undefined) syncDirectory(dirname(firstNewDir));
+    syncDirectories(resolve(dirname(path)), dirname(resolve(firstNewDir ?? dirname(path))));
   } catch (error) {
     throw new ProxyError('E_PROXY_DATA', `cannot write ${path}: ${errorMessage(error)}`, {
       cause: error,
@@ -90,11 +88,13 @@ function replaceFile(path: string, text: string): void {
   }
 }
 
-function syncDirectory(path: string): void {
+/** Syncs `path` and its parents, up to and including `last`. */
+function syncDirectories(path: string, last: string): void {
   const dir = openSync(path, 'r');
   try {
     fsyncSync(dir);
   } finally {
     closeSync(dir);
   }
+  if (path.length > last.length) syncDirectories(dirname(path), last);
 }
