@@ -65,7 +65,7 @@ export function machineConfig({
 }: MachineOptions = {}): { readonly file: string; readonly text: string } {
   const proxy = {
     path: '/opt/lossy-proxy.mjs',
-    content: readFileSync(join(import.meta.dirname, '../../../support/lossy-proxy.js'), 'utf8'),
+    content: readFileSync(join(import.meta.dirname, 'lossy-proxy.js'), 'utf8'),
   };
   const config = {
     write_files: [
