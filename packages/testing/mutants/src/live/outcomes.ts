@@ -33,7 +33,10 @@ export function classifySuite(report: SuiteReport | undefined, command: CommandR
   const [error] = errors;
   if (error !== undefined) return { outcome: 'error', found: firstLine(error), message: error };
   if (passed === 0) {
-    const found = 'no test ran: check --tests against the files in e2e/tests/failover';
+    const found =
+      skipped > 0
+        ? 'no test ran: all were skipped, as happens without containers'
+        : 'no test ran: check --tests against the files in e2e/tests/failover';
     return { outcome: 'error', found, message: command.stderr };
   }
   if (command.exitCode !== 0) return toFailedCommand('error', command);
