@@ -21,6 +21,7 @@ export type FleetMachineOptions = {
   readonly ttlMs: number;
   readonly engineIntervalMs: number;
   readonly isFencing: boolean;
+  readonly reportsPort: number;
   readonly prng: Prng;
   /** Returns the fleetd that runs on another machine. */
   readonly findDaemon: (host: string) => Fleetd | undefined;
@@ -92,7 +93,7 @@ export class FleetMachine {
         engineIntervalMs,
         agentTtlMs: ttlMs,
         metadata,
-        reportsPort: 4002,
+        reportsPort: this.#options.reportsPort,
         isEngineDisabled: false,
         isWatching: true,
         isFencing,

@@ -27,7 +27,7 @@ export class FleetWorkload {
     this.#sim = sim;
     this.#nemesis = nemesis;
     this.#options = options;
-    const { machines, ttlMs, engineIntervalMs = 1_000, isFencing } = options;
+    const { machines, ttlMs, engineIntervalMs = 1_000, isFencing, reportsPort = 4002 } = options;
     const prng = sim.prng.fork('fleet');
     this.#machines = Array.from({ length: machines }, (_, i) => {
       const host = `f${i + 1}`;
@@ -36,6 +36,7 @@ export class FleetWorkload {
         ttlMs,
         engineIntervalMs,
         isFencing,
+        reportsPort,
         prng: prng.fork(host),
         findDaemon: (peer) => this.#machines.find((machine) => machine.host === peer)?.daemon,
         metadata: new Map([['zone', zones[i % zones.length] ?? '']]),

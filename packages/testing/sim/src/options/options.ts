@@ -57,6 +57,8 @@ export type FleetOptions = {
   readonly engineIntervalMs?: number;
   /** Whether a disconnected machine stops its units before other machines start them. */
   readonly isFencing: boolean;
+  /** With 0, machines hold no outage votes. Defaults to 4002. */
+  readonly reportsPort?: number;
   /** The fault kinds to inject. By default the seed picks some. */
   readonly faults?: readonly FleetFaultKind[];
 };

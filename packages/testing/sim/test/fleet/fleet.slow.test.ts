@@ -55,17 +55,20 @@ it("reschedules a lost machine's units within 5 seconds of its TTL expiring", as
   expect(counts.get('unit of a lost machine')).toBeGreaterThan(0);
 });
 
-it('keeps units running while the store has no quorum', async () => {
-  const faults = ['store without majority'] as const;
-  // With this seed, the outage is long enough that units would stop if fleetd did not recognize the
-  // loss of quorum.
-  const { failure, counts } = await runSeed(9, {
-    change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, faults } }),
-  });
+it.each([4002, 0])(
+  'keeps units running without a quorum (reports port %i)',
+  async (reportsPort) => {
+    const faults = ['store without majority'] as const;
+    // With this seed, the outage is long enough that units would stop if fleetd did not recognize the
+    // loss of quorum.
+    const { failure, counts } = await runSeed(9, {
+      change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, reportsPort, faults } }),
+    });
 
-  expect(failure).toBeUndefined();
-  expect(counts.get(faults[0])).toBeGreaterThan(0);
-});
+    expect(failure).toBeUndefined();
+    expect(counts.get(faults[0])).toBeGreaterThan(0);
+  },
+);
 
 it('detects a unit that runs on two machines when fencing is disabled', async () => {
   const faults = ['machine cut off'] as const;
