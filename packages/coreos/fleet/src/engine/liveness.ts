@@ -33,7 +33,8 @@ export function updateLiveness(
   if (isMinority(machines.size, lastSeenMs.size))
     return { ...liveness, lastSeenMs, lastMinorityMs: nowMs };
   // Missing machines must still count while they may be voting for an outage.
-  const wasMinority = nowMs - (liveness.lastMinorityMs ?? -Infinity) < 2 * agentTtlMs;
+  const { storeAvailableSinceMs, lastMinorityMs = -Infinity } = liveness;
+  const wasMinority = nowMs - Math.max(lastMinorityMs, storeAvailableSinceMs) < 2 * agentTtlMs;
   if (wasMinority || listMissingTargets(cluster).length > 0) return { ...liveness, lastSeenMs };
   // Forget machines that have been gone for at least one TTL. Machines that fail together all
   // disappear within one TTL, so a later loss counts as a separate failure.
@@ -48,9 +49,9 @@ export function listMissingTargets({ machines, jobs }: SchedulingState): readonl
 }
 
 /**
- * Whether the machines that are present have outlasted the latest loss by so long that they cannot
- * have voted for an outage. A voter's key expires within two TTLs, even if the store still received
- * heartbeats whose responses were lost.
+ * Whether the machines that are present have outlasted the latest loss by so long that they are
+ * unlikely to be voting for an outage. The key of a voter that stays cut off expires within two TTLs.
+ * A voter whose link flaps keeps its key, so `PeerQuorum` remembers who has admitted a vote.
  */
 export function hasOutlastedVoters(cluster: SchedulingState, options: LivenessOptions): boolean {
   const { nowMs, liveness, agentTtlMs } = options;

@@ -64,6 +64,10 @@ const pollIntervalMs = 5_000;
 /** The timeout for probing a store member. It is short enough to allow retries within one TTL. */
 const probeTimeoutMs = (agentTtlMs: number): number => Math.min(1_000, agentTtlMs / 30);
 
+/** The engine lease lasts five intervals, rounded down because etcd TTLs are whole seconds. */
+const engineLeaseMs = (intervalMs: number): number =>
+  Math.max(1, Math.floor((5 * intervalMs) / 1_000)) * 1_000;
+
 export class Fleetd {
   /** Responds to outage votes. `report` serves it over HTTP. */
   readonly voter: OutageVoter;
@@ -83,8 +87,11 @@ export class Fleetd {
   readonly report: RequestListener = (request, response) =>
     void routeRequest(this.#reportsApi, request, response);
 
-  /** Creates the daemon and starts it immediately, even if the store is unavailable. */
-  constructor(options: FleetdOptions) {
+  /**
+   * Creates the daemon and starts it immediately, even if the store is unavailable. On a reload, it
+   * takes over the votes and peers of the abandoned `previous` daemon.
+   */
+  constructor(options: FleetdOptions, previous?: Fleetd) {
     const { config, machineId, publicIp, units, clock, logger } = options;
     const { keyPrefix: prefix, agentTtlMs, isWatching: enableWatches, isEngineDisabled } = config;
     const etcd = new EtcdClient(options.etcd);
@@ -98,8 +105,11 @@ export class Fleetd {
     this.#logger = logger;
     this.#etcd = etcd;
     this.#view = view;
-    this.voter = new OutageVoter({ machineId, clock, ttlMs: agentTtlMs });
-    this.#peers = new PeerQuorum({
+    this.voter = new OutageVoter(
+      { machineId, clock, ttlMs: agentTtlMs, countdownAgeMs: options.fenceMemory.ageMs() },
+      previous?.voter,
+    );
+    const peerOptions = {
       machineId,
       view,
       clock,
@@ -107,8 +117,10 @@ export class Fleetd {
       transport: options.peerTransport ?? new HttpTransport({ dialMap: options.etcd.dialMap }),
       port: config.reportsPort,
       ttlMs: agentTtlMs,
+      leaseMs: engineLeaseMs(config.engineIntervalMs),
       movesInMinority: config.movesInMinority,
-    });
+    };
+    this.#peers = new PeerQuorum(peerOptions, previous && previous.#peers);
     this.#agent = new Agent({
       ...shared,
       machineId,
@@ -128,7 +140,15 @@ export class Fleetd {
       machine: () => {
         const { metadata } = config;
         const version = `v${fleetVersion}`;
-        return { id: machineId, publicIp: publicIp(), metadata, isEngineDisabled, version };
+        const canVote = config.reportsPort !== 0;
+        return {
+          id: machineId,
+          publicIp: publicIp(),
+          metadata,
+          isEngineDisabled,
+          canVote,
+          version,
+        };
       },
       presence: new AgentRegistry({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
     });
@@ -189,8 +209,7 @@ export class Fleetd {
     { etcd, view }: { readonly etcd: EtcdClient; readonly view: ClusterView },
   ): Engine {
     const { keyPrefix: prefix, engineIntervalMs: intervalMs, agentTtlMs, movesInMinority } = config;
-    // The engine lease lasts five intervals, rounded down because etcd TTLs are whole seconds.
-    const ttlMs = Math.max(1, Math.floor((5 * intervalMs) / 1_000)) * 1_000;
+    const ttlMs = engineLeaseMs(intervalMs);
     const keys = new EngineLeaseStore({ etcd, prefix });
     return new Engine({
       view,

@@ -126,7 +126,7 @@ async function reload(): Promise<void> {
     const options = buildOptions(result.config);
     await daemon.abandon();
     owner.status('');
-    daemon = new Fleetd(options);
+    daemon = new Fleetd(options, daemon);
     logger.info('reloaded the settings');
   } catch (error) {
     logger.error('cannot reload the settings; keeping the old ones', {

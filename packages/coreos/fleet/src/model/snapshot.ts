@@ -17,6 +17,8 @@ export type Machine = {
   readonly metadata: ReadonlyMap<string, string>;
   /** If set, the machine's engine never becomes the leader. */
   readonly isEngineDisabled: boolean;
+  /** Set if the machine casts outage votes, and its engine polls for them before it moves units. */
+  readonly canVote?: boolean;
   readonly version: string;
 };
 

@@ -21,6 +21,8 @@ export type OutageVoterOptions = {
   readonly machineId: string;
   readonly clock: Clock;
   readonly ttlMs: number;
+  /** The age of the fence's countdown, if an earlier fleetd saved it. It stands in for the last heartbeat. */
+  readonly countdownAgeMs?: number | undefined;
 };
 
 export class OutageVoter {
@@ -29,8 +31,16 @@ export class OutageVoter {
   #lastVoteMs = -Infinity;
   #lastMajorityMs = -Infinity;
 
-  constructor(options: OutageVoterOptions) {
+  /** `previous` is the voter that this one replaces on a reload. */
+  constructor(options: OutageVoterOptions, previous?: OutageVoter) {
     this.#options = options;
+    if (previous !== undefined) {
+      this.#lastHeartbeatMs = previous.#lastHeartbeatMs;
+      this.#lastVoteMs = previous.#lastVoteMs;
+      this.#lastMajorityMs = previous.#lastMajorityMs;
+    } else if (options.countdownAgeMs !== undefined) {
+      this.#lastHeartbeatMs = options.clock.now() - options.countdownAgeMs;
+    }
   }
 
   recordHeartbeat(atMs: number): void {

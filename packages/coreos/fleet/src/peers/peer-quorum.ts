@@ -19,10 +19,12 @@ export type PeerQuorumOptions = {
   readonly port: number;
   readonly clock: Clock;
   readonly ttlMs: number;
+  /** The TTL of the engine lease, which must outlast an engine's poll. */
+  readonly leaseMs: number;
   readonly movesInMinority: boolean;
 };
 
-type Peer = Pick<Machine, 'id' | 'publicIp'>;
+type Peer = Pick<Machine, 'id' | 'publicIp' | 'isEngineDisabled' | 'canVote'>;
 
 /** How long a machine that is gone still counts, because it may return on the other side of a partition. */
 const peerMemoryMs = 3_600_000;
@@ -30,16 +32,27 @@ const peerMemoryMs = 3_600_000;
 export class PeerQuorum {
   readonly #options: PeerQuorumOptions;
   readonly #peers = new Map<string, Peer & { readonly lastSeenMs: number }>();
+  /** The machines whose last response to this engine admitted a vote. */
+  readonly #knownVoters = new Set<string>();
   readonly #unsubscribeView: () => void;
 
-  constructor(options: PeerQuorumOptions) {
+  /** `previous` is the instance that this one replaces on a reload. */
+  constructor(options: PeerQuorumOptions, previous?: PeerQuorum) {
     this.#options = options;
+    if (previous !== undefined && options.port !== 0) {
+      for (const [id, peer] of previous.#peers) this.#peers.set(id, peer);
+      for (const id of previous.#knownVoters) this.#knownVoters.add(id);
+    }
     this.#unsubscribeView = options.view.onRead(({ machines }) => this.#remember(machines));
   }
 
-  /** Whether there is another machine to poll. */
+  /** Whether there is another machine to poll. A vote proves nothing if some engine would ignore it. */
   get hasPeers(): boolean {
-    return this.#peers.size > 0;
+    const peers = [...this.#peers.values()];
+    return (
+      peers.some(({ canVote }) => canVote === true) &&
+      peers.every(({ canVote, isEngineDisabled }) => canVote === true || isEngineDisabled)
+    );
   }
 
   /** Records a successful heartbeat, which ends this machine's part in an outage. */
@@ -70,7 +83,8 @@ export class PeerQuorum {
 
   /**
    * Whether so many of the `present` machines have not voted that no missing machine can be keeping
-   * its units. With `trustsSilence`, a machine that does not respond counts as not having voted.
+   * its units. With `trustsSilence`, a machine that does not respond counts as not having voted,
+   * unless its last response admitted a vote.
    */
   async ruleOutOutage(options: {
     readonly present: readonly Peer[];
@@ -83,8 +97,12 @@ export class PeerQuorum {
     return reachesCount(
       knownCount - this.#outageQuorum(knownCount) + 1,
       present.map(async (peer) => {
+        if (peer.canVote !== true) return true;
         const vote = peer.id === machineId ? voter.read() : await this.#request('GET', peer);
-        return vote === undefined ? trustsSilence : !vote.hasVoted;
+        if (vote?.hasVoted === true) this.#knownVoters.add(peer.id);
+        else if (vote !== undefined) this.#knownVoters.delete(peer.id);
+        if (this.#knownVoters.has(peer.id)) return false;
+        return vote !== undefined || trustsSilence;
       }),
     );
   }
@@ -98,8 +116,8 @@ export class PeerQuorum {
     const { machineId, port, clock } = this.#options;
     if (port === 0) return;
     const nowMs = clock.now();
-    for (const { id, publicIp } of machines.values()) {
-      if (id !== machineId) this.#peers.set(id, { id, publicIp, lastSeenMs: nowMs });
+    for (const [id, machine] of machines) {
+      if (id !== machineId) this.#peers.set(id, { ...machine, lastSeenMs: nowMs });
     }
     for (const { id, lastSeenMs } of this.#peers.values()) {
       if (nowMs - lastSeenMs > peerMemoryMs) this.#peers.delete(id);
@@ -112,9 +130,11 @@ export class PeerQuorum {
   }
 
   async #request(method: 'GET' | 'POST', { id, publicIp }: Peer): Promise<OutageVote | undefined> {
-    const { transport, port, ttlMs } = this.#options;
+    const { transport, port, ttlMs, leaseMs } = this.#options;
     // The timeout leaves an agent time for several polls before its countdown expires.
-    const request = { method, path: outageVotePath, timeoutMs: Math.min(1_000, ttlMs / 8) };
+    // An engine must also have time to act before its lease expires.
+    const timeoutMs = Math.min(1_000, ttlMs / 8, method === 'GET' ? leaseMs / 3 : Infinity);
+    const request = { method, path: outageVotePath, timeoutMs };
     const url = peerUrl(publicIp, port);
     if (url === undefined) return undefined;
     const result = await transport.exchange(url.origin, request);

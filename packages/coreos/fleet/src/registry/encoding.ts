@@ -13,7 +13,12 @@ export function encodeMachine(machine: Machine): string {
   const metadataJson = pairs
     .map(([key, value]) => `${stringifyGoJson(key)}:${stringifyGoJson(value)}`)
     .join(',');
-  const capabilities = stringifyGoJson({ DISABLE_ENGINE: isEngineDisabled, GRPC: false });
+  const capabilities = stringifyGoJson({
+    DISABLE_ENGINE: isEngineDisabled,
+    GRPC: false,
+    // Corral's extension. The original fleet ignores capabilities that it does not know.
+    ...(machine.canVote === true && { OUTAGE_VOTES: true }),
+  });
   return (
     `{"ID":${stringifyGoJson(id)},"PublicIP":${stringifyGoJson(publicIp)},"Metadata":{${metadataJson}},` +
     `"Capabilities":${capabilities},"Version":${stringifyGoJson(version)}}`
@@ -32,6 +37,7 @@ export function decodeMachine(text: string): Machine | undefined {
     publicIp: asString(json['PublicIP']),
     metadata: new Map(metadata),
     isEngineDisabled: asRecord(json['Capabilities'])['DISABLE_ENGINE'] === true,
+    ...(asRecord(json['Capabilities'])['OUTAGE_VOTES'] === true && { canVote: true }),
     version: asString(json['Version']),
   };
 }

@@ -25,7 +25,11 @@ afterEach(async () => {
   await Promise.all(closers.splice(0).map((close) => close()));
 });
 
-type StartedEngine = { readonly connection: StoreConnection; close(): Promise<void> };
+type StartedEngine = {
+  readonly connection: StoreConnection;
+  readonly view: ClusterView;
+  close(): Promise<void>;
+};
 
 function startEngine(
   machineId: string,
@@ -72,7 +76,7 @@ function startEngine(
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => (closing ??= engine.close().then(() => view.close()));
   closers.push(close);
-  return { connection, close };
+  return { connection, view, close };
 }
 
 async function readPlacements(): Promise<Readonly<Record<string, string | undefined>>> {
@@ -163,6 +167,37 @@ describe('the leading engine', () => {
     expect(log.lines.map(({ fields }) => fields['why'])).toContain(
       'too few machines have confirmed that they can reach etcd',
     );
+  });
+
+  it('leaves units on a machine that returns during its poll', async () => {
+    await cluster.submit('a.service', 'launched');
+    await cluster.place('a.service', 'm2');
+    await cluster.addMachine('m1');
+    const clock = new ManualClock();
+    const advanceUntil = (assertion: () => void | Promise<void>): Promise<void> =>
+      vi.waitFor(
+        async () => {
+          await clock.advance(50);
+          await assertion();
+        },
+        { timeout: 10_000, interval: 10 },
+      );
+    let endPoll: ((isConfirmed: boolean) => void) | undefined;
+    const { view } = startEngine('m1', {
+      clock,
+      leaseMs: 60_000,
+      agentTtlMs: 1_000,
+      ruleOutOutage: () => new Promise((resolve) => (endPoll = resolve)),
+    });
+    await advanceUntil(() => expect(endPoll).toBeDefined());
+
+    await cluster.addMachine('m2');
+    await advanceUntil(() => expect(view.latest?.machines.has('m2')).toBe(true));
+    endPoll?.(true);
+    await cluster.submit('b.service', 'launched');
+    await advanceUntil(async () => expect((await readPlacements())['b.service']).toBeDefined());
+
+    expect((await readPlacements())['a.service']).toBe('m2');
   });
 
   it('moves nothing after a store outage until machines have had time to reconnect', async () => {

@@ -2,7 +2,7 @@
 import type { Transport } from '@corral/etcd-client';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import type { SchedulingState } from '../../src/model/snapshot.js';
+import type { Machine, SchedulingState } from '../../src/model/snapshot.js';
 import { OutageVoter, decodeVote } from '../../src/peers/outage-voter.js';
 import { PeerQuorum } from '../../src/peers/peer-quorum.js';
 import type { PeerQuorumOptions } from '../../src/peers/peer-quorum.js';
@@ -16,34 +16,47 @@ class Machines {
   unreachable: readonly string[] = [];
   /** Requests to these machines never end. */
   hanging: readonly string[] = [];
+  /** How the records of some machines differ from that of a current fleetd. */
+  records: Readonly<Record<string, Partial<Machine>>> = {};
+  readonly timeoutsMs: (number | undefined)[] = [];
+  readonly #overrides: Partial<PeerQuorumOptions>;
   readonly #voters = new Map<string, OutageVoter>();
   readonly #quorums = new Map<string, PeerQuorum>();
   readonly #listeners: ((cluster: SchedulingState) => void)[] = [];
 
   constructor(count: number, overrides: Partial<PeerQuorumOptions> = {}) {
     const ids = Array.from({ length: count }, (_, i) => `m${i + 1}`);
-    const shared = { clock: this.clock, ttlMs };
-    const onRead = (listener: (cluster: SchedulingState) => void): (() => void) => {
-      this.#listeners.push(listener);
-      return () => undefined;
-    };
-    for (const machineId of ids) {
-      const voter = new OutageVoter({ ...shared, machineId });
-      const options = { ...shared, machineId, voter, port: 4002, movesInMinority: false };
-      const transport = this.#transport;
-      this.#voters.set(machineId, voter);
-      this.#quorums.set(
-        machineId,
-        new PeerQuorum({ ...options, view: { onRead }, transport, ...overrides }),
-      );
-    }
+    this.#overrides = overrides;
+    for (const id of ids) this.load(id);
     this.sendHeartbeats(ids);
     this.register(ids);
   }
 
+  /** Starts a machine's fleetd, or reloads it. */
+  load(machineId: string): void {
+    const shared = { clock: this.clock, ttlMs, machineId };
+    const onRead = (listener: (cluster: SchedulingState) => void): (() => void) => {
+      this.#listeners.push(listener);
+      return () => undefined;
+    };
+    const voter = new OutageVoter(shared, this.#voters.get(machineId));
+    const options = { ...shared, voter, port: 4002, leaseMs: 10_000, movesInMinority: false };
+    const links = { view: { onRead }, transport: this.#transport };
+    const previous = this.#quorums.get(machineId);
+    this.#voters.set(machineId, voter);
+    this.#quorums.set(
+      machineId,
+      new PeerQuorum({ ...options, ...links, ...this.#overrides }, previous),
+    );
+  }
+
+  hasPeers(id: string): boolean {
+    return this.#quorums.get(id)!.hasPeers;
+  }
+
   /** Lets all machines read a registry that lists these machines. */
   register(ids: readonly string[]): void {
-    const machines = new Map(ids.map((id) => [id, { ...buildMachine(id), publicIp: id }]));
+    const machines = new Map(ids.map((id) => [id, this.#record(id)]));
     for (const listener of this.#listeners) listener({ machines, jobs: new Map(), index: 1 });
   }
 
@@ -64,14 +77,19 @@ class Machines {
   /** The first machine of `present` runs the engine. */
   movesUnits(present: readonly string[], trustsSilence = false): Promise<boolean> {
     return this.#quorums.get(present[0]!)!.ruleOutOutage({
-      present: present.map((id) => ({ id, publicIp: id })),
+      present: present.map((id) => this.#record(id)),
       knownCount: this.#quorums.size,
       trustsSilence,
     });
   }
 
+  #record(id: string): Machine {
+    return { ...buildMachine(id), publicIp: id, canVote: true, ...this.records[id] };
+  }
+
   readonly #transport: Transport = {
-    exchange: (endpoint, { method }) => {
+    exchange: (endpoint, { method, timeoutMs }) => {
+      this.timeoutsMs.push(timeoutMs);
       const id = new URL(endpoint).hostname;
       if (this.hanging.includes(id)) return new Promise(() => undefined);
       if (this.unreachable.includes(id))
@@ -157,7 +175,96 @@ describe('an agent without the store', () => {
   });
 });
 
+describe('among machines that cannot vote', () => {
+  it.each([false, true])(
+    'a vote counts only if their engines are disabled: %s',
+    async (isEngineDisabled) => {
+      const machines = new Machines(3);
+      machines.records = { m3: { canVote: false, isEngineDisabled } };
+      machines.register(['m1', 'm2', 'm3']);
+      await machines.advance(ttlMs / 2, ['m3']);
+
+      expect(await machines.keepsUnits('m1')).toBe(isEngineDisabled);
+      expect(machines.hasPeers('m1')).toBe(isEngineDisabled);
+    },
+  );
+
+  it('an agent has nobody to poll', () => {
+    const machines = new Machines(2);
+    machines.records = { m2: { canVote: false, isEngineDisabled: true } };
+    machines.register(['m1', 'm2']);
+
+    expect(machines.hasPeers('m1')).toBe(false);
+  });
+
+  it('an engine does not wait for their responses', async () => {
+    const machines = new Machines(3);
+    machines.records = { m2: { canVote: false } };
+    machines.unreachable = ['m2'];
+
+    expect(await machines.movesUnits(['m3', 'm2'])).toBe(true);
+  });
+});
+
+describe('a new fleetd', () => {
+  it('still admits its vote, votes and polls after a reload', async () => {
+    const machines = new Machines(3);
+    await machines.advance(ttlMs / 2, ['m3']);
+    await machines.keepsUnits('m1');
+
+    machines.load('m2');
+
+    expect(await machines.movesUnits(['m3', 'm2'])).toBe(false);
+    expect([await machines.keepsUnits('m1'), await machines.keepsUnits('m2')]).toEqual([
+      true,
+      true,
+    ]);
+  });
+
+  it.each([
+    [undefined, false],
+    [0, false],
+    [ttlMs / 2, true],
+  ])('votes after a restart with a countdown that is %s ms old: %s', (countdownAgeMs, hasVoted) => {
+    const voter = new OutageVoter({
+      machineId: 'm1',
+      clock: new ManualClock(),
+      ttlMs,
+      countdownAgeMs,
+    });
+
+    expect(voter.cast().hasVoted).toBe(hasVoted);
+  });
+});
+
 describe('an engine', () => {
+  it('distrusts the silence of a voter until the voter denies a vote', async () => {
+    const machines = new Machines(3);
+    const connected = ['m3', 'm2'];
+    const movesInSilence = async (): Promise<boolean> => {
+      await machines.movesUnits(connected);
+      machines.unreachable = ['m2'];
+      const moves = await machines.movesUnits(connected, true);
+      machines.unreachable = [];
+      return moves;
+    };
+    await machines.advance(ttlMs / 2, ['m3']);
+    await machines.keepsUnits('m1');
+
+    const movesEarly = await movesInSilence();
+    await machines.advance(ttlMs, connected);
+
+    expect([movesEarly, await movesInSilence()]).toEqual([false, true]);
+  });
+
+  it('ends its poll well before a short lease expires', async () => {
+    const machines = new Machines(3, { leaseMs: 1_000 });
+
+    await machines.movesUnits(['m3', 'm2']);
+
+    expect(machines.timeoutsMs).toEqual([1_000 / 3]);
+  });
+
   it('does not count a voter for one TTL, even if the voter reaches the store again', async () => {
     const machines = new Machines(3);
     const connected = ['m3', 'm2'];

@@ -61,6 +61,7 @@ describe('registry encoding', () => {
     const text = String.raw`a \b \\b "<&>"` + '\n\t\b\f\u2028';
 
     expect(decodeMachine(encodeMachine(machine))).toEqual(machine);
+    expect(decodeMachine(encodeMachine({ ...machine, canVote: true }))?.canVote).toBe(true);
     expect(decodeUnitState(encodeUnitState(state), state)).toEqual(state);
     expect(decodeJobHash(encodeJob('web.service', state.hash))).toBe(state.hash);
     expect(decodeUnitText(encodeUnitText(text))).toBe(text);
