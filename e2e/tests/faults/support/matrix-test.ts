@@ -48,6 +48,8 @@ export const test = failoverTest
   .extend('limits', ({ task }) => new Limits(task.name))
   /** Starts a workload with watchers, and with v3 also a lock workload. It uses v2 unless that is ruled out. */
   .extend('startLoad', ({ monitor, limits, onTestFinished }) => {
+    // The tests count the leader changes since a fault.
+    monitor.leaders.pollIntervalMs = 100;
     // This hook runs after the monitor's checks.
     onTestFinished(() => limits.expectDuration('convergence', monitor.convergenceMs ?? 0, 10_000));
     const [api] = monitor.client.histories.keys();

@@ -11,6 +11,7 @@ import { evaluateHistory, explainFailure, writeResults } from '@corral/check/che
 import type { Cluster } from '../client/cluster.js';
 import { findCrashes, readMemberLogs } from '../client/member-logs.js';
 import type { Environment } from '../model/runtime/provider.js';
+import type { LogLine } from '../nodes/access/log-lines.js';
 import { LeaderTracker } from './leader-tracker.js';
 
 export type MonitorOptions = {
@@ -34,6 +35,7 @@ export class ClusterMonitor {
   readonly #workloads: Workload[] = [];
   readonly #nodesThatMayCrash = new Set<string>();
   readonly #initialNodes: string;
+  readonly #startedAt = new Date(systemClock.wallTime()).toISOString();
   #convergenceMs: number | undefined;
 
   constructor(cluster: Cluster, options: MonitorOptions) {
@@ -78,7 +80,7 @@ export class ClusterMonitor {
   async finish(shouldRecover: boolean): Promise<readonly string[]> {
     const recoveryProblems: string[] = [];
     let isComplete = false;
-    if (shouldRecover && (await this.#describeCrashes()).length === 0) {
+    if (shouldRecover && this.#describeCrashes(await this.#readLogs()).length === 0) {
       try {
         await this.#recover();
         isComplete = true;
@@ -91,11 +93,14 @@ export class ClusterMonitor {
       this.client.halt(),
       ...this.#workloads.map((workload) => workload.halt()),
     ]);
+    const lines = await this.#readLogs();
+    // An earlier test may have founded this cluster again, which repeats terms.
+    this.leaders.recordLogs(lines.filter(({ time }) => time >= this.#startedAt));
     // A real etcd reports the term of its last applied entry, so a new leader briefly shows the old term.
     const contestedTerms =
       this.cluster.plan.etcd === undefined ? this.leaders.termsWithMultipleLeaders : [];
     return [
-      ...(await this.#describeCrashes()),
+      ...this.#describeCrashes(lines),
       ...contestedTerms.map((text) => `two leaders in ${text}`),
       ...[...this.#histories].flatMap(
         ([name, history]) => describeViolation(name, history, isComplete) ?? [],
@@ -117,7 +122,7 @@ export class ClusterMonitor {
 
   /** Saves the timelines and the members' logs in `dir`, and returns the lines that point to them. */
   async saveResults(dir: string, reproduceCommand: string): Promise<readonly string[]> {
-    const { seed, environment } = this.#options;
+    const { seed } = this.#options;
     const histories = this.#histories;
     // Without requests, the timeline still shows the faults and the elections.
     if (histories.size === 0)
@@ -131,7 +136,7 @@ export class ClusterMonitor {
       }),
     );
     const logFile = join(dir, 'members.log');
-    const lines = await readMemberLogs(this.cluster, environment);
+    const lines = await this.#readLogs();
     mkdirSync(dir, { recursive: true });
     writeFileSync(logFile, lines.map(({ node, text }) => `${node} ${text}\n`).join(''));
     return [
@@ -171,9 +176,12 @@ export class ClusterMonitor {
     this.#convergenceMs = systemClock.now() - stoppedAt;
   }
 
-  async #describeCrashes(): Promise<readonly string[]> {
-    const crashes = findCrashes(await readMemberLogs(this.cluster, this.#options.environment));
-    return crashes
+  #readLogs(): Promise<readonly LogLine[]> {
+    return readMemberLogs(this.cluster, this.#options.environment);
+  }
+
+  #describeCrashes(lines: readonly LogLine[]): readonly string[] {
+    return findCrashes(lines)
       .filter(({ node }) => !this.#nodesThatMayCrash.has(node))
       .filter(({ node }, i, all) => all.findIndex((other) => other.node === node) === i)
       .map(({ node, exit, lastLines }) =>

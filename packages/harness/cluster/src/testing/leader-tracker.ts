@@ -1,8 +1,8 @@
-// Polls a cluster's status to count leader changes and to detect two leaders in one term.
+// Counts leader changes and detects two leaders in one term, from a cluster's status and its members' logs.
 import { systemClock } from '@corral/kit';
+import { parseElectionLog } from '../daemon/monitor/elections.js';
 import type { ClusterStatus } from '../model/status/status.js';
-
-const pollIntervalMs = 100;
+import type { LogLine } from '../nodes/access/log-lines.js';
 
 export type LeaderTerm = {
   /** A `systemClock` time. */
@@ -16,7 +16,10 @@ type RaftStates = {
 };
 
 export class LeaderTracker {
+  /** Lower it to time leader changes. Ten polls a second cost twice as much CPU time as an idle cluster. */
+  pollIntervalMs = 1_000;
   readonly #leaderTerms: LeaderTerm[] = [];
+  readonly #loggedTerms: Omit<LeaderTerm, 'observedAt'>[] = [];
   readonly #stopped = new AbortController();
   #highestTerm = 0;
   #pollLoop: Promise<void> | undefined;
@@ -45,12 +48,18 @@ export class LeaderTracker {
   }
 
   get termsWithMultipleLeaders(): readonly string[] {
-    return [...new Set(this.#leaderTerms.map(({ term }) => term))].flatMap((term) => {
-      const leaders = this.#leaderTerms.filter((entry) => entry.term === term);
-      return leaders.length > 1
-        ? `term ${term}: ${leaders.map(({ node }) => node).join(' and ')}`
-        : [];
-    });
+    const leadersByTerm = new Map<number, Set<string>>();
+    for (const { node, term } of [...this.#leaderTerms, ...this.#loggedTerms])
+      leadersByTerm.set(term, (leadersByTerm.get(term) ?? new Set<string>()).add(node));
+    return [...leadersByTerm]
+      .filter(([, nodes]) => nodes.size > 1)
+      .map(([term, nodes]) => `term ${term}: ${[...nodes].join(' and ')}`);
+  }
+
+  /** The logs also show the leaders that came and went between two polls. */
+  recordLogs(lines: readonly Pick<LogLine, 'node' | 'text'>[]): void {
+    const steps = lines.flatMap(({ node, text }) => parseElectionLog(node, [text], (id) => id));
+    this.#loggedTerms.push(...steps.filter(({ did }) => did === 'won'));
   }
 
   record({ nodes }: RaftStates): void {
@@ -71,7 +80,7 @@ export class LeaderTracker {
       // Skip a failed query. A daemon that is busy injecting a fault will respond to a later one.
       const status = await fetchStatus().catch(() => undefined);
       if (status !== undefined) this.record(status);
-      await systemClock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
+      await systemClock.sleep(this.pollIntervalMs, { signal }).catch(() => undefined);
     }
   }
 }

@@ -18,3 +18,21 @@ test('the monitor reports a lock that is deleted while a client holds it, and ti
   ]);
   expect(monitor.convergenceMs).toBeGreaterThan(0);
 });
+
+test("the monitor finds the winners of elections in the members' logs", async ({
+  cluster,
+  seed,
+}) => {
+  const monitor = new ClusterMonitor(cluster, { apis: ['v3'], seed, environment: process.env });
+  await monitor.leaders.stop();
+  const oldLeader = await cluster.waitFor.leader();
+  await cluster.kill(oldLeader.name);
+  const { name, raft } = await cluster.waitFor.leader({ not: oldLeader });
+
+  // The monitor no longer polls, so only the logs can contradict this.
+  monitor.leaders.record({ nodes: [{ name: oldLeader.name, raft }] });
+
+  expect(await monitor.finish(false)).toEqual([
+    `two leaders in term ${raft?.term}: ${oldLeader.name} and ${name}`,
+  ]);
+});
