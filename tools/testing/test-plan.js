@@ -1,5 +1,6 @@
 // Says for every test file what it costs and how much of the machine it needs. Directories say only
 // what a test is about. vitest.config.ts creates one project for each group.
+import { availableParallelism } from 'node:os';
 
 /**
  * @typedef {object} TestGroup
@@ -38,6 +39,7 @@ const packaging = e2e(
  */
 const exclusive = e2e('install/macos/*', 'install/newcomer', 'harness/docker-restart');
 const long = e2e('faults/{million,overload,repeated-kills,soak}');
+const usesContainers = process.env['CORRAL_RUNTIME'] === 'docker' || process.platform !== 'linux';
 const faultOptions = { testTimeout: 600_000 };
 /** Makes a quick test fail if it starts Node or one of Corral's programs. */
 const quickOptions = { setupFiles: ['./tools/testing/quick-tests.ts'] };
@@ -91,14 +93,15 @@ export const testGroups = [
     phase: 2,
     workers: 1,
   },
-  // Three at a time keep two cores busy. In containers on a busy machine, compacting a log takes minutes.
+  // Four clusters, or three of containers, keep two cores busy. More only add idle time and missed TTLs.
+  // In containers on a busy machine, compacting a log takes minutes.
   {
     name: 'failover',
     tier: 'slow',
     files: e2e('failover/**/*'),
     phase: 3,
-    workers: 3,
-    options: { maxConcurrency: 2, testTimeout: 400_000 },
+    workers: usesContainers ? 3 : 4,
+    options: { maxConcurrency: availableParallelism() < 4 ? 1 : 2, testTimeout: 400_000 },
   },
   // These judge durations, so nothing else runs beside them.
   {

@@ -12,7 +12,7 @@ export const network = '10.1.0.0/16';
 export const confineNetworkCommand = `/usr/sbin/ip route add unreachable ${network}`;
 
 /** Shorter than the minute after which flanneld rereads the leases anyway, which would hide a missed change. */
-export const pollOptions = { timeout: 45_000, interval: 200 };
+export const pollOptions = { timeout: 45_000, interval: 500 };
 
 export function readExample(path: string): string {
   return readFileSync(join(import.meta.dirname, '../../../../examples', path), 'utf8');

@@ -210,5 +210,6 @@ async function waitUntilReported(
 function pollRegistry(what: string, condition: () => Promise<boolean>): Promise<true> {
   const check = async (): Promise<true | undefined> =>
     (await condition().catch(() => false)) || undefined;
-  return poll(check, { clock: systemClock, what, timeoutMs: moveTimeoutMs, intervalMaxMs: 300 });
+  const intervals = { intervalMs: 100, intervalMaxMs: 500 };
+  return poll(check, { clock: systemClock, what, timeoutMs: moveTimeoutMs, ...intervals });
 }

@@ -55,8 +55,8 @@ Environment=TZ=UTC PATH=${overridesDir}:/run/corral/bin:/usr/bin:/bin
 /** A poll of a container runs a program in it, and a busy machine can take a minute to boot one. */
 const pollOptions =
   unitRuntime === 'docker'
-    ? { timeoutMs: 180_000, intervalMs: 200, intervalMaxMs: 500 }
-    : { timeoutMs: 60_000, intervalMs: 50, intervalMaxMs: 200 };
+    ? { timeoutMs: 180_000, intervalMs: 300, intervalMaxMs: 1_000 }
+    : { timeoutMs: 60_000, intervalMs: 100, intervalMaxMs: 400 };
 
 export function machineConfig({
   strategy = 'etcd-lock',
