@@ -46,7 +46,8 @@ export function copyWorkingTree(tree: string): void {
     const options = { recursive: true, preserveTimestamps: true, verbatimSymlinks: true, filter };
     cpSync(join(repoRoot, name), join(tree, name), options);
   }
-  for (const dir of dependencyDirs) linkDependencies(join(repoRoot, dir), join(tree, dir));
+  const runtimePackages = listRuntimePackages();
+  for (const dir of dependencyDirs) addDependencies(dir, tree, runtimePackages);
 }
 
 /**
@@ -90,18 +91,31 @@ function buildStampPath(tree: string, packageName: string): string {
 }
 
 /**
- * Third-party packages are shared with the working tree. npm's links to Corral's packages and
+ * Development tools are shared with the working tree. Packages that programs load are copied, because a
+ * process node cannot follow a link into the user's home directory. npm's links to Corral's packages and
  * commands are relative, so their copies point into the copied tree.
  */
-function linkDependencies(source: string, target: string): void {
-  mkdirSync(target, { recursive: true });
-  for (const name of readdirSync(source)) {
-    const [from, to] = [join(source, name), join(target, name)];
-    if (name === '@corral' || name === '.bin')
-      cpSync(from, to, { recursive: true, verbatimSymlinks: true });
+function addDependencies(dir: string, tree: string, runtimePackages: ReadonlySet<string>): void {
+  mkdirSync(join(tree, dir), { recursive: true });
+  for (const name of readdirSync(join(repoRoot, dir))) {
+    const path = join(dir, name);
+    const [from, to] = [join(repoRoot, path), join(tree, path)];
+    if (name === '@corral' || name === '.bin' || runtimePackages.has(path))
+      cpSync(from, to, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true });
+    else if (name.startsWith('@')) addDependencies(path, tree, runtimePackages);
     // The other hidden entries are caches, which tools would write to.
     else if (!name.startsWith('.') || name === '.package-lock.json') symlinkSync(from, to);
   }
+}
+
+/** Returns paths such as `node_modules/fastify`. */
+function listRuntimePackages(): ReadonlySet<string> {
+  const { packages } = JSON.parse(readFileSync(join(repoRoot, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { dev?: boolean; devOptional?: boolean }>;
+  };
+  const isForDevelopment = (path: string): boolean =>
+    packages[path]?.dev === true || packages[path]?.devOptional === true;
+  return new Set(Object.keys(packages).filter((path) => !isForDevelopment(path)));
 }
 
 /** Compiles one file from src/ to dist/. tsc would rebuild every package, because the paths have changed. */
