@@ -5,6 +5,7 @@ import {
   agentTtlMs,
   findOverlaps,
   fleetTest,
+  isRunning,
   occupyMachines,
   readRuns,
   signalFleetd,
@@ -67,7 +68,7 @@ fleetTest('links', { central: 3, workers: 2 })(
 );
 
 fleetTest('outages', { central: 3, workers: 2 })(
-  'units keep running without a quorum, and while most machines are cut off from it',
+  'units keep running without a quorum or a link to it, and return after most machines have failed',
   async ({ cluster }) => {
     const forMs = 1.5 * agentTtlMs;
     const waitUntilHealed = async (): Promise<void> => {
@@ -96,5 +97,17 @@ fleetTest('outages', { central: 3, workers: 2 })(
     await waitUntilHealed();
 
     expect(await waitForAgents(cluster)).toEqual(afterOutage);
+
+    // The workers cannot tell this from being cut off, so they stop their units until etcd returns.
+    const unitCount = (await readRuns(cluster)).filter(isRunning).length;
+    await cluster.kill(members);
+    await waitForRuns(cluster, 'the workers to stop their units', (runs) => !runs.some(isRunning));
+    await cluster.heal();
+    const afterReturn = await waitForRuns(
+      cluster,
+      'all units to run again',
+      (runs) => runs.filter(isRunning).length === unitCount,
+    );
+    expect(findOverlaps(afterReturn).filter(([{ unit }]) => unit !== 'marker.service')).toEqual([]);
   },
 );

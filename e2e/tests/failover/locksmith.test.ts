@@ -20,6 +20,7 @@ const test = testWith({});
 
 const hourMs = 3_600_000;
 const restartDaemon = 'systemctl restart locksmithd.service';
+const crashDaemon = `systemctl start crash-locksmithd.service && ${restartDaemon}`;
 const unlockFailed = 'Unlocking old locks failed';
 
 describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
@@ -131,7 +132,7 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await runScript(cluster, leader, `locksmithctl lock ${machines.idOf(holder)}`);
     await machines.queueForReboot([waiter]);
 
-    await machines.provoke(holder, restartDaemon, unlockFailed);
+    await machines.provoke(holder, crashDaemon, unlockFailed);
     expect(await machines.listReboots()).toEqual([]);
 
     await cluster.heal();

@@ -47,6 +47,12 @@ Before=locksmithd.service
 ExecStart=/usr/bin/env node /opt/lossy-proxy.mjs $private_ipv4
 `;
 
+/** On a process node, only units share the PID namespace of locksmithd. */
+const crashUnit = `[Service]
+Type=oneshot
+ExecStart=/bin/sh -c 'kill -s KILL $$(systemctl show --property=MainPID --value locksmithd.service)'
+`;
+
 const overridesDir = '/opt/overrides';
 const locksmithDropIn = `[Service]
 Environment=TZ=UTC PATH=${overridesDir}:/run/corral/bin:/usr/bin:/bin
@@ -85,6 +91,7 @@ export function machineConfig({
       units: [
         { name: 'etcd2.service', command: 'start' },
         { name: 'record.service', command: 'start', content: recordUnit },
+        { name: 'crash-locksmithd.service', content: crashUnit },
         ...(losesWrites ? [{ name: 'proxy.service', command: 'start', content: proxyUnit }] : []),
         {
           name: 'locksmithd.service',

@@ -51,6 +51,14 @@ export const stackBugs: readonly SuiteBug[] = [
     to: '',
   },
   {
+    name: 'fleet-fenced-units-stay-stopped',
+    does: 'does not start its units again when etcd returns',
+    story: 'fleet-links',
+    file: 'coreos/fleet/src/agent/loaded-units.ts',
+    from: 'await Promise.all(names.map((name) => this.stop(name)));',
+    to: 'await Promise.all(names.map((name) => units.stop(name)));',
+  },
+  {
     name: 'reboot-lock-without-compare',
     does: 'changes the reboot lock without comparing its index',
     story: 'locksmith',
@@ -73,6 +81,14 @@ export const stackBugs: readonly SuiteBug[] = [
     file: 'coreos/locksmith/src/locksmithd/daemon.ts',
     from: 'if (!isRebooting) await slot.releaseOnExit();',
     to: 'await slot.releaseOnExit();',
+  },
+  {
+    name: 'locksmith-trusts-stale-socket',
+    does: 'does not start again after a crash',
+    story: 'locksmith',
+    file: 'coreos/locksmith/src/locksmithd/coordinator.ts',
+    from: "socket.once('error', () => resolve(false));",
+    to: "socket.once('error', (error) => resolve(systemErrorCode(error) !== 'ENOENT'));",
   },
   {
     name: 'flannel-overwrites-lease',
