@@ -7,6 +7,7 @@ import {
   fleetTest,
   isRunning,
   listHosts,
+  markerUnit,
   occupyMachines,
   signalFleetd,
   unitText,
@@ -82,7 +83,7 @@ fleetTest('constraints', { central: 1, workers: 2 })(
       await waitForRuns(cluster, `web on ${lost}`, (runs) =>
         listUnitsOn(runs, lost).includes('web'),
       )
-    ).filter(({ unit }) => unit !== 'marker.service');
+    ).filter(({ unit }) => unit !== markerUnit);
     expect(['n1', lost, survivor].map((node) => listUnitsOn(after, node))).toEqual([
       [],
       ['logs', 'web'],

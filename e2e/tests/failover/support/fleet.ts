@@ -22,6 +22,8 @@ export const agentTtlMs = unitRuntime === 'docker' ? 12_000 : 7_000;
 const moveTimeoutMs = 5 * agentTtlMs;
 /** A boot empties /run, so a killed node leaves no run that seems to last. */
 const runLog = '/run/unit-runs.log';
+/** The global unit of `waitForAgents`. */
+export const markerUnit = 'marker.service';
 const canRunFleet = canRunUnits('fleet');
 
 /** A reset keeps fleet's units, so each story needs its own `name`, which gives it a new cluster. */
@@ -178,16 +180,19 @@ export async function occupyMachines(cluster: Cluster): Promise<readonly Run[]> 
  * the current registry. Returns the runs of all other units.
  */
 export async function waitForAgents(cluster: Cluster): Promise<readonly Run[]> {
-  const marker = 'marker.service';
   await waitForMachines(cluster);
-  await cluster.fleet().start(marker, unitText(['Global=true']));
-  await waitUntilReported(cluster, marker, (nodes) => nodes.length === cluster.plan.nodes.length);
+  await cluster.fleet().start(markerUnit, unitText(['Global=true']));
+  await waitUntilReported(
+    cluster,
+    markerUnit,
+    (nodes) => nodes.length === cluster.plan.nodes.length,
+  );
   const runs = await waitForRuns(
     cluster,
     'a global unit on each machine',
-    (current) => listHosts(current, marker).length === cluster.plan.nodes.length,
+    (current) => listHosts(current, markerUnit).length === cluster.plan.nodes.length,
   );
-  return runs.filter(({ unit }) => unit !== marker);
+  return runs.filter(({ unit }) => unit !== markerUnit);
 }
 
 export async function signalFleetd(cluster: Cluster, node: string, signal: string): Promise<void> {
