@@ -2,6 +2,7 @@
 // and a summary.
 import { shellQuote } from '@corral/kit';
 import type { Bug, SuiteBug } from '../catalog/mutant.js';
+import { SuiteControl } from '../live/control.js';
 import { countCaught, firstLine, pickDecidingRun } from '../live/outcomes.js';
 import type { Outcome } from '../live/outcomes.js';
 import { hasNodeImage } from '../live/planted-image.js';
@@ -43,6 +44,13 @@ export async function runLiveCommand(
   const print = output === 'json' ? err : out;
   const hasContainers = against === 'suite' && (await hasNodeImage(environment));
   const selected: readonly (Bug | undefined)[] = hasControl ? [undefined, ...bugs] : bugs;
+  const sharedOptions = { ...command, environment, signal, hasContainers };
+  const runUnmodified = async (file: string): Promise<LiveRun | undefined> => {
+    err(`  running ${file} without a bug\n`);
+    const options = { ...sharedOptions, runs: 1, testFilters: [file], onRun: () => undefined };
+    return (await runLive(undefined, options))[0];
+  };
+  const control = against === 'suite' ? new SuiteControl(runUnmodified) : undefined;
   const verdicts = await mapConcurrently(selected, command.jobs, signal, async (bug) => {
     const name = bug?.name ?? controlName;
     const onRun = (run: LiveRun, runNumber: number): void => {
@@ -51,8 +59,7 @@ export async function runLiveCommand(
       err(`  ${name}, run ${runNumber}: ${outcome} in ${formatSeconds(run.ms)}: ${run.found}\n`);
     };
     const testFilters = selectTestFilters(bug, command);
-    const options = { ...command, testFilters, environment, signal, hasContainers, onRun };
-    const runs = await runLive(bug, options);
+    const runs = await runLive(bug, { ...sharedOptions, testFilters, control, onRun });
     if (signal.aborted) return undefined;
     const verdict = toLiveVerdict(name, runs, command);
     print(formatLiveVerdict(verdict));

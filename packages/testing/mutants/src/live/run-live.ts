@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Bug } from '../catalog/mutant.js';
 import { listEdits } from '../trial/plant.js';
+import type { SuiteControl } from './control.js';
 import { classifyCheck, classifySuite, firstLine, isDecided, toFailedCommand } from './outcomes.js';
 import type { RunResult } from './outcomes.js';
 import { buildPlantedImage } from './planted-image.js';
@@ -39,6 +40,8 @@ export type LiveRun = RunResult & {
 
 export type LiveOptions = LiveSettings &
   SandboxOptions & {
+    /** Checks each run of a bug. */
+    readonly control?: SuiteControl | undefined;
     readonly onRun: (run: LiveRun, runNumber: number) => void;
   };
 
@@ -66,7 +69,8 @@ export async function runLive(
       return [{ outcome: 'no-build', found: firstLine(buildError), message: buildError, ms: 0 }];
     if (hasContainers === true) removeImage = await buildPlantedImage(tree, environment);
     while (bug === undefined ? runs.length < options.runs : !isDecided(runs, options.runs)) {
-      const run = await runOnce(tree, bug?.name ?? controlName, options);
+      const result = await runOnce(tree, bug?.name ?? controlName, options);
+      const run = bug && options.control ? await options.control.confirm(result) : result;
       if (signal.aborted) break;
       runs.push(run);
       options.onRun(run, runs.length);
