@@ -10,6 +10,7 @@ import { listEvidence, shiftToZero } from '@corral/check/internal/check';
 import { evaluateHistory, explainFailure, writeResults } from '@corral/check/check';
 import type { Cluster } from '../client/cluster.js';
 import { findCrashes, readMemberLogs } from '../client/member-logs.js';
+import { createHostTimeConverter } from '../model/events/node-time.js';
 import type { Environment } from '../model/runtime/provider.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
 import { LeaderTracker } from './leader-tracker.js';
@@ -35,7 +36,7 @@ export class ClusterMonitor {
   readonly #workloads: Workload[] = [];
   readonly #nodesThatMayCrash = new Set<string>();
   readonly #initialNodes: string;
-  readonly #startedAt = new Date(systemClock.wallTime()).toISOString();
+  readonly #startedAt = systemClock.wallTime();
   #convergenceMs: number | undefined;
 
   constructor(cluster: Cluster, options: MonitorOptions) {
@@ -94,8 +95,7 @@ export class ClusterMonitor {
       ...this.#workloads.map((workload) => workload.halt()),
     ]);
     const lines = await this.#readLogs();
-    // An earlier test may have founded this cluster again, which repeats terms.
-    this.leaders.recordLogs(lines.filter(({ time }) => time >= this.#startedAt));
+    this.leaders.recordLogs(await this.#selectOwnLines(lines));
     // A real etcd reports the term of its last applied entry, so a new leader briefly shows the old term.
     const contestedTerms =
       this.cluster.plan.etcd === undefined ? this.leaders.termsWithMultipleLeaders : [];
@@ -178,6 +178,17 @@ export class ClusterMonitor {
 
   #readLogs(): Promise<readonly LogLine[]> {
     return readMemberLogs(this.cluster, this.#options.environment);
+  }
+
+  /** An earlier test may have founded this cluster again, which repeats terms. */
+  async #selectOwnLines(lines: readonly LogLine[]): Promise<readonly LogLine[]> {
+    const { events } = await this.cluster.events();
+    return [...new Set(lines.map(({ node }) => node))].flatMap((name) => {
+      const toHostTime = createHostTimeConverter(name, events, systemClock.wallTime());
+      return lines.filter(
+        ({ node, time }) => node === name && toHostTime(Date.parse(time)) >= this.#startedAt,
+      );
+    });
   }
 
   #describeCrashes(lines: readonly LogLine[]): readonly string[] {

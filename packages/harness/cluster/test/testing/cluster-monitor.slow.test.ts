@@ -19,12 +19,13 @@ test('the monitor reports a lock that is deleted while a client holds it, and ti
   expect(monitor.convergenceMs).toBeGreaterThan(0);
 });
 
-test("the monitor finds the winners of elections in the members' logs", async ({
+test("the monitor finds the winners of elections in the members' logs, also if their clocks are behind", async ({
   cluster,
   seed,
 }) => {
   const monitor = new ClusterMonitor(cluster, { apis: ['v3'], seed, environment: process.env });
   await monitor.leaders.stop();
+  await cluster.shiftClock('all', { offsetMs: -3_600_000 });
   const oldLeader = await cluster.waitFor.leader();
   await cluster.kill(oldLeader.name);
   const { name, raft } = await cluster.waitFor.leader({ not: oldLeader });

@@ -8,7 +8,7 @@ import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { findElections, findOutageStart, parseElectionLog } from './elections.js';
-import { createHostTimeConverter } from './node-time.js';
+import { createHostTimeConverter } from '../../model/events/node-time.js';
 import { EventLog, toEventUpdates } from './event-log.js';
 import { eventEndTime, sortByTime } from '../../model/events/event-times.js';
 import type {

@@ -1,7 +1,7 @@
 // Converts the times in a node's log to the host's clock, by undoing clock faults. Does no I/O.
 import { getAffectedNodes } from '@corral/check/faults';
 import { getMachineEffect } from '@corral/check/internal/faults';
-import type { ClusterEvent } from '../../model/events/events.js';
+import type { ClusterEvent } from './events.js';
 
 /** A time during which the node's clock had one offset. It lasts until the next period. */
 type Period = { readonly from: number; readonly offsetMs: number };
