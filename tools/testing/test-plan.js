@@ -1,5 +1,6 @@
 // Says for every test file what it costs and how much of the machine it needs. Directories say only
 // what a test is about. vitest.config.ts creates one project for each group.
+import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 
 /**
@@ -39,7 +40,12 @@ const packaging = e2e(
  */
 const exclusive = e2e('install/macos/*', 'install/newcomer', 'harness/docker-restart');
 const long = e2e('faults/{million,overload,repeated-kills,soak}');
-const usesContainers = process.env['CORRAL_RUNTIME'] === 'docker' || process.platform !== 'linux';
+/** Where the failover stories run units. Those of process nodes need user namespaces. */
+const unitRuntime =
+  process.env['CORRAL_RUNTIME'] !== 'docker' &&
+  spawnSync('unshare', ['--user', '--map-root-user', '--mount', 'true']).status === 0
+    ? 'process'
+    : 'docker';
 const faultOptions = { testTimeout: 600_000 };
 /** Makes a quick test fail if it starts Node or one of Corral's programs. */
 const quickOptions = { setupFiles: ['./tools/testing/quick-tests.ts'] };
@@ -100,8 +106,12 @@ export const testGroups = [
     tier: 'slow',
     files: e2e('failover/**/*'),
     phase: 3,
-    workers: usesContainers ? 3 : 4,
-    options: { maxConcurrency: availableParallelism() < 4 ? 1 : 2, testTimeout: 400_000 },
+    workers: unitRuntime === 'docker' ? 3 : 4,
+    options: {
+      maxConcurrency: availableParallelism() < 4 ? 1 : 2,
+      testTimeout: 400_000,
+      env: { CORRAL_TEST_UNITS: unitRuntime },
+    },
   },
   // These judge durations, so nothing else runs beside them.
   {
