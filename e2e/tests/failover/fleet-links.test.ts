@@ -1,11 +1,12 @@
-// A machine that loses etcd stops its units before they move, unless most machines have lost it too.
+// A machine that loses etcd stops its units before they move, unless most machines are up and have lost it too.
+import { reportNotTested } from '@corral/kit/testing';
 import { expect } from 'corral/vitest';
 import { pollNodes } from '../../support/helpers.js';
 import {
   agentTtlMs,
   findOverlaps,
   fleetTest,
-  isRunning,
+  listHosts,
   markerUnit,
   occupyMachines,
   readRuns,
@@ -15,7 +16,6 @@ import {
   waitForMove,
   waitForRuns,
 } from './support/fleet.js';
-import type { Run } from './support/fleet.js';
 import { unitRuntime } from './support/machines.js';
 
 const members = ['n1', 'n2', 'n3'];
@@ -64,6 +64,7 @@ fleetTest('links', { central: 3, workers: 2 })(
 
     if (unitRuntime === 'docker')
       await expectSafeMove(['w1'], () => cluster.drop('w1', members, { lossRatio: 0.95 }));
+    else reportNotTested('not covered: fleet with packet loss (set CORRAL_RUNTIME=docker)');
 
     expect(findOverlaps(await waitForAgents(cluster))).toEqual([]);
   },
@@ -101,19 +102,19 @@ fleetTest('outages', { central: 3, workers: 2 })(
     expect(await waitForAgents(cluster)).toEqual(afterOutage);
 
     // The workers cannot tell this from being cut off, so they stop their movable units until etcd returns.
-    const countRunning = (runs: readonly Run[]): number =>
-      runs.filter((run) => isRunning(run) && run.unit !== markerUnit).length;
     await cluster.kill(members);
-    await waitForRuns(
-      cluster,
-      'the workers to stop their units',
-      (runs) => countRunning(runs) === 0,
+    const fenced = await waitForRuns(cluster, 'the workers to stop their units', (runs) =>
+      before.every(({ unit }) => listHosts(runs, unit).length === 0),
     );
+    expect(listHosts(fenced, markerUnit)).toEqual(['w1', 'w2']);
     await cluster.heal();
-    await waitForRuns(
-      cluster,
-      'all units to run again',
-      (runs) => countRunning(runs) >= before.length,
+    await waitForRuns(cluster, 'all units to run again', (runs) =>
+      before.every(({ unit }) => listHosts(runs, unit).length > 0),
     );
+    // The marker runs already, so only another global unit proves that the agents have caught up.
+    await waitForAgents(cluster, 'second-marker.service');
+    const runs = await readRuns(cluster);
+    const movable = runs.filter((run) => before.some(({ unit }) => unit === run.unit));
+    expect(findOverlaps(movable)).toEqual([]);
   },
 );

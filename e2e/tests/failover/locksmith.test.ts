@@ -4,7 +4,7 @@ import { expect, failoverTest } from 'corral/vitest';
 import type { TestSpec } from 'corral/vitest';
 import { describe } from 'vitest';
 import { Machines, lockDir, lockIsFull, machineConfig } from './support/locksmith.js';
-import { canRunUnits, runScript, unitRuntime } from './support/machines.js';
+import { canRunUnits, runScript, signalUnit, unitRuntime } from './support/machines.js';
 
 const cloudConfigs = { central: machineConfig(), worker: machineConfig() };
 const testWith = (spec: TestSpec) =>
@@ -20,7 +20,7 @@ const test = testWith({});
 
 const hourMs = 3_600_000;
 const restartDaemon = 'systemctl restart locksmithd.service';
-const crashDaemon = `systemctl start crash-locksmithd.service && ${restartDaemon}`;
+const crashDaemon = signalUnit('locksmithd', 'KILL');
 const unlockFailed = 'Unlocking old locks failed';
 
 describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {

@@ -106,9 +106,6 @@ failoverTest
 
       // At this rate, the transfer takes much longer than the time between two resets.
       await cluster.slow([leader, other], behind, { bytesPerSecond: 20_000 });
-      // In containers, each change of a link allows a burst above the rate limit, which could let the
-      // snapshot through. The leader sends none until the follower responds.
-      faults.push(await cluster.pause(behind));
       for (const fault of faults) await cluster.heal({ id: fault?.id });
       await cluster.waitFor.until(
         'the transfer of a snapshot to fail',

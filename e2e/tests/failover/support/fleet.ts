@@ -3,7 +3,7 @@ import { poll, systemClock } from '@corral/kit';
 import { failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { pollNodes } from '../../../support/helpers.js';
-import { canRunUnits, runScript, unitRuntime } from './machines.js';
+import { canRunUnits, runScript, signalTemplate, signalUnit, unitRuntime } from './machines.js';
 
 /** One execution of a unit. All nodes share the clock of one kernel. */
 export type Run = {
@@ -48,12 +48,7 @@ ${etcdOptions}
       command: start
     - name: fleet.service
       command: start
-    # On a process node, only units share the PID namespace of fleetd.
-    - name: signal-fleetd@.service
-      content: |
-        [Service]
-        Type=oneshot
-        ExecStart=/bin/sh -c 'kill -s %i $$(systemctl show --property=MainPID --value fleet.service)'
+    - ${JSON.stringify(signalTemplate('fleet'))}
 `,
   });
   const cloudConfigs = {
@@ -179,24 +174,23 @@ export async function occupyMachines(cluster: Cluster): Promise<readonly Run[]> 
  * Starts a global unit and waits until it runs everywhere, which proves that each agent has acted on
  * the current registry. Returns the runs of all other units.
  */
-export async function waitForAgents(cluster: Cluster): Promise<readonly Run[]> {
+export async function waitForAgents(
+  cluster: Cluster,
+  marker = markerUnit,
+): Promise<readonly Run[]> {
   await waitForMachines(cluster);
-  await cluster.fleet().start(markerUnit, unitText(['Global=true']));
-  await waitUntilReported(
-    cluster,
-    markerUnit,
-    (nodes) => nodes.length === cluster.plan.nodes.length,
-  );
+  await cluster.fleet().start(marker, unitText(['Global=true']));
+  await waitUntilReported(cluster, marker, (nodes) => nodes.length === cluster.plan.nodes.length);
   const runs = await waitForRuns(
     cluster,
     'a global unit on each machine',
-    (current) => listHosts(current, markerUnit).length === cluster.plan.nodes.length,
+    (current) => listHosts(current, marker).length === cluster.plan.nodes.length,
   );
-  return runs.filter(({ unit }) => unit !== markerUnit);
+  return runs.filter(({ unit }) => unit !== marker);
 }
 
 export async function signalFleetd(cluster: Cluster, node: string, signal: string): Promise<void> {
-  await runScript(cluster, node, `systemctl start signal-fleetd@${signal}.service`);
+  await runScript(cluster, node, signalUnit('fleet', signal));
 }
 
 /** Waits for the nodes that the registry lists for a unit, which costs much less than polling the nodes. */

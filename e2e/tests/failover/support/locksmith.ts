@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { createClient } from '../../../support/helpers.js';
-import { runScript, unitRuntime } from './machines.js';
+import { runScript, signalTemplate, unitRuntime } from './machines.js';
 
 export const lockDir = '/coreos.com/updateengine/rebootlock';
 /** What locksmithd logs when other machines hold all slots. */
@@ -47,14 +47,9 @@ Before=locksmithd.service
 ExecStart=/usr/bin/env node /opt/lossy-proxy.mjs $private_ipv4
 `;
 
-/** On a process node, only units share the PID namespace of locksmithd. */
-const crashUnit = `[Service]
-Type=oneshot
-ExecStart=/bin/sh -c 'kill -s KILL $$(systemctl show --property=MainPID --value locksmithd.service)'
-`;
-
 const overridesDir = '/opt/overrides';
 const locksmithDropIn = `[Service]
+RestartSec=1
 Environment=TZ=UTC PATH=${overridesDir}:/run/corral/bin:/usr/bin:/bin
 `;
 
@@ -91,7 +86,7 @@ export function machineConfig({
       units: [
         { name: 'etcd2.service', command: 'start' },
         { name: 'record.service', command: 'start', content: recordUnit },
-        { name: 'crash-locksmithd.service', content: crashUnit },
+        signalTemplate('locksmithd'),
         ...(losesWrites ? [{ name: 'proxy.service', command: 'start', content: proxyUnit }] : []),
         {
           name: 'locksmithd.service',
