@@ -43,6 +43,8 @@ After=etcd2.service
 [Service]
 NotifyAccess=all
 ExecStart=/usr/bin/fleetd
+# SIGTERM must not reach the systemctl processes with which fleetd stops its units.
+KillMode=mixed
 Restart=always
 `,
   'locksmithd.service': `[Unit]

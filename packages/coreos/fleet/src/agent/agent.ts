@@ -97,8 +97,8 @@ export class Agent {
   async close(): Promise<void> {
     this.#unsubscribeView();
     await Promise.all([this.#reconcileTask.close(), this.#fence?.close()]);
-    const names = [...this.#loaded.byName.keys()];
-    await Promise.all(names.map((name) => this.#loaded.unload(name)));
+    if (this.#recoveredState === 'nothing') await this.#loaded.adopt();
+    await this.#loaded.unloadAll();
     await this.#loaded.reload();
     try {
       await this.#statePublisher.close();

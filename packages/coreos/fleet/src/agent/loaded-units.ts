@@ -16,6 +16,7 @@ export type LoadedUnitsOptions = {
 
 /** The directory in which every unit manager stores the units that agents load. */
 const fleetUnitDir = '/run/fleet/units/';
+const unloadAttemptsMax = 3;
 const missingDependencyMessage = 'a required unit is not on this machine, or did not start';
 
 export class LoadedUnits {
@@ -92,6 +93,15 @@ export class LoadedUnits {
     } catch (error) {
       this.#recordProblem(name, { isLeaving: false }, error);
     }
+  }
+
+  /**
+   * For a shutdown, after which no round retries a failure and other machines start the units. The
+   * signal that ends fleetd can also end the `systemctl` that it has just started.
+   */
+  async unloadAll(): Promise<void> {
+    for (let attempt = 0; attempt < unloadAttemptsMax && this.#byName.size > 0; attempt++)
+      await Promise.all([...this.#byName.keys()].map((name) => this.unload(name)));
   }
 
   async stop(name: string): Promise<void> {

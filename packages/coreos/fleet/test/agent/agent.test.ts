@@ -266,6 +266,33 @@ describe('Agent', () => {
     );
     expect(units.files.size).toBe(0);
   });
+
+  it('stops a unit on close although the first attempt is interrupted', async () => {
+    await cluster.launch('a.service', { on: 'm1' });
+    const { agent, units } = cluster.start('m1');
+    await waitForStates('a.service', 'm1 loaded active');
+    vi.spyOn(units, 'unload').mockRejectedValueOnce(new Error('systemctl was terminated'));
+
+    await agent.close();
+
+    expect(units.files.size).toBe(0);
+  });
+
+  it('stops the units of an earlier agent on close, although it has not adopted them yet', async () => {
+    await cluster.launch('a.service', { on: 'm1' });
+    const first = cluster.start('m1');
+    await waitForStates('a.service', 'm1 loaded active');
+    await first.crash();
+    const states = first.units.states.bind(first.units);
+    const spy = vi.spyOn(first.units, 'states').mockRejectedValue(new Error('no response'));
+    const { agent } = cluster.start('m1', first);
+    await cluster.advanceUntil(() => expect(spy).toHaveBeenCalled());
+    spy.mockImplementation(states);
+
+    await agent.close();
+
+    expect(first.units.files.size).toBe(0);
+  });
 });
 
 describe('a new agent after a crash', () => {
