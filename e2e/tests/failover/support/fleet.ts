@@ -1,6 +1,6 @@
 // Boots fleet clusters for the stories, and runs units that record their own starts and stops.
 import { poll, systemClock } from '@corral/kit';
-import { failoverTest } from 'corral/vitest';
+import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { pollNodes } from '../../../support/helpers.js';
 import { canRunUnits, runScript, signalTemplate, signalUnit, unitRuntime } from './machines.js';
@@ -155,18 +155,31 @@ export async function waitForMachines(cluster: Cluster): Promise<void> {
 /** Starts a new unit for each machine that runs none. fleet gives a unit to the machine with the fewest. */
 export async function occupyMachines(cluster: Cluster): Promise<readonly Run[]> {
   await waitForMachines(cluster);
-  const listIdle = (runs: readonly Run[]): readonly unknown[] =>
-    cluster.plan.nodes.filter(
-      ({ name }) => !runs.some((run) => run.node === name && isRunning(run)),
-    );
-  const runs = await readRuns(cluster);
-  const names = listIdle(runs).map((_, i) => `app${runs.length + i}.service`);
-  await Promise.all(names.map((name) => cluster.fleet().start(name, unitText())));
+  // An engine may plan with a view that is one read behind. The first unit brings its list of machines up
+  // to date. The others arrive in the order in which it places them, so that all views give one result.
+  const runs = await startUnits(cluster, await readRuns(cluster), 1);
+  const occupied = await startUnits(cluster, runs, listIdle(cluster, runs).length);
+  expect(listIdle(cluster, occupied), 'machines without a unit').toEqual([]);
+  return occupied;
+}
+
+function listIdle({ plan }: Cluster, runs: readonly Run[]): readonly string[] {
+  const busyNodes = runs.filter(isRunning).map(({ node }) => node);
+  return plan.nodes.map(({ name }) => name).filter((name) => !busyNodes.includes(name));
+}
+
+/** Starts `count` new units if a machine is idle, and returns all runs once they run. */
+async function startUnits(
+  cluster: Cluster,
+  runs: readonly Run[],
+  count: number,
+): Promise<readonly Run[]> {
+  if (listIdle(cluster, runs).length === 0) return runs;
+  const names = Array.from({ length: count }, (_, i) => `app${runs.length + i}.service`).toSorted();
+  for (const name of names) await cluster.fleet().start(name, unitText());
   for (const name of names) await waitUntilReported(cluster, name, (nodes) => nodes.length > 0);
-  return waitForRuns(
-    cluster,
-    'a unit on each machine',
-    (current) => listIdle(current).length === 0,
+  return waitForRuns(cluster, 'the new units to run', (current) =>
+    names.every((name) => listHosts(current, name).length > 0),
   );
 }
 
