@@ -5,13 +5,10 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
-import { CodedError, errorMessage, unbracketHost } from '@corral/kit';
+import { errorMessage, unbracketHost } from '@corral/kit';
 import { createHttpsAgent } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
-
-export class DiscoveryServiceError extends CodedError<
-  'E_DISCOVERY_STORE' | 'E_DISCOVERY_FLAGS' | 'E_DISCOVERY_LISTEN'
-> {}
+import { DiscoveryServiceError } from './errors.js';
 
 /**
  * How long to wait for the store before responding with 503. A bootstrapping etcd retries after a

@@ -6,95 +6,187 @@ import {
   errorMessage,
   legacyCipherOptions,
   checkKeyPair,
+  parseGoBoolean,
   readPemFile,
   unbracketHost,
 } from '@corral/kit';
-import { DiscoveryServiceError } from './backing-store.js';
+import { DiscoveryServiceError } from './errors.js';
 import { isToken } from './tokens.js';
 
 export type ListenAddress = { readonly host: string; readonly port: number };
 
 type TlsConfig = { readonly cert: string; readonly key: string; readonly ciphers?: string };
 
-export type ServiceConfig = {
-  readonly listen: ListenAddress;
+type Environment = Readonly<Record<string, string | undefined>>;
+
+type Flag = {
+  readonly name: string;
+  readonly short?: string;
+  /** The placeholder for the value in the help. A flag without one is a switch. */
+  readonly value?: string;
+  readonly help: string;
+} & (
+  | { readonly parse: (text: string | undefined, flag: string) => unknown }
+  // A repeatable flag. Its variable is a comma-separated list.
+  | { readonly parseList: (texts: readonly string[], flag: string) => unknown }
+);
+
+/** Each row defines a flag, its DISC_ variable, its help, and the field of `ServiceConfig`. */
+const flags = {
+  listen: {
+    name: 'addr',
+    short: 'a',
+    value: 'HOST:PORT',
+    help: 'address to listen on (DISC_ADDR, default :8087)',
+    parse: (text, flag) => readListenAddress(flag, text ?? ':8087'),
+  },
+  /** The client URL of an etcd. Without it, an embedded store runs in `dataDir`. */
+  etcd: {
+    name: 'etcd',
+    short: 'e',
+    value: 'URL',
+    help: 'etcd in which tokens are stored (DISC_ETCD, default: a built-in store)',
+    parse: (text) => readUrl('--etcd', text),
+  },
+  /** The base of the URLs that /new returns. Defaults to the origin that the client requested. */
+  host: {
+    name: 'host',
+    short: 'h',
+    value: 'URL',
+    help: 'base of the URLs that /new returns (DISC_HOST, default: as the client requested)',
+    parse: (text) => readUrl('--host', text),
+  },
+  dataDir: {
+    name: 'data-dir',
+    value: 'DIR',
+    help: 'data directory of the built-in store (DISC_DATA_DIR, default discovery.data)',
+    parse: (text) => text ?? 'discovery.data',
+  },
+  tokens: {
+    name: 'token',
+    value: 'NAME=SIZE',
+    help: 'create a token with this name and cluster size; repeatable',
+    parseList: (texts) => texts,
+  },
+  strict: {
+    name: 'strict-compat',
+    help: 'behave like the original service: only 32-digit tokens, no extra validation',
+    parse: readSwitch,
+  },
+  certFile: {
+    name: 'cert-file',
+    value: 'FILE',
+    help: 'TLS certificate; requires --key-file',
+    parse: (text) => text,
+  },
+  keyFile: {
+    name: 'key-file',
+    value: 'FILE',
+    help: 'TLS key; requires --cert-file',
+    parse: (text) => text,
+  },
   /** A second address, without TLS. */
-  readonly plain: ListenAddress | undefined;
-  readonly etcd: string | undefined;
-  readonly host: string | undefined;
-  readonly dataDir: string;
+  plain: {
+    name: 'plain-addr',
+    value: 'HOST:PORT',
+    help: 'additional address to listen on without TLS',
+    parse: (text, flag) => (text === undefined ? undefined : readListenAddress(flag, text)),
+  },
+} satisfies Readonly<Record<string, Flag>>;
+
+type FlagValue<Row> = Row extends
+  | { parse: (...args: never[]) => infer Value }
+  | { parseList: (...args: never[]) => infer Value }
+  ? Value
+  : never;
+
+type FlagValues = { readonly [Field in keyof typeof flags]: FlagValue<(typeof flags)[Field]> };
+
+export type ServiceConfig = Omit<FlagValues, 'tokens' | 'certFile' | 'keyFile'> & {
   readonly tokens: readonly { readonly name: string; readonly size: number }[];
-  readonly strict: boolean;
   readonly tls: TlsConfig | undefined;
 };
 
+/** The configuration that an embedding program passes. A new flag is optional here. */
+export type ServiceOptions = Partial<ServiceConfig> &
+  Pick<ServiceConfig, 'listen' | 'dataDir' | 'tokens' | 'strict'>;
+
+export const flagList: readonly Flag[] = Object.values(flags);
+
 export const helpText = `usage: discovery-service [flags]
 
-  --addr, -a HOST:PORT    address to listen on (DISC_ADDR, default :8087)
-  --etcd, -e URL          etcd in which tokens are stored (DISC_ETCD, default: a built-in store)
-  --host, -h URL          base of the URLs that /new returns (DISC_HOST, default: as the client requested)
-  --data-dir DIR          data directory of the built-in store (DISC_DATA_DIR, default discovery.data)
-  --token NAME=SIZE       create a token with this name and cluster size; repeatable
-  --strict-compat         behave like the original service: only 32-digit tokens, no extra validation
-  --cert-file FILE        TLS certificate; requires --key-file
-  --key-file FILE         TLS key; requires --cert-file
-  --plain-addr HOST:PORT  additional address to listen on without TLS
-  --help                  show this help
-`;
+${[...flagList, { name: 'help', help: 'show this help' }].map(formatHelpLine).join('')}`;
 
 /**
  * Parses the flags and environment variables. Returns undefined for --help. Throws
- * `DiscoveryServiceError` with E_DISCOVERY_FLAGS for invalid ones.
+ * `DiscoveryServiceError` with E_DISCOVERY_FLAGS for invalid ones. Only `loadKeyPair` reads files.
  */
 export function readServiceConfig(
   args: readonly string[],
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Environment,
+  loadKeyPair: (certFile: string, keyFile: string) => TlsConfig | undefined = readKeyPair,
 ): ServiceConfig | undefined {
   const values = parseFlags(args);
-  if (values.help === true) return undefined;
-  const addr = values.addr ?? environment['DISC_ADDR'] ?? ':8087';
-  const { 'cert-file': certFile, 'key-file': keyFile } = values;
+  if (values['help'] !== undefined) return undefined;
+  const { tokens, certFile, keyFile, ...config } = Object.fromEntries(
+    Object.entries<Flag>(flags).map(([field, flag]) => [
+      field,
+      readFlag(flag, values[flag.name]?.map(String), environment),
+    ]),
+  ) as FlagValues;
   if ((certFile === undefined) !== (keyFile === undefined)) {
     throw flagsError('--cert-file and --key-file must be used together');
   }
-  const { 'plain-addr': plainAddr } = values;
-  if (plainAddr !== undefined && certFile === undefined) {
+  if (config.plain !== undefined && certFile === undefined) {
     throw flagsError('--plain-addr requires TLS on --addr: set --cert-file and --key-file');
   }
-  const strict = values['strict-compat'] === true;
   return {
-    listen: readListenAddress('--addr', addr),
-    plain: plainAddr === undefined ? undefined : readListenAddress('--plain-addr', plainAddr),
-    etcd: readUrl('--etcd', values.etcd ?? environment['DISC_ETCD']),
-    host: readUrl('--host', values.host ?? environment['DISC_HOST']),
-    dataDir: values['data-dir'] ?? environment['DISC_DATA_DIR'] ?? 'discovery.data',
-    tokens: (values.token ?? []).map((text) => readToken(text, strict)),
-    strict,
+    ...config,
+    tokens: tokens.map((text) => readToken(text, config.strict)),
     tls:
-      certFile === undefined || keyFile === undefined ? undefined : readKeyPair(certFile, keyFile),
+      certFile === undefined || keyFile === undefined ? undefined : loadKeyPair(certFile, keyFile),
   };
 }
 
-function parseFlags(args: readonly string[]) {
+function formatHelpLine({ name, short, value, help }: Pick<Flag, keyof Flag>): string {
+  const syntax = `--${name}${short ? `, -${short}` : ''}${value ? ` ${value}` : ''}`;
+  return `  ${syntax.padEnd(22)}  ${help}\n`;
+}
+
+function parseFlags(
+  args: readonly string[],
+): Readonly<Record<string, readonly unknown[] | undefined>> {
+  const options = Object.fromEntries(
+    flagList.map(({ name, short, value }) => {
+      const type = value === undefined ? 'boolean' : 'string';
+      return [name, { type, multiple: true, ...(short ? { short } : {}) }] as const;
+    }),
+  );
   try {
     return parseArgs({
       args: [...args],
-      options: {
-        addr: { type: 'string', short: 'a' },
-        etcd: { type: 'string', short: 'e' },
-        host: { type: 'string', short: 'h' },
-        'data-dir': { type: 'string' },
-        token: { type: 'string', multiple: true },
-        'strict-compat': { type: 'boolean' },
-        'cert-file': { type: 'string' },
-        'key-file': { type: 'string' },
-        'plain-addr': { type: 'string' },
-        help: { type: 'boolean' },
-      },
+      options: { ...options, help: { type: 'boolean', multiple: true } },
     }).values;
   } catch (error) {
     throw flagsError(parseArgsErrorMessage(error));
   }
+}
+
+function readFlag(
+  flag: Flag,
+  texts: readonly string[] | undefined,
+  environment: Environment,
+): unknown {
+  const variable = environment[`DISC_${flag.name.toUpperCase().replaceAll('-', '_')}`];
+  return 'parse' in flag
+    ? flag.parse(texts?.at(-1) ?? variable, `--${flag.name}`)
+    : flag.parseList(texts ?? (variable ? variable.split(',') : []), `--${flag.name}`);
+}
+
+function readSwitch(text: string | undefined, flag: string): boolean {
+  const value = parseGoBoolean(text || 'false');
+  if (value === undefined) throw flagsError(`${flag} ${text} is not true or false`);
+  return value;
 }
 
 function readListenAddress(flag: string, text: string): ListenAddress {

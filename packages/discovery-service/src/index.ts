@@ -1,4 +1,4 @@
 // The public API of the discovery-service package.
 export { startDiscoveryService } from './server.js';
 export type { DiscoveryServiceOptions, RunningDiscoveryService } from './server.js';
-export { DiscoveryServiceError } from './backing-store.js';
+export { DiscoveryServiceError } from './errors.js';

@@ -5,8 +5,9 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import { noSchemaController } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
-import { DiscoveryServiceError } from './backing-store.js';
 import type { BackingStore } from './backing-store.js';
+import type { ServiceOptions } from './config.js';
+import { DiscoveryServiceError } from './errors.js';
 import { renderTokenPage } from './token-page.js';
 import {
   isMemberId,
@@ -18,14 +19,12 @@ import {
 } from './tokens.js';
 import type { Registration } from './tokens.js';
 
-export type AppOptions = {
+export type AppOptions = Omit<ServiceOptions, 'host'> & {
   readonly store: BackingStore;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Returns the base of the URLs that /new issues. */
   readonly host: (request: FastifyRequest) => string;
-  readonly strict: boolean;
-  readonly tls?: { readonly cert: string; readonly key: string } | undefined;
 };
 
 type TokenParams = { Params: { token: string; machine?: string } };

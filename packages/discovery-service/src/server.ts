@@ -5,24 +5,15 @@ import { bracketHost, errorMessage, systemErrorCode, acceptRawRequestLines } fro
 import type { AddressInfo } from 'node:net';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
-import { BackingStore, DiscoveryServiceError } from './backing-store.js';
+import { BackingStore } from './backing-store.js';
+import type { ServiceOptions } from './config.js';
+import { DiscoveryServiceError } from './errors.js';
 import { requestOrigin } from './request-origin.js';
 import { createApp, issueNamedToken } from './routes.js';
 import type { AppOptions } from './routes.js';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 
-export type DiscoveryServiceOptions = {
-  readonly listen: { readonly host: string; readonly port: number };
-  /** A second address, without TLS. */
-  readonly plain?: { readonly host: string; readonly port: number } | undefined;
-  /** The base of the URLs that /new returns. Defaults to the origin that the client requested. */
-  readonly host?: string | undefined;
-  /** The client URL of an etcd. Without it, an embedded store runs in `dataDir`. */
-  readonly etcd?: string | undefined;
-  readonly dataDir: string;
-  readonly tokens: readonly { readonly name: string; readonly size: number }[];
-  readonly strict: boolean;
-  readonly tls?: { readonly cert: string; readonly key: string } | undefined;
+export type DiscoveryServiceOptions = ServiceOptions & {
   /** Certificates (PEM) to trust when `etcd` is https. */
   readonly ca?: (() => readonly string[]) | undefined;
   readonly clock: Clock;
@@ -49,7 +40,7 @@ export type RunningDiscoveryService = {
 export async function startDiscoveryService(
   options: DiscoveryServiceOptions,
 ): Promise<RunningDiscoveryService> {
-  const { listen, clock, logger, tokens, strict, tls, ca } = options;
+  const { listen, clock, logger, tokens, tls, ca } = options;
   const embedded = options.etcd === undefined ? await startEmbeddedStore(options) : undefined;
   const store = new BackingStore({ url: embedded?.clientUrl ?? options.etcd ?? '', clock, ca });
   const scheme = tls === undefined ? 'http' : 'https';
@@ -66,7 +57,7 @@ export async function startDiscoveryService(
     await embedded?.close();
   };
   try {
-    app = createAppOrThrow({ store, clock, logger, strict, tls, host: tokenBaseUrl });
+    app = createAppOrThrow({ ...options, store, host: tokenBaseUrl });
     acceptRawRequestLines(app.server);
     // Create the tokens before listening, because a booting node does not retry if its token is
     // unknown.

@@ -6,7 +6,8 @@ export type { NetworkConfig } from './network-config.js';
 export { formatSubnet, parseSubnet } from './subnet.js';
 export type { Subnet } from './subnet.js';
 // Leases
-export { LeaseRegistry, defaultPrefix } from './lease-registry.js';
+export { defaultPrefix } from './default-prefix.js';
+export { LeaseRegistry } from './lease-registry.js';
 export type { LeaseHolder, Lease } from './lease.js';
 export { acquireSubnet } from './acquire-subnet.js';
 export type { AcquireSubnetOptions, AcquireSubnetResult } from './acquire-subnet.js';

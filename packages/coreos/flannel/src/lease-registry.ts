@@ -5,8 +5,7 @@ import type { EtcdClient, KeyResponse } from '@corral/etcd-client';
 import { leaseName, parseLease } from './lease.js';
 import type { Lease } from './lease.js';
 import type { Subnet } from './subnet.js';
-
-export const defaultPrefix = '/coreos.com/network';
+import { defaultPrefix } from './default-prefix.js';
 
 /** A lease's TTL is one day, as in flannel. */
 export const leaseTtlSeconds = 24 * 60 * 60;

@@ -54,15 +54,16 @@ export function readOptions(
   const values = new Map<string, string>();
   for (const option of options) {
     const { name, kind } = option;
-    const flagValue = parsed.flags.values.get(name);
+    const variable = hasVariable(option, prefix) ? environment[variableName(option, prefix)] : '';
+    const value = parsed.flags.values.get(name) ?? (variable || undefined);
+    if (value === undefined) continue;
     if (kind !== 'switch') {
-      const value = flagValue ?? environment[variableName(option, prefix)] ?? '';
       if (value !== '') values.set(name, value);
       continue;
     }
-    const isEnabled = parseGoBoolean(flagValue ?? 'false');
+    const isEnabled = parseGoBoolean(value);
     if (isEnabled === undefined) {
-      const problem = `invalid boolean value ${JSON.stringify(flagValue)} for -${name}`;
+      const problem = `invalid boolean value ${JSON.stringify(value)} for -${name}`;
       return { kind: 'invalid', problem };
     }
     if (isEnabled) values.set(name, 'true');
@@ -82,7 +83,11 @@ export function optionHelpRows(prefix: VariablePrefix): readonly (readonly [stri
   });
 }
 
-/** Returns the name of an option's environment variable. Boolean options have none. */
+/** Whether the program also reads the option from a variable. locksmithctl's switches have none. */
+export function hasVariable({ name, kind }: Option, prefix: VariablePrefix): boolean {
+  return kind !== 'switch' || (prefix === 'LOCKSMITHD' && name !== 'version');
+}
+
 function variableName({ name }: Option, prefix: VariablePrefix): string {
   return `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`;
 }

@@ -35,8 +35,7 @@ export function findExternalInterface(
       ? findByDefaultRoute(machine.routes)
       : throwInterfacesNotFound(candidates));
   const address = match.address ?? ipv4Addresses(interfaces[match.name])[0];
-  if (publicIp !== '' && !isIPv4(publicIp))
-    throw configError(`invalid public IP address: ${publicIp}`);
+  checkPublicIp(publicIp);
   if (address === undefined) {
     throw configError(`failed to find IPv4 address for interface ${match.name}`);
   }
@@ -48,6 +47,20 @@ export function findExternalInterface(
     mtu: readMtu(match.name),
     network: parseSubnet(cidr ?? ''),
   };
+}
+
+/** Throws like `findExternalInterface`, but only for syntax errors. No I/O. */
+export function checkInterfaceSettings({
+  ifaceRegex = '',
+  publicIp,
+}: Omit<InterfaceSettings, 'iface'>): void {
+  compilePattern(ifaceRegex);
+  checkPublicIp(publicIp);
+}
+
+function checkPublicIp(publicIp: string): void {
+  if (publicIp !== '' && !isIPv4(publicIp))
+    throw configError(`invalid public IP address: ${publicIp}`);
 }
 
 type InterfaceMatch = { readonly name: string; readonly address?: string };

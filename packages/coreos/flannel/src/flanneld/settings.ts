@@ -1,14 +1,14 @@
 // Reads flanneld's settings from the command line and the environment (flannel 0.6 and 0.28, main.go).
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 import { FlannelError } from '../errors.js';
-import { defaultPrefix } from '../lease-registry.js';
+import { defaultPrefix } from '../default-prefix.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The flannel version whose flags are implemented here. */
 const flannelVersion = '0.6.2';
 
-const flags = {
+export const flags = {
   'etcd-endpoints': [
     'http://127.0.0.1:4001,http://127.0.0.1:2379',
     'a comma-delimited list of etcd endpoints',

@@ -5,13 +5,13 @@ import {
   parseGoBoolean,
   parseGoFlags,
   readPemFile,
+  unbracketHost,
 } from '@corral/kit';
 import { redirectEndpoints } from '@corral/kit/internal';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
 import { readSettings } from './settings.js';
-import type { Environment, SettingKey, Setting } from './settings.js';
-import { parseListenAddress } from './sockets.js';
+import type { Environment, SettingKey, Setting, Settings } from './settings.js';
 import type { ListenAddress } from './sockets.js';
 
 export type FleetdConfig = {
@@ -90,11 +90,16 @@ export function readConfig(args: readonly string[], environment: Environment): C
     const hint = 'fleetd takes no arguments. Did you mean to invoke fleetctl instead?\n';
     return { kind: 'exit', code: 1, stdout: '', stderr: `${hint}${usage}` };
   }
-  return { kind: 'run', config: loadConfig(values.get('config'), environment) };
+  const settings = readSettings(values.get('config'), environment);
+  return { kind: 'run', config: parseConfig(settings, environment, readPem) };
 }
 
-function loadConfig(file: string | undefined, environment: Environment): FleetdConfig {
-  const { values, notices } = readSettings(file, environment);
+/** Converts raw settings to typed values. Only `loadPem` reads files. Throws like `readConfig`. */
+export function parseConfig(
+  { values, notices }: Settings,
+  environment: Environment,
+  loadPem: (setting: Setting) => string | undefined,
+): FleetdConfig {
   const text = (key: SettingKey): string | undefined => values[key].text || undefined;
   const seconds = (key: SettingKey): number => parseSeconds(values[key]) * 1_000;
   const flag = (key: SettingKey): boolean => parseBoolean(values[key]);
@@ -118,7 +123,7 @@ function loadConfig(file: string | undefined, environment: Environment): FleetdC
     (warning) => extraNotices.push(`${values.etcd_servers.source}: ${warning}`),
   );
   const pem = (key: SettingKey): string | undefined =>
-    ignoresTlsFiles ? undefined : readPem(values[key]);
+    ignoresTlsFiles ? undefined : loadPem(values[key]);
   return {
     isVerbose: parseNumber(values.verbosity, 'a number') > 0,
     etcd: {
@@ -168,6 +173,15 @@ function parseListenAddresses(setting: Setting): readonly ListenAddress[] {
     const reason = `${JSON.stringify(part.trim())} is not a valid listen address`;
     throw invalidSetting(setting, `${reason}. Use unix:///PATH or http://HOST:PORT`);
   });
+}
+
+/** Parses `unix:///run/fleet.sock` or `http://127.0.0.1:49153`. Returns undefined for anything else. */
+export function parseListenAddress(text: string): ListenAddress | undefined {
+  const path = /^unix:\/\/(\/.+)$/.exec(text)?.[1];
+  if (path !== undefined) return { path };
+  const [, host, port] = /^http:\/\/([^/]+):(\d{1,5})\/?$/.exec(text) ?? [];
+  if (host === undefined || Number(port) > 65_535) return undefined;
+  return { host: unbracketHost(host), port: Number(port) };
 }
 
 function parsePort(setting: Setting): number {

@@ -56,9 +56,18 @@ const unsupportedKeys = ['verify_units', 'authorized_keys_file'];
 /** Environment variables override the file. Throws FleetError E_FLEETD_CONFIG if the file cannot be read. */
 export function readSettings(file: string | undefined, environment: Environment): Settings {
   const path = file ?? defaultFile;
+  return parseSettings(environment, readFile(path, file === undefined), path);
+}
+
+/** Merges the defaults, the text of the config file at `path`, and the environment. No I/O. */
+export function parseSettings(
+  environment: Environment,
+  fileText = '',
+  path = defaultFile,
+): Settings {
   const notices: string[] = [];
   const settings = new Map<string, Setting>();
-  for (const [key, text] of parseFile(readFile(path, file === undefined))) {
+  for (const [key, text] of parseFile(fileText)) {
     settings.set(key, { text, source: `${key} of ${path}` });
   }
   for (const key of [...Object.keys(defaults), ...unsupportedKeys]) {

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
-import { errorMessage, unbracketHost } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import type { Environment } from './settings.js';
 import { withBrowserGuard } from './browser-guard.js';
@@ -20,15 +20,6 @@ export function inheritedSockets(environment: Environment, pid: number): readonl
   if (environment['LISTEN_PID'] !== String(pid)) return [];
   const count = Number(environment['LISTEN_FDS'] ?? 0);
   return Array.from({ length: Number.isInteger(count) ? count : 0 }, (_, i) => ({ fd: 3 + i }));
-}
-
-/** Parses `unix:///run/fleet.sock` or `http://127.0.0.1:49153`. Returns undefined for anything else. */
-export function parseListenAddress(text: string): ListenAddress | undefined {
-  const path = /^unix:\/\/(\/.+)$/.exec(text)?.[1];
-  if (path !== undefined) return { path };
-  const [, host, port] = /^http:\/\/([^/]+):(\d{1,5})\/?$/.exec(text) ?? [];
-  if (host === undefined || Number(port) > 65_535) return undefined;
-  return { host: unbracketHost(host), port: Number(port) };
 }
 
 /** Listens on all addresses. Rejects with FleetError E_FLEETD_CONFIG if one is in use. */

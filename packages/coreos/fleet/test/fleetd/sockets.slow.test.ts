@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { rawFetch } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { inheritedSockets, parseListenAddress, serve } from '../../src/fleetd/sockets.js';
+import { inheritedSockets, serve } from '../../src/fleetd/sockets.js';
+import { parseListenAddress } from '../../src/fleetd/config.js';
 import type { ListenAddress } from '../../src/fleetd/sockets.js';
 import { createTempDir } from '../support/temp-dir.js';
 

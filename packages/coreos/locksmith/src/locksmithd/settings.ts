@@ -11,6 +11,13 @@ import { version } from '../version.js';
 const strategies = ['reboot', 'etcd-lock', 'best-effort', 'off'] as const;
 export type Strategy = (typeof strategies)[number];
 
+/** The settings that have no flag, with their help. LOCKSMITHD_NAME takes precedence over NAME. */
+export const variables = {
+  REBOOT_STRATEGY: 'reboot (default), etcd-lock to acquire the reboot lock first, or off',
+  REBOOT_WINDOW_START: 'start of the reboot window, such as 14:00 or "Thu 23:00"',
+  REBOOT_WINDOW_LENGTH: 'length of the reboot window, such as 1h30m',
+} as const;
+
 export type Settings = {
   readonly strategy: Strategy;
   /** The reboot window, or undefined if the machine may reboot at any time. */
@@ -42,13 +49,13 @@ export function readSettings(args: readonly string[], environment: Environment):
     return { kind: 'exit', code: 0, stdout: `locksmithd version ${version}\n`, stderr: '' };
   }
   if (rest.length > 0) return usageError(`locksmithd does not accept arguments: ${rest.join(' ')}`);
-  const strategy = parseStrategy(environment['REBOOT_STRATEGY'] || 'reboot');
-  const windowVariable = (suffix: string): string =>
-    environment[`LOCKSMITHD_REBOOT_WINDOW_${suffix}`] ||
-    environment[`REBOOT_WINDOW_${suffix}`] ||
-    '';
+  const variable = (name: keyof typeof variables): string =>
+    environment[`LOCKSMITHD_${name}`] || environment[name] || '';
+  const strategy = parseStrategy(variable('REBOOT_STRATEGY') || 'reboot');
   const window =
-    strategy === 'off' ? undefined : parseWindow(windowVariable('START'), windowVariable('LENGTH'));
+    strategy === 'off'
+      ? undefined
+      : parseWindow(variable('REBOOT_WINDOW_START'), variable('REBOOT_WINDOW_LENGTH'));
   return { kind: 'run', settings: { strategy, window, options } };
 }
 
@@ -64,15 +71,10 @@ function usageError(problem: string): SettingsResult {
 }
 
 function usage(): string {
-  const variableRows = [
-    ['REBOOT_STRATEGY', 'reboot (default), etcd-lock to acquire the reboot lock first, or off'],
-    ['REBOOT_WINDOW_START', 'start of the reboot window, such as 14:00 or "Thu 23:00"'],
-    ['REBOOT_WINDOW_LENGTH', 'length of the reboot window, such as 1h30m'],
-  ] as const;
   return (
     'NAME:\n\tlocksmithd - reboot this machine when an update requires it\n\n' +
     `VERSION:\n\t${version}\n\n` +
     `OPTIONS:\n${formatHelpColumns('\t', optionHelpRows('LOCKSMITHD'))}\n` +
-    `VARIABLES:\n${formatHelpColumns('\t', variableRows)}`
+    `VARIABLES:\n${formatHelpColumns('\t', Object.entries(variables))}`
   );
 }
