@@ -1,8 +1,8 @@
 // The agent of one machine, which reconciles the machine's units with the registry. Each round
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
+import { readFile } from 'node:fs/promises';
 import { PeriodicTask } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
@@ -26,6 +26,8 @@ export type AgentOptions = {
   readonly registry: Pick<Registry, 'snapshot'>;
   readonly presence: AgentRegistry;
   readonly units: UnitManager;
+  /** Defaults to reading from the file system. */
+  readonly readUnitFile?: (path: string) => Promise<string>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
@@ -50,7 +52,7 @@ export class Agent {
   readonly #statePublisher: StatePublisher;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
-  #recoveredState: 'nothing' | 'units' | 'all' = 'nothing';
+  #isRestored = false;
 
   /** Creates the agent and starts it immediately. */
   constructor(options: AgentOptions) {
@@ -58,6 +60,7 @@ export class Agent {
     const { view, clock, logger, units, storeMembers: members, fenceStorage: storage } = options;
     this.#loaded = new LoadedUnits({
       units,
+      readUnitFile: options.readUnitFile ?? ((path) => readFile(path, 'utf8')),
       logger,
       onChange: (unit) => this.#statePublisher.markChanged(unit),
       requestReconcile: () => this.#reconcileTask.wake(),
@@ -68,7 +71,7 @@ export class Agent {
         ...options,
         members,
         storage,
-        onFence: () => this.#stopMovableUnits(),
+        onFence: () => this.#loaded.stopMovable(),
       });
     }
     this.#heartbeats = new HeartbeatSender({
@@ -97,7 +100,6 @@ export class Agent {
   async close(): Promise<void> {
     this.#unsubscribeView();
     await Promise.all([this.#reconcileTask.close(), this.#fence?.close()]);
-    if (this.#recoveredState === 'nothing') await this.#loaded.adopt();
     await this.#loaded.unloadAll();
     await this.#loaded.reload();
     try {
@@ -139,17 +141,13 @@ export class Agent {
   }
 
   async #reconcile(): Promise<void> {
-    if (this.#recoveredState === 'nothing') {
-      await this.#loaded.adopt();
-      this.#recoveredState = 'units';
-      if (this.#fence?.isFenced === true) this.#stopMovableUnits();
-    }
+    await this.#loaded.adopt();
     const cluster = this.#freshAssignments();
     if (cluster === undefined) return;
-    if (this.#recoveredState === 'units') {
+    if (!this.#isRestored) {
       const { registry, machineId } = this.#options;
       this.#loaded.restore(await registry.snapshot(), machineId);
-      this.#recoveredState = 'all';
+      this.#isRestored = true;
     }
     await this.#converge(cluster);
   }
@@ -193,14 +191,5 @@ export class Agent {
     );
     const jobs = desiredUnitsOn(cluster, this.#options.machineId, unloading);
     return new Map(jobs.map((job) => [job.name, job]));
-  }
-
-  #stopMovableUnits(): void {
-    const { logger } = this.#options;
-    this.#loaded.stopMovable().catch((error: unknown) => {
-      logger.error('cannot stop units that other machines may start', {
-        ...errorFields(error),
-      });
-    });
   }
 }

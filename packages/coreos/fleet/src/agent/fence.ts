@@ -27,7 +27,8 @@ export type FenceOptions = {
   readonly logger: Logger;
   readonly ttlMs: number;
   readonly storage: FenceStorage;
-  readonly onFence: () => void;
+  /** Stops the units. Until the countdown restarts, it is repeated once per TTL, or soon if it rejects. */
+  readonly onFence: () => Promise<void>;
 };
 
 /**
@@ -37,6 +38,8 @@ export type FenceOptions = {
 const checksPerTtl = 24;
 /** How many times per TTL a won vote is repeated. Like a heartbeat, it leaves most of the countdown. */
 const votesPerTtl = 6;
+/** How many times per TTL a failed stop is retried. Several attempts fit in the stop margin. */
+const stopRetriesPerTtl = 48;
 /**
  * Two fractions of the TTL:
  * - `lateHeartbeatFraction`: after this long without a heartbeat, the fence starts probing the
@@ -49,6 +52,7 @@ const [lateHeartbeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 export class Fence {
   readonly #options: FenceOptions;
   readonly #checkTask: PeriodicTask;
+  readonly #stopTask: PeriodicTask;
   #deadlineTimer: Timer;
   #countdownFromMs: number;
   #isFenced = false;
@@ -60,7 +64,16 @@ export class Fence {
   /** Creates the fence and starts its countdown. */
   constructor(options: FenceOptions) {
     this.#options = options;
-    const { clock, ttlMs, logger, storage } = options;
+    const { clock, ttlMs, logger, storage, onFence } = options;
+    this.#stopTask = new PeriodicTask({
+      clock,
+      periodMs: ttlMs,
+      retryMs: ttlMs / stopRetriesPerTtl,
+      gatherMs: 0,
+      round: () => (this.#isFenced ? onFence() : Promise.resolve()),
+      logger,
+      failure: 'cannot stop units that other machines may start',
+    });
     this.#countdownFromMs = clock.now() - (storage.ageMs() ?? 0);
     this.#deadlineTimer = this.#scheduleDeadline();
     this.#checkTask = new PeriodicTask({
@@ -73,11 +86,6 @@ export class Fence {
     });
   }
 
-  /** Whether the countdown has expired, so that units must stay stopped. */
-  get isFenced(): boolean {
-    return this.#isFenced;
-  }
-
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
     this.#lastHeartbeatMs = atMs;
@@ -88,6 +96,7 @@ export class Fence {
   async close(): Promise<void> {
     await this.#checkTask.close();
     this.#deadlineTimer.cancel();
+    await this.#stopTask.close();
     this.#options.members.close();
   }
 
@@ -145,11 +154,11 @@ export class Fence {
   }
 
   #scheduleDeadline(): Timer {
-    const { clock, ttlMs, onFence } = this.#options;
+    const { clock, ttlMs } = this.#options;
     const deadlineMs = this.#countdownFromMs + ttlMs * (1 - stopMarginFraction);
     return clock.setTimer(deadlineMs - clock.now(), () => {
       this.#isFenced = true;
-      onFence();
+      this.#stopTask.wake();
     });
   }
 }

@@ -3,12 +3,15 @@
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
+import { readRequirements } from '../model/requirements.js';
 import type { Job, Snapshot } from '../model/snapshot.js';
+import { parseUnitText } from '../model/unit-text.js';
 import { isBatchJob, emptyUnitRecord } from './unit-records.js';
 import type { UnitRecord, StartAction } from './unit-records.js';
 
 export type LoadedUnitsOptions = {
   readonly units: UnitManager;
+  readonly readUnitFile: (path: string) => Promise<string>;
   readonly logger: Logger;
   readonly onChange: (unit: string) => void;
   readonly requestReconcile: () => void;
@@ -22,6 +25,11 @@ const missingDependencyMessage = 'a required unit is not on this machine, or did
 export class LoadedUnits {
   readonly #options: LoadedUnitsOptions;
   readonly #byName = new Map<string, UnitRecord>();
+  /** Adopted units have no job until the registry responds, so their files tell which are global. */
+  readonly #adoptedGlobals = new Set<string>();
+  /** Units whose last stop request failed, so that they may be running although `isStarted` is false. */
+  readonly #failedStops = new Set<string>();
+  #adoption: Promise<void> | undefined;
   #needsReload = false;
 
   constructor(options: LoadedUnitsOptions) {
@@ -32,12 +40,13 @@ export class LoadedUnits {
     return this.#byName;
   }
 
-  /** Adopts the units left behind by an earlier agent. Running units keep running. */
-  async adopt(): Promise<void> {
-    for (const { name, fragmentPath, activeState } of await this.#options.units.states()) {
-      if (fragmentPath?.startsWith(fleetUnitDir) !== true || this.#byName.has(name)) continue;
-      this.#update(name, { isStarted: activeState !== 'inactive' });
-    }
+  /** Adopts the units left behind by an earlier agent, unless that is done. Running units keep running. */
+  adopt(): Promise<void> {
+    this.#adoption ??= this.#adoptUnits().catch((error: unknown) => {
+      this.#adoption = undefined;
+      throw error;
+    });
+    return this.#adoption;
   }
 
   /** Rebuilds the records of adopted units from the states that the earlier agent published to the registry. */
@@ -87,6 +96,7 @@ export class LoadedUnits {
       await this.#options.units.unload(name);
       this.#needsReload = true;
       this.#byName.delete(name);
+      this.#failedStops.delete(name);
       this.#options.onChange(name);
       // Conflicting units may be waiting for this one to leave.
       this.#options.requestReconcile();
@@ -100,26 +110,36 @@ export class LoadedUnits {
    * signal that ends fleetd can also end the `systemctl` that it has just started.
    */
   async unloadAll(): Promise<void> {
-    for (let attempt = 0; attempt < unloadAttemptsMax && this.#byName.size > 0; attempt++)
+    for (let attempt = 1; attempt <= unloadAttemptsMax; attempt++) {
+      await this.adopt().catch((error: unknown) => {
+        if (attempt === unloadAttemptsMax) throw error;
+      });
       await Promise.all([...this.#byName.keys()].map((name) => this.unload(name)));
+    }
   }
 
   async stop(name: string): Promise<void> {
     this.#update(name, { isStarted: false });
-    await this.#options.units
-      .stop(name)
-      .catch((error: unknown) => this.#recordProblem(name, {}, error));
+    try {
+      await this.#options.units.stop(name);
+      this.#failedStops.delete(name);
+    } catch (error) {
+      this.#failedStops.add(name);
+      this.#recordProblem(name, {}, error);
+    }
   }
 
   /**
    * Stops the running units that could be rescheduled to other machines. Global units are not
-   * rescheduled, so they keep running.
+   * rescheduled, so they keep running. Rejects if another attempt is needed.
    */
   async stopMovable(): Promise<void> {
     const { units, logger } = this.#options;
-    const movable = [...this.#byName].flatMap(([name, { job, isStarted }]) =>
-      isStarted && job?.requirements.isGlobal !== true ? [name] : [],
-    );
+    await this.adopt();
+    const movable = [...this.#byName].flatMap(([name, { job, isStarted }]) => {
+      const isGlobal = job?.requirements.isGlobal ?? this.#adoptedGlobals.has(name);
+      return !isGlobal && (isStarted || this.#failedStops.has(name)) ? [name] : [];
+    });
     // Skip units that have already failed or finished. Marking them as stopped would make the agent
     // start them again later.
     const active = (await units.states(movable)).filter(
@@ -131,6 +151,8 @@ export class LoadedUnits {
       units: names,
     });
     await Promise.all(names.map((name) => this.stop(name)));
+    const failed = names.filter((name) => this.#failedStops.has(name));
+    if (failed.length > 0) throw new Error(`the stop request failed for ${failed.join(', ')}`);
   }
 
   /** Starts or restarts a unit, and resolves when the unit manager has finished the job. */
@@ -163,6 +185,23 @@ export class LoadedUnits {
         isUnloadable ? { fulfilled: generation } : { isStarted: false },
         error,
       );
+    }
+  }
+
+  async #adoptUnits(): Promise<void> {
+    for (const { name, fragmentPath, activeState } of await this.#options.units.states()) {
+      if (fragmentPath?.startsWith(fleetUnitDir) !== true) continue;
+      if (await this.#hasGlobalFile(name, fragmentPath)) this.#adoptedGlobals.add(name);
+      this.#update(name, { isStarted: activeState !== 'inactive' });
+    }
+  }
+
+  async #hasGlobalFile(name: string, path: string): Promise<boolean> {
+    try {
+      return readRequirements(name, parseUnitText(await this.#options.readUnitFile(path))).isGlobal;
+    } catch {
+      // Stopping a global unit is safer than running a movable one twice.
+      return false;
     }
   }
 

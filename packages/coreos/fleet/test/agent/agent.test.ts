@@ -278,7 +278,7 @@ describe('Agent', () => {
     expect(units.files.size).toBe(0);
   });
 
-  it('stops the units of an earlier agent on close, although it has not adopted them yet', async () => {
+  it('stops the units of an earlier agent on close, although the first attempt to list them fails', async () => {
     await cluster.launch('a.service', { on: 'm1' });
     const first = cluster.start('m1');
     await waitForStates('a.service', 'm1 loaded active');
@@ -287,7 +287,7 @@ describe('Agent', () => {
     const spy = vi.spyOn(first.units, 'states').mockRejectedValue(new Error('no response'));
     const { agent } = cluster.start('m1', first);
     await cluster.advanceUntil(() => expect(spy).toHaveBeenCalled());
-    spy.mockImplementation(states);
+    spy.mockImplementation(states).mockRejectedValueOnce(new Error('systemctl was terminated'));
 
     await agent.close();
 
@@ -339,6 +339,34 @@ describe('an agent that cannot reach the store', () => {
     expect(stoppedEarly).toBe(false);
     expect(units.calls).toContain('stop a.service');
     expect(units.calls).not.toContain('stop g.service');
+  });
+
+  it.each(['states', 'stop'] as const)('retries fencing soon if %s() fails', async (method) => {
+    const { units, connection } = await startMachine();
+    connection.isCut = true;
+    const spy = vi.spyOn(units, method).mockRejectedValue(new Error('no response'));
+    await cluster.advance(28_000);
+
+    spy.mockRestore();
+    await cluster.advance(1_000);
+
+    expect(units.calls).toContain('stop a.service');
+  });
+
+  it('fences adopted units unless their files say that they are global', async () => {
+    await cluster.launch('g.service', { text: '[X-Fleet]\nGlobal=true' });
+    await cluster.launch('unreadable.service', { on: 'm1' });
+    const first = await startMachine();
+    await waitForStates('g.service', 'm1 loaded active');
+    await first.crash();
+    first.units.files.delete('unreadable.service');
+    first.units.calls.length = 0;
+
+    const { units, connection } = cluster.start('m1', first);
+    connection.isCut = true;
+    await cluster.advance(30_000);
+
+    expect(units.calls.toSorted()).toEqual(['stop a.service', 'stop unreadable.service']);
   });
 
   it('keeps units running for as long as probes show that the store has no quorum', async () => {

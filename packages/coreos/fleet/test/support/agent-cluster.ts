@@ -1,4 +1,5 @@
 // A test cluster whose machines each run a real agent, with fake units and a manual clock.
+import { basename } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { FakeUnits } from '@corral/units/testing';
 import { vi } from 'vitest';
@@ -75,6 +76,10 @@ export class AgentCluster extends TestCluster {
       machineId,
       view,
       units,
+      readUnitFile: (path) => {
+        const text = units.files.get(basename(path));
+        return text === undefined ? Promise.reject(new Error('ENOENT')) : Promise.resolve(text);
+      },
       ttlMs: agentTtlMs,
       storeMembers,
       peers,
