@@ -115,7 +115,8 @@ fleetTest('daemons', { central: 1, workers: 3 })(
     });
     expect(duplicates).toMatchObject([{ name: hungUnit, duplicatedOn: hosts }]);
 
-    // The old copies must stop even if their machines cannot read the registry.
+    // The old copies must stop even if their machines cannot read the registry. The timeout allows
+    // for a busy host, and fleet's fence.test.ts checks the exact deadline.
     await cluster.partition(['w2', 'w3'], 'n1');
     await Promise.all([cluster.heal({ id: pause?.id }), signalFleetd(cluster, 'w3', 'KILL')]);
     const afterPause = await waitForRuns(
