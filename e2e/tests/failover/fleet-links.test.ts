@@ -1,5 +1,4 @@
 // A machine that loses etcd stops its units before they move, unless most machines are up and have lost it too.
-import { reportNotTested } from '@corral/kit/testing';
 import { expect } from 'corral/vitest';
 import { pollNodes } from '../../support/helpers.js';
 import {
@@ -16,7 +15,6 @@ import {
   waitForMove,
   waitForRuns,
 } from './support/fleet.js';
-import { unitRuntime } from './support/machines.js';
 
 const members = ['n1', 'n2', 'n3'];
 const machines = [...members, 'w1', 'w2'];
@@ -62,13 +60,21 @@ fleetTest('links', { central: 3, workers: 2 })(
       await cluster.resetConnections('w1', members);
     });
 
-    if (unitRuntime === 'docker')
-      await expectSafeMove(['w1'], () => cluster.drop('w1', members, { lossRatio: 0.95 }));
-    else reportNotTested('not covered: fleet with packet loss (set CORRAL_RUNTIME=docker)');
-
     expect(findOverlaps(await waitForAgents(cluster))).toEqual([]);
   },
 );
+
+fleetTest(
+  'packet loss',
+  { central: 1, workers: 1 },
+  { needsContainers: true },
+)('packet loss does not make a unit run twice', async ({ cluster }) => {
+  const before = await occupyMachines(cluster);
+
+  await cluster.drop('w1', 'n1', { lossRatio: 0.95 });
+
+  expect(findOverlaps(await waitForMove(cluster, before, ['w1']))).toEqual([]);
+});
 
 fleetTest('outages', { central: 3, workers: 2 })(
   'units keep running without a quorum or a link to it, and return after most machines have failed',

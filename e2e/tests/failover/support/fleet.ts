@@ -3,7 +3,14 @@ import { poll, systemClock } from '@corral/kit';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { pollNodes } from '../../../support/helpers.js';
-import { canRunUnits, runScript, signalTemplate, signalUnit, unitRuntime } from './machines.js';
+import {
+  canRunUnits,
+  canUseContainers,
+  runScript,
+  signalTemplate,
+  signalUnit,
+  unitRuntime,
+} from './machines.js';
 
 /** One execution of a unit. All nodes share the clock of one kernel. */
 export type Run = {
@@ -17,9 +24,10 @@ export type Run = {
 type StoryTest = (title: string, story: (context: { cluster: Cluster }) => Promise<void>) => void;
 
 /** Long enough that a busy host does not cost a healthy machine its units. */
-export const agentTtlMs = unitRuntime === 'docker' ? 12_000 : 7_000;
+const agentTtlsMs = { docker: 12_000, process: 7_000 };
+export const agentTtlMs = agentTtlsMs[unitRuntime];
 /** An engine waits one more TTL after an outage, and two if machines do not respond to its poll. */
-const moveTimeoutMs = 5 * agentTtlMs;
+const moveTimeoutMs = ({ plan }: Cluster): number => 5 * agentTtlsMs[plan.runtime];
 /** A boot empties /run, so a killed node leaves no run that seems to last. */
 const runLog = '/run/unit-runs.log';
 /** The global unit of `waitForAgents`. */
@@ -30,9 +38,12 @@ const canRunFleet = canRunUnits('fleet');
 export function fleetTest(
   name: string,
   size: { readonly central: number; readonly workers: number },
+  { needsContainers = false } = {},
 ): StoryTest {
+  const runtime = needsContainers ? ('docker' as const) : unitRuntime;
+  const canRun = needsContainers ? canUseContainers(`fleet with ${name}`) : canRunFleet;
   const cloudConfig = (etcdOptions: string) => ({
-    file: `${name}.yaml`,
+    file: `${name.replaceAll(' ', '-')}.yaml`,
     text: `#cloud-config
 coreos:
   etcd2:
@@ -40,7 +51,7 @@ coreos:
     listen-client-urls: http://0.0.0.0:2379
 ${etcdOptions}
   fleet:
-    agent_ttl: ${agentTtlMs / 1_000}s
+    agent_ttl: ${agentTtlsMs[runtime] / 1_000}s
     engine_reconcile_interval: 1
     etcd_request_timeout: 1.5
   units:
@@ -58,9 +69,9 @@ ${etcdOptions}
     worker: cloudConfig('    proxy: on'),
   };
   return failoverTest
-    .extend('spec', { ...size, runtime: unitRuntime, cloudConfigs })
+    .extend('spec', { ...size, runtime, cloudConfigs })
     .extend('apis', ['v2'])
-    .runIf(canRunFleet).concurrent;
+    .runIf(canRun).concurrent;
 }
 
 /** Returns the text of a unit that runs until it is stopped, or of a job that ends at once. */
@@ -115,7 +126,7 @@ export function waitForRuns(
   cluster: Cluster,
   description: string,
   condition: (runs: readonly Run[]) => boolean,
-  timeoutMs = moveTimeoutMs,
+  timeoutMs = moveTimeoutMs(cluster),
 ): Promise<readonly Run[]> {
   const check = async (): Promise<readonly Run[] | undefined> => {
     const runs = await readRuns(cluster);
@@ -143,7 +154,7 @@ export async function waitForMove(
 /** Waits until all machines have registered. */
 export async function waitForMachines(cluster: Cluster): Promise<void> {
   await using v2 = await cluster.client();
-  await pollRegistry('all machines to register', async () => {
+  await pollRegistry(cluster, 'all machines to register', async () => {
     const { node } = await v2.keys.get('/_coreos.com/fleet/machines', {
       recursive: true,
       quorum: true,
@@ -212,16 +223,20 @@ async function waitUntilReported(
   unit: string,
   condition: (nodes: readonly string[]) => boolean,
 ): Promise<void> {
-  await pollRegistry(`fleet to start ${unit} on a new machine`, async () => {
+  await pollRegistry(cluster, `fleet to start ${unit} on a new machine`, async () => {
     const { places = [] } = (await cluster.fleet().unit(unit)) ?? {};
     return condition(places.filter(({ sub }) => sub === 'running').map(({ node }) => node));
   });
 }
 
 /** An election or a link fault makes single requests fail. */
-function pollRegistry(what: string, condition: () => Promise<boolean>): Promise<true> {
+function pollRegistry(
+  cluster: Cluster,
+  what: string,
+  condition: () => Promise<boolean>,
+): Promise<true> {
   const check = async (): Promise<true | undefined> =>
     (await condition().catch(() => false)) || undefined;
   const intervals = { intervalMs: 100, intervalMaxMs: 500 };
-  return poll(check, { clock: systemClock, what, timeoutMs: moveTimeoutMs, ...intervals });
+  return poll(check, { clock: systemClock, what, timeoutMs: moveTimeoutMs(cluster), ...intervals });
 }
