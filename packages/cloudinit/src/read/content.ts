@@ -9,12 +9,32 @@ export type ContentResult =
 
 const filesTooLargeMessage = `the files unpack to more than ${formatMebibytes(limits.unpackedBytes)}`;
 
-/** Returns a function that decodes the files of one config. Their total decompressed size is limited. */
+type SizeLimit = { readonly bytesMax: number; readonly tooLargeMessage: string };
+
+/** A decoder that decompresses must stop at `limit`, so that it does not exhaust the memory. */
+type Decoder = (bytes: Buffer, limit: SizeLimit) => ContentResult;
+
+/** The encodings of write_files, in the order in which messages list them. */
+export const encodings = new Map<string, Decoder>([
+  ['base64', decodeBase64],
+  ['b64', decodeBase64],
+  ['gz', gunzip],
+  ['gzip', gunzip],
+  ['gz+base64', gunzipBase64],
+  ['gzip+base64', gunzipBase64],
+  ['gz+b64', gunzipBase64],
+  ['gzip+b64', gunzipBase64],
+]);
+
+/**
+ * Returns a function that decodes the files of one config. It limits the total size of the files
+ * that decoding expands.
+ */
 export function createContentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
   let remainingBytes: number = limits.unpackedBytes;
   return (bytes, encoding) => {
     const result = decodeContent(bytes, encoding, remainingBytes);
-    if (result.ok && encoding.includes('gz')) remainingBytes -= result.bytes.length;
+    if (result.ok && result.bytes.length > bytes.length) remainingBytes -= result.bytes.length;
     return result;
   };
 }
@@ -26,29 +46,23 @@ export function decodeContent(
   bytesMax: number = limits.unpackedBytes,
   tooLargeMessage: string = filesTooLargeMessage,
 ): ContentResult {
-  switch (encoding) {
-    case '':
-      return { ok: true, bytes };
-    case 'b64':
-    case 'base64':
-      return decodeBase64(bytes.toString('latin1'));
-    case 'gz':
-    case 'gzip':
-      return gunzip(bytes, { bytesMax, tooLargeMessage });
-    case 'gz+b64':
-    case 'gz+base64':
-    case 'gzip+b64':
-    case 'gzip+base64': {
-      const compressed = decodeBase64(bytes.toString('latin1'));
-      return compressed.ok ? gunzip(compressed.bytes, { bytesMax, tooLargeMessage }) : compressed;
-    }
-    default:
-      return { ok: false, reason: `Unsupported encoding ${JSON.stringify(encoding)}` };
+  if (encoding === '') return { ok: true, bytes };
+  const decode = encodings.get(encoding);
+  if (decode === undefined) {
+    return { ok: false, reason: `Unsupported encoding ${JSON.stringify(encoding)}` };
   }
+  const result = decode(bytes, { bytesMax, tooLargeMessage });
+  const isTooLarge = result.ok && result.bytes.length > Math.max(bytes.length, bytesMax);
+  return isTooLarge ? { ok: false, reason: tooLargeMessage } : result;
 }
 
-function decodeBase64(text: string): ContentResult {
-  const base64 = text.replace(/[\r\n]/g, '');
+function gunzipBase64(bytes: Buffer, limit: SizeLimit): ContentResult {
+  const compressed = decodeBase64(bytes);
+  return compressed.ok ? gunzip(compressed.bytes, limit) : compressed;
+}
+
+function decodeBase64(bytes: Buffer): ContentResult {
+  const base64 = bytes.toString('latin1').replace(/[\r\n]/g, '');
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(base64) || base64.length % 4 !== 0) {
     const validLength = /^[A-Za-z0-9+/]*/.exec(base64)?.[0].length ?? 0;
     const reason = `illegal base64 data at input byte ${validLength - (validLength % 4)}`;
@@ -61,10 +75,7 @@ function decodeBase64(text: string): ContentResult {
  * Decompresses gzip data. Truncated data is an error, whereas the original coreos-cloudinit uses the
  * part that it could decompress.
  */
-export function gunzip(
-  bytes: Buffer,
-  { bytesMax, tooLargeMessage }: { readonly bytesMax: number; readonly tooLargeMessage: string },
-): ContentResult {
+export function gunzip(bytes: Buffer, { bytesMax, tooLargeMessage }: SizeLimit): ContentResult {
   const headerProblem = bytes.length < 10 ? 'unexpected EOF' : checkGzipMagic(bytes);
   if (headerProblem !== undefined) {
     return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(headerProblem)}` };

@@ -17,7 +17,7 @@ export const limits = {
   aliases: 100,
   /** The number of keys, values and list items, including copies made by aliases. */
   nodes: 100_000,
-  /** The total decompressed size of all gzip-encoded files in a config. */
+  /** The total decoded size of the files in a config whose encoding expands them. */
   unpackedBytes: 64 * mebibyte,
 } as const;
 

@@ -1,9 +1,20 @@
 import { gzipSync } from 'node:zlib';
-import { describe, expect, it } from 'vitest';
-import { decodeContent } from '../../src/read/content.js';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createContentDecoder, decodeContent, encodings } from '../../src/read/content.js';
+import { limits } from '../../src/read/limits.js';
 
 const gzipped = gzipSync('hello\n');
 const gzippedBase64 = gzipped.toString('base64');
+
+it('limits the total size for any encoding that expands its input', () => {
+  encodings.set('zeros', () => ({ ok: true, bytes: Buffer.alloc(limits.unpackedBytes) }));
+  onTestFinished(() => void encodings.delete('zeros'));
+  const decode = createContentDecoder();
+
+  const results = ['zeros', 'zeros', 'base64'].map((name) => decode(Buffer.from('aGk='), name).ok);
+
+  expect(results).toEqual([true, false, true]);
+});
 
 describe('decodeContent', () => {
   it.each(['base64', 'b64'])('decodes %s, ignoring line breaks', (encoding) => {
