@@ -58,6 +58,11 @@ const emptyNetworkConfig: NetworkdConfig = { files: [], interfaces: [], modules:
 /** Matches the names of systemd-networkd's configuration files. Unlike other units, they are never started. */
 const networkUnitPattern = /\.(network|netdev|link)$/;
 
+/** The fields of `CloudConfig` that `generatedFilePlanners` plans. */
+type FileField = 'oem' | 'update' | 'flannel' | 'manageEtcHosts';
+/** The fields of `CloudConfig` that `collectUnits` plans. */
+type UnitField = 'units' | 'etcd' | 'etcd2' | 'isForOldEtcd' | 'fleet' | 'locksmith' | 'update';
+
 export type PlanOptions = {
   /**
    * Called for each config item that cannot be planned, after which planning continues. If omitted,
@@ -77,7 +82,9 @@ export function planCloudConfig(
   addresses: Addresses,
   { onFailure, network = emptyNetworkConfig }: PlanOptions = {},
 ): Step[] {
-  const { hostname, users, sshAuthorizedKeys: keys, lines } = config;
+  const { hostname, users, sshAuthorizedKeys: keys, writeFiles, lines, ...rest } = config;
+  // A type error here names a field of CloudConfig that nothing plans yet.
+  rest satisfies Record<Exclude<keyof typeof rest, FileField | UnitField | 'discovery'>, never>;
   const steps: Step[] = [];
   if (hostname !== '') {
     steps.push(...withLine(lines.get('hostname'), [{ kind: 'hostname', name: hostname }]));
@@ -89,13 +96,13 @@ export function planCloudConfig(
     );
   }
   const decode = createContentDecoder();
-  const filePlanners = config.writeFiles.map(
+  const filePlanners = writeFiles.map(
     (file) => () => withLine(file.line, [planFile(file, decode)]),
   );
   for (const planItem of [...filePlanners, ...generatedFilePlanners(config)]) {
     steps.push(...tryPlan(planItem, onFailure));
   }
-  const writesEnvironmentFile = config.writeFiles.some(
+  const writesEnvironmentFile = writeFiles.some(
     (file) => posix.normalize(file.path) === '/etc/environment',
   );
   const values = environmentVariables(addresses);
@@ -165,7 +172,7 @@ function planFile(file: FileConfig, decode: ReturnType<typeof createContentDecod
  * Returns one planning function for each file that is generated from a config section, such as
  * /etc/oem-release. They are separate so that an invalid section does not affect the others.
  */
-function generatedFilePlanners(config: CloudConfig): (() => Step[])[] {
+function generatedFilePlanners(config: Pick<CloudConfig, FileField | 'lines'>): (() => Step[])[] {
   const { oem, update, flannel, manageEtcHosts, lines } = config;
   const withLineOfKey = (key: string, steps: readonly Step[]): Step[] =>
     withLine(lines.get(key), steps);
@@ -197,7 +204,7 @@ function planUpdate(update: ReadonlyMap<string, string>): Step[] {
   if (strategy !== undefined && !rebootStrategyPattern.test(strategy)) {
     throw createApplyError(
       `invalid value "${strategy}" for option "RebootStrategy" (valid options: ` +
-        `"^(best-effort|etcd-lock|reboot|off)$")`,
+        `"${rebootStrategyPattern.source}")`,
     );
   }
   const values = [...update].map(([key, value]) => [key.toUpperCase(), value] as const);
@@ -277,7 +284,7 @@ function validateUnitNames(unit: UnitConfig): void {
  * - the units that the `update` section restarts or stops
  * Units with the same name are not merged.
  */
-function collectUnits(config: CloudConfig): UnitConfig[] {
+function collectUnits(config: Pick<CloudConfig, UnitField | 'lines'>): UnitConfig[] {
   const sectionLine = (section: string): number => config.lines.get(`coreos.${section}`) ?? 0;
   const units = [
     ...config.units.map((unit) => (config.isForOldEtcd ? redirectToEtcd2(unit) : unit)),

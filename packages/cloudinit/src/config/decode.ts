@@ -2,7 +2,14 @@
 // wrong type is dropped here, and the validator reports it.
 import { getValue } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
-import type { EnvAssignment, CloudConfig, UserConfig } from './cloud-config.js';
+import type {
+  EnvAssignment,
+  CloudConfig,
+  DropInConfig,
+  FileConfig,
+  UnitConfig,
+  UserConfig,
+} from './cloud-config.js';
 import { readDiscovery } from './discovery.js';
 import { convertToEtcd2Settings } from './etcd-settings.js';
 import type { Option } from './options.js';
@@ -13,6 +20,16 @@ import {
   fleetOptions,
   locksmithOptions,
 } from './options.js';
+import { oemKeys, updateKeys } from './schema.js';
+import type { SchemaKeys } from './schema.js';
+
+type CamelCase<Key extends string> = Key extends `${infer Head}_${infer Tail}`
+  ? `${Head}${Capitalize<CamelCase<Tail>>}`
+  : Key;
+
+/** Requires a field for each key of a section, so that a key that is not decoded is a type error. */
+type Decoded<Section extends keyof SchemaKeys> = Record<CamelCase<SchemaKeys[Section]>, unknown> &
+  Record<string, unknown>;
 
 export function emptyConfig(): CloudConfig {
   return decodeConfig({ kind: 'null', position: { line: 1, column: 1 } });
@@ -28,14 +45,7 @@ export function decodeConfig(root: TreeNode): CloudConfig {
     hostname: getString(root, 'hostname'),
     sshAuthorizedKeys: getStrings(root, 'ssh_authorized_keys'),
     users: getMapItems(root, 'users').map(decodeUser),
-    writeFiles: getMapItems(root, 'write_files').map((item) => ({
-      path: getString(item, 'path'),
-      content: getBytes(item, 'content'),
-      owner: getString(item, 'owner'),
-      permissions: getString(item, 'permissions'),
-      encoding: getString(item, 'encoding'),
-      line: item.position.line,
-    })),
+    writeFiles: getMapItems(root, 'write_files').map(decodeFile),
     manageEtcHosts: getString(root, 'manage_etc_hosts'),
     etcd,
     etcd2: isForOldEtcd ? convertToEtcd2Settings(etcd) : etcd2,
@@ -44,24 +54,11 @@ export function decodeConfig(root: TreeNode): CloudConfig {
     fleet: decodeAssignments(section('fleet'), fleetOptions),
     locksmith: decodeAssignments(section('locksmith'), locksmithOptions),
     flannel: decodeAssignments(section('flannel'), flannelOptions),
-    oem: getStringMap(section('oem'), ['id', 'name', 'version_id', 'home_url', 'bug_report_url']),
-    update: getStringMap(section('update'), ['group', 'reboot_strategy', 'server']),
-    units: getMapItems(coreos, 'units').map((item) => ({
-      name: getString(item, 'name'),
-      runtime: getBool(item, 'runtime'),
-      enable: getBool(item, 'enable'),
-      content: getString(item, 'content'),
-      command: getString(item, 'command'),
-      mask: getBool(item, 'mask'),
-      dropIns: getMapItems(item, 'drop_ins').map((dropIn) => ({
-        name: getString(dropIn, 'name'),
-        content: getString(dropIn, 'content'),
-        line: dropIn.position.line,
-      })),
-      line: item.position.line,
-    })),
+    oem: getStringMap(section('oem'), Object.keys(oemKeys)),
+    update: getStringMap(section('update'), Object.keys(updateKeys).sort()),
+    units: getMapItems(coreos, 'units').map(decodeUnit),
     lines: new Map([...collectKeyLines(root, ''), ...collectKeyLines(coreos, 'coreos.')]),
-  };
+  } satisfies Decoded<'config'>;
 }
 
 function collectKeyLines(
@@ -98,7 +95,39 @@ function decodeUser(item: TreeNode): UserConfig {
         .map((url) => ({ kind: 'url', url }) as const),
     ],
     line: item.position.line,
-  };
+  } satisfies Decoded<'user'>;
+}
+
+function decodeFile(item: TreeNode): FileConfig {
+  return {
+    path: getString(item, 'path'),
+    content: getBytes(item, 'content'),
+    owner: getString(item, 'owner'),
+    permissions: getString(item, 'permissions'),
+    encoding: getString(item, 'encoding'),
+    line: item.position.line,
+  } satisfies Decoded<'file'>;
+}
+
+function decodeUnit(item: TreeNode): UnitConfig {
+  return {
+    name: getString(item, 'name'),
+    runtime: getBool(item, 'runtime'),
+    enable: getBool(item, 'enable'),
+    content: getString(item, 'content'),
+    command: getString(item, 'command'),
+    mask: getBool(item, 'mask'),
+    dropIns: getMapItems(item, 'drop_ins').map(decodeDropIn),
+    line: item.position.line,
+  } satisfies Decoded<'unit'>;
+}
+
+function decodeDropIn(dropIn: TreeNode): DropInConfig {
+  return {
+    name: getString(dropIn, 'name'),
+    content: getString(dropIn, 'content'),
+    line: dropIn.position.line,
+  } satisfies Decoded<'dropIn'>;
 }
 
 /**

@@ -1,6 +1,7 @@
 // English descriptions of individual steps.
 import { splitKeyFields, findSshKeyProblem } from '../check/advice/ssh-key.js';
 import type { UserConfig } from '../config/cloud-config.js';
+import { unitCommands } from '../config/unit-commands.js';
 
 const listedKeysMax = 3;
 
@@ -10,18 +11,8 @@ export function isBuiltinUser(name: string): boolean {
 
 export const etcHostsDescription = 'maps the host name to 127.0.0.1 in /etc/hosts';
 
-const commandDescriptions: Readonly<Record<string, (unit: string) => string>> = {
-  start: (unit) => `starts ${unit}`,
-  stop: (unit) => `stops ${unit}`,
-  restart: (unit) => `restarts ${unit}`,
-  reload: (unit) => `reloads ${unit}`,
-  'try-restart': (unit) => `restarts ${unit} if it is running`,
-  'reload-or-restart': (unit) => `reloads ${unit}, or restarts it`,
-  'reload-or-try-restart': (unit) => `reloads ${unit}, or restarts it if it is running`,
-};
-
 export function describeCommand(command: string, unit: string): string {
-  return commandDescriptions[command]?.(unit) ?? `${command} ${unit}`;
+  return unitCommands[command]?.(unit) ?? `${command} ${unit}`;
 }
 
 /** If the user already exists on CoreOS, only the password is set. */
