@@ -10,10 +10,12 @@ import type { ResponseChunk } from './response-parser.js';
 import type { Client, BufferedRequest } from './client.js';
 import type { EndpointBalancer } from './endpoints.js';
 import type { ResponseListener, MemberConnection, ConnectionPool } from './connection-pool.js';
+import type { ProxySettings } from './flags.js';
 import type { MemberProber } from './member-prober.js';
 import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {
+  readonly settings?: Partial<ProxySettings>;
   readonly endpoints: EndpointBalancer;
   readonly onFailure: () => void;
   /** Called when a response suggests that an endpoint lacks the v2 API. */

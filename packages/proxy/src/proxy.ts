@@ -24,6 +24,7 @@ import { NodeClient, FastPathClient } from './client.js';
 import type { Client, FastPathContext } from './client.js';
 import { MemberDirectory } from './member-directory.js';
 import { EndpointBalancer } from './endpoints.js';
+import type { ProxySettings } from './flags.js';
 import { forward, sendError } from './forward.js';
 import type { ForwardOptions } from './forward.js';
 import { ConnectionPool } from './connection-pool.js';
@@ -44,6 +45,8 @@ export type ProxyOptions = {
   readonly dialTimeoutMs: number;
   readonly writeTimeoutMs: number;
   readonly readTimeoutMs: number;
+  /** The values of the `--proxy*` flags. Read only for flags that have no field above. */
+  readonly settings?: Partial<ProxySettings>;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;

@@ -59,6 +59,7 @@ export async function runProxy(
       listenClientUrls: config.listenClientUrls,
       dataDir: config.dataDir,
       peerUrls,
+      settings: config,
       findConfiguredPeers: (signal) => findConfiguredPeers({ ...options, signal }),
       failureWaitMs: config.proxyFailureWaitMs,
       refreshIntervalMs: config.proxyRefreshIntervalMs,

@@ -88,8 +88,8 @@ async function main(): Promise<void> {
       run,
       nodeId: localMachineId() || undefined,
       subnetFile: settings['subnet-file'],
-      ipMasq: settings.ipMasq,
-      forwardRules: settings.forwardRules,
+      ipMasq: settings['ip-masq'],
+      forwardRules: settings['iptables-forward-rules'],
       filterPeriodMs: settings.filterPeriodMs,
       configTimeoutSeconds: settings.configTimeoutSeconds,
       onReady() {
@@ -112,14 +112,14 @@ async function main(): Promise<void> {
   );
   const stop = async (): Promise<void> => {
     logger.info('Exiting...');
-    if (!settings.cleanOnExit && cleanupCommand !== undefined) {
+    if (!settings['clean-exit'] && cleanupCommand !== undefined) {
       // Tell the user how to clean up. Other flanneld implementations never remove routes that they
       // did not create, even after the target node is gone.
       const message =
         'Routes to other nodes are left in place. Remove them before another flanneld takes over';
       logger.info(message, { command: cleanupCommand });
     }
-    if (settings.cleanOnExit) {
+    if (settings['clean-exit']) {
       closeController.abort();
       await started.then((flanneld) => flanneld.close()).catch(() => undefined);
       await resetHostNetwork(run);

@@ -8,6 +8,8 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** The flannel version whose flags are implemented here. */
 const flannelVersion = '0.6.2';
 
+const ignoredLogFlagHelp = 'ignored: logs always go to stderr';
+
 export const flags = {
   'etcd-endpoints': [
     'http://127.0.0.1:4001,http://127.0.0.1:2379',
@@ -42,17 +44,19 @@ export const flags = {
   'config-patience': ['', 'alias of -config-timeout'],
   'on-change': ['', 'shell command to run when the subnet file changes'],
   'clean-exit': [false, 'remove routes, devices and iptables rules on exit'],
-  logtostderr: [true, 'ignored: logs always go to stderr'],
-  alsologtostderr: [true, 'ignored: logs always go to stderr'],
+  logtostderr: [true, ignoredLogFlagHelp],
+  alsologtostderr: [true, ignoredLogFlagHelp],
   v: ['0', 'log level; values above 0 enable debug messages'],
   version: [false, 'print version and exit'],
   help: [false, 'print this message'],
 } as const satisfies Readonly<Record<string, readonly [string | boolean, string]>>;
 
 type FlagName = keyof typeof flags;
-type BooleanFlagName = {
-  [Key in FlagName]: (typeof flags)[Key][0] extends boolean ? Key : never;
-}[FlagName];
+
+/** Every flag's value under the flag's name. */
+type FlagValues = {
+  readonly [Name in FlagName]: (typeof flags)[Name][0] extends boolean ? boolean : string;
+};
 
 /** The flannel flags that this flanneld does not support, grouped by reason. */
 const unsupportedFlagsByReason = {
@@ -91,21 +95,10 @@ const unsupportedBooleanFlags = [
   'set-node-network-unavailable',
 ];
 
-export type FlanneldSettings = Readonly<
-  Record<
-    Exclude<
-      FlagName,
-      BooleanFlagName | 'v' | 'iptables-resync' | 'config-timeout' | 'config-patience'
-    >,
-    string
-  >
-> & {
-  readonly ipMasq: boolean;
-  readonly forwardRules: boolean;
+export type FlanneldSettings = FlagValues & {
   readonly filterPeriodMs: number;
   /** Undefined means wait forever. */
   readonly configTimeoutSeconds: number | undefined;
-  readonly cleanOnExit: boolean;
   readonly isVerbose: boolean;
   /** A warning for each environment variable that has no effect. */
   readonly ignoredVariableWarnings: readonly string[];
@@ -167,27 +160,19 @@ export function readSettings(args: readonly string[], environment: Environment):
       throw configError(`--${name} is not supported: ${reason}. Remove the flag`);
     }
   }
+  const flagValues = (Object.keys(flags) as FlagName[]).map((name) => {
+    const [defaultValue, description] = flags[name];
+    // An ignored flag accepts any value.
+    if (description === ignoredLogFlagHelp) return [name, defaultValue];
+    return [name, typeof defaultValue === 'boolean' ? readBoolean(name) : text(name)];
+  });
   return {
     kind: 'run',
     settings: {
-      'etcd-endpoints': text('etcd-endpoints'),
-      'etcd-prefix': text('etcd-prefix'),
-      'etcd-keyfile': text('etcd-keyfile'),
-      'etcd-certfile': text('etcd-certfile'),
-      'etcd-cafile': text('etcd-cafile'),
-      'etcd-username': text('etcd-username'),
-      'etcd-password': text('etcd-password'),
-      iface: text('iface'),
-      'public-ip': text('public-ip'),
-      'subnet-file': text('subnet-file'),
-      'iface-regex': text('iface-regex'),
-      'on-change': text('on-change'),
-      ipMasq: readBoolean('ip-masq'),
-      forwardRules: readBoolean('iptables-forward-rules'),
+      ...(Object.fromEntries(flagValues) as FlagValues),
       filterPeriodMs: parseSeconds('iptables-resync', text('iptables-resync')) * 1_000,
       configTimeoutSeconds:
         timeoutFlag === undefined ? undefined : parseSeconds(timeoutFlag, text(timeoutFlag)),
-      cleanOnExit: readBoolean('clean-exit'),
       isVerbose: Number(text('v')) > 0,
       ignoredVariableWarnings: findIgnoredVariables(environment, values),
     },

@@ -15,7 +15,7 @@ describe('readSettings', () => {
         'public-ip': '10.0.0.1',
         'etcd-prefix': '/x',
         'subnet-file': '/run/flannel/subnet.env',
-        ipMasq: true,
+        'ip-masq': true,
         'etcd-endpoints': 'http://127.0.0.1:4001,http://127.0.0.1:2379',
         isVerbose: false,
       },

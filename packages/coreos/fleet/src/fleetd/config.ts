@@ -14,40 +14,8 @@ import { readSettings } from './settings.js';
 import type { Environment, SettingKey, Setting, Settings } from './settings.js';
 import type { ListenAddress } from './sockets.js';
 
-export type FleetdConfig = {
-  readonly isVerbose: boolean;
-  readonly etcd: {
-    readonly endpoints: readonly string[];
-    readonly username: string | undefined;
-    readonly password: string | undefined;
-    readonly key: string | undefined;
-    readonly cert: string | undefined;
-    readonly ca: string | undefined;
-    readonly headerTimeoutMs: number;
-  };
-  readonly keyPrefix: string;
-  readonly engineIntervalMs: number;
-  readonly agentTtlMs: number;
-  /** The address that this machine advertises to others. If empty, it is detected automatically. */
-  readonly publicIp: string;
-  readonly metadata: ReadonlyMap<string, string>;
-  readonly pageLimit: number;
-  /** Addresses to listen on, in addition to the sockets that systemd passes. */
-  readonly listen: readonly ListenAddress[];
-  /** The port on which other machines can fetch unit reports from this one. 0 disables it. */
-  readonly reportsPort: number;
-  readonly isEngineDisabled: boolean;
-  /** Whether to watch the registry for changes, instead of only polling it. */
-  readonly isWatching: boolean;
-  readonly machineIdFile: string;
-  readonly fenceFile: string;
-  /** Whether to stop units when this machine cannot reach the store and other machines may start them. */
-  readonly isFencing: boolean;
-  /** Whether to move the units of lost machines even while fewer than half of the machines are up. */
-  readonly movesInMinority: boolean;
-  /** Messages about ignored settings, to be logged. */
-  readonly notices: readonly string[];
-};
+/** `parseConfig` defines and documents the fields. */
+export type FleetdConfig = ReturnType<typeof parseConfig>;
 
 export type ConfigResult =
   | { readonly kind: 'run'; readonly config: FleetdConfig }
@@ -99,7 +67,7 @@ export function parseConfig(
   { values, notices }: Settings,
   environment: Environment,
   loadPem: (setting: Setting) => string | undefined,
-): FleetdConfig {
+) {
   const text = (key: SettingKey): string | undefined => values[key].text || undefined;
   const seconds = (key: SettingKey): number => parseSeconds(values[key]) * 1_000;
   const flag = (key: SettingKey): boolean => parseBoolean(values[key]);
@@ -138,22 +106,26 @@ export function parseConfig(
     keyPrefix: values.etcd_key_prefix.text,
     engineIntervalMs: seconds('engine_reconcile_interval'),
     agentTtlMs: parseAgentTtl(values.agent_ttl),
+    /** The address that this machine advertises to others. If empty, it is detected automatically. */
     publicIp: values.public_ip.text,
-    metadata: new Map([
-      ...parseMetadata(values.default_metadata.text),
-      ...parseMetadata(values.metadata.text),
-    ]),
+    metadata: parseMetadata(`${values.default_metadata.text},${values.metadata.text}`),
     pageLimit: parseNumber(values.token_limit, 'a number'),
+    /** Addresses to listen on, in addition to the sockets that systemd passes. */
     listen: parseListenAddresses(values.listen),
+    /** The port on which other machines can fetch unit reports from this one. 0 disables it. */
     reportsPort: parsePort(values.reports_port),
     isEngineDisabled: flag('disable_engine'),
+    /** Whether to watch the registry for changes, instead of only polling it. */
     isWatching: !flag('disable_watches'),
     machineIdFile: values.machine_id_file.text,
     fenceFile: values.fence_file.text,
+    /** Whether to stop units when this machine cannot reach the store and other machines may start them. */
     isFencing: !flag('disable_fencing'),
+    /** Whether to move the units of lost machines even while fewer than half of the machines are up. */
     movesInMinority: flag('move_without_majority'),
+    /** Messages about ignored settings, to be logged. */
     notices: [...notices, ...extraNotices],
-  };
+  } as const;
 }
 
 /** Parses a list of URLs, written as `a,b` or, in config files, as `["a","b"]`. */
