@@ -193,7 +193,7 @@ class DevSession {
 
   /** With `--watch`, prints the addresses again only if they have changed. */
   async #announceInspectors(
-    { inspectors = [] }: CodeRolloutReport,
+    { component, inspectors = [] }: CodeRolloutReport,
     progress: ReturnType<typeof createProgress>,
   ): Promise<void> {
     const { cluster, format, context } = this.#options;
@@ -203,6 +203,7 @@ class DevSession {
     if (text === this.#inspectorsText) return;
     this.#inspectorsText = text;
     if (format === 'table') printOut(context, `${text}${attachInstructions}`);
+    if (component !== 'kv-raft') return;
     const { nodes } = await cluster.status({ units: false });
     const members = nodes.filter(({ raft }) => raft !== null).map(({ name }) => name);
     if (members.length > 1 && inspectors.some(({ node }) => members.includes(node)))

@@ -18,7 +18,7 @@ export function addDevCommand(
         .argument('[component]', componentLabels.join(', '))
         .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
         .option('-w, --watch', 'rebuild and roll out whenever a source file changes, until Ctrl-C')
-        .option('--inspect', 'accept a debugger on 127.0.0.1 (kv-raft, proxy, discovery-service)')
+        .option('--inspect', 'accept a debugger on 127.0.0.1 (for long-running programs)')
         .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')
         .option(
           '--from <dir>',

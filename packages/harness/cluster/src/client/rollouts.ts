@@ -28,7 +28,7 @@ export type DevOptions = {
   readonly nodes?: readonly string[] | undefined;
   /**
    * Opens Node's inspector on 127.0.0.1, until the next deployment without this option. The report
-   * has the addresses. Only for kv-raft and discovery-service.
+   * has the addresses. Only for long-running programs.
    */
   readonly inspect?: boolean | undefined;
   /** Nodes that are about to boot anyway. They are not restarted, and run the code from their next boot. */

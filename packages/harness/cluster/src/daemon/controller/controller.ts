@@ -17,9 +17,10 @@ import { bootCluster, joinNames, verifyAddedNode } from './boot.js';
 import type { BootContext } from './boot.js';
 import { BootRoster } from './boot-roster.js';
 import { resetCluster } from './reset.js';
-import { discoveryName, rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
+import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
 import { InspectorRelays } from '../dev/inspector-relays.js';
-import { opensInspector } from '../../model/installation/inspector-code.js';
+import { findUnit } from '../dev/components.js';
+import { listInspectorTargets } from '../dev/inspector-targets.js';
 import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
 import type { RolloutCaller, RolloutEnvironment } from '../rollout/environment.js';
@@ -51,9 +52,7 @@ import type { ClusterPlan, NodePlan, Role } from '../../model/plan/cluster-plan.
 import type {
   HealTarget,
   NodeAction,
-  DiscoveryHandle,
   InspectOptions,
-  InspectorAccess,
   NodeStopResult,
   NodeInfo,
   NodeHandle,
@@ -566,7 +565,8 @@ export class Controller {
     const report = await this.#serialize(rollOut);
     if (request.inspect !== true) return report;
     const names = report.nodes.map(({ node }) => node);
-    return { ...report, inspectors: await this.#inspectors.describeAll(names, warn) };
+    const inspectors = await this.#inspectors.describeAll(names, warn, findUnit(request.component));
+    return { ...report, inspectors };
   }
 
   upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {
@@ -757,16 +757,8 @@ export class Controller {
   /** Offers the inspector of each program whose code opens one. A failure is only logged. */
   async #updateInspectors(): Promise<void> {
     const { runtime, logger } = this.#options;
-    const targets = new Map<string, InspectorAccess>();
-    const add = (name: string, program: string, handle: NodeHandle | DiscoveryHandle): void => {
-      const { devDir, inspectorAccess } = handle;
-      if (devDir !== undefined && inspectorAccess && opensInspector(devDir, program))
-        targets.set(name, inspectorAccess);
-    };
     try {
-      for (const [name, handle] of this.#handles) add(name, 'etcd2', handle);
-      add(discoveryName, 'discovery-service', runtime.discovery);
-      await this.#inspectors.update(targets);
+      await this.#inspectors.update(listInspectorTargets(this.#handles, runtime.discovery));
     } catch (error) {
       logger.error('cannot offer an inspector', errorFields(error));
     }

@@ -108,12 +108,12 @@ export class CodeChange implements NodeChange {
 /** Returns the text to write for a node or the discovery service. Throws ClusterError E_FAILED. */
 export function codeFor(
   { inspectorAccess }: Pick<DiscoveryHandle, 'inspectorAccess'>,
-  { text, inspect }: CodeChangeOptions,
+  { component, text, inspect }: CodeChangeOptions,
 ): string | undefined {
   if (text === undefined || inspect !== true) return text;
   if (inspectorAccess === undefined)
     throw new ClusterError('E_FAILED', 'this runtime cannot open an inspector');
-  return withInspector(text, inspectorAccess.host);
+  return withInspector(text, inspectorAccess.host, component.program);
 }
 
 export function toCodeVersion(text: string | undefined): Version {

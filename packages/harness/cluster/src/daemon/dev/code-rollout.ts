@@ -9,6 +9,7 @@ import type { RolloutEnvironment } from '../rollout/environment.js';
 import { waitForDebuggers } from '../rollout/wait-for-debuggers.js';
 import { CodeChange, codeFor, toCodeVersion } from './code-change.js';
 import type { CodeChangeOptions } from './code-change.js';
+import { discoveryName } from './components.js';
 import type { Component } from './components.js';
 import type { Inspector } from './inspector-relays.js';
 import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
@@ -41,9 +42,6 @@ export async function rollOutCode(
   const { name, program } = component;
   return { component: name, program, code: change.version, nodes, skipped, ms };
 }
-
-/** Takes the place of a node's name. */
-export const discoveryName = 'discovery';
 
 /**
  * Restarts the cluster's discovery service, which does not run on a node, with new code. If that

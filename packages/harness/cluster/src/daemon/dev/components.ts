@@ -38,6 +38,14 @@ export const components: readonly Component[] = builtinPrograms.flatMap(
   },
 );
 
+/** Takes the place of a node's name. */
+export const discoveryName = 'discovery';
+
+/** Returns the unit of a component that runs as a service on nodes. */
+export function findUnit({ renewal }: Component): string | undefined {
+  return renewal.by === 'unit' ? renewal.unit : undefined;
+}
+
 export function lookUpComponent(nameOrAlias: string): Component | undefined {
   return components.find(
     ({ name, aliases }) => name === nameOrAlias || aliases.includes(nameOrAlias),
@@ -55,9 +63,9 @@ export function findComponent(nameOrAlias: string): Component {
 }
 
 /** Throws ClusterError E_USAGE if the component cannot open an inspector. */
-export function requireInspectable({ name }: Component): void {
-  if (name === 'kv-raft' || name === 'discovery-service') return;
-  const message = `only kv-raft, the proxy and discovery-service can be inspected, not ${name}`;
+export function requireInspectable({ name, renewal }: Component): void {
+  if (renewal.by === 'unit' || renewal.by === 'cluster') return;
+  const message = `only long-running programs can be inspected, not ${name}: it exits before a debugger could attach`;
   throw new ClusterError('E_USAGE', message);
 }
 

@@ -9,6 +9,7 @@ import type { Clock } from '@corral/kit';
 import type { InspectorAccess } from '../../model/runtime/runtime.js';
 import { httpProbe } from '../../model/store-adapters/http-probe.js';
 import type { Debuggers } from '../rollout/environment.js';
+import { isInspectorOnNode, nameInspector } from './inspector-targets.js';
 
 export type Inspector = {
   /** The name of a node, or `discovery`. */
@@ -32,7 +33,7 @@ const pauseEventLengthMax = 32;
 
 export class InspectorRelays implements Debuggers {
   readonly #clock: Clock;
-  /** By node name. */
+  /** By the name from `nameInspector`. */
   readonly #relays = new Map<string, Relay>();
   readonly #pauseListeners = new Set<() => void>();
   #isClosed = false;
@@ -41,7 +42,7 @@ export class InspectorRelays implements Debuggers {
     this.#clock = clock;
   }
 
-  /** Opens and closes relays to match `targets`, by node name. A relay that stays keeps its port. */
+  /** Opens and closes relays to match `targets`. A relay that stays keeps its port. */
   async update(targets: ReadonlyMap<string, InspectorAccess>): Promise<void> {
     for (const [node, relay] of this.#relays) {
       if (targets.has(node)) continue;
@@ -63,8 +64,9 @@ export class InspectorRelays implements Debuggers {
   async describeAll(
     nodes: readonly string[],
     warn: (text: string) => void,
+    unit?: string,
   ): Promise<readonly Inspector[]> {
-    const results = await Promise.allSettled(nodes.map((node) => this.describe(node)));
+    const results = await Promise.allSettled(nodes.map((node) => this.describe(node, unit)));
     const inspectors = results.flatMap((result) => ('value' in result ? result.value : []));
     for (const result of results) {
       if (result.status === 'fulfilled') continue;
@@ -75,8 +77,8 @@ export class InspectorRelays implements Debuggers {
   }
 
   /** Throws ClusterError E_FAILED if the inspector does not respond. */
-  async describe(node: string): Promise<Inspector> {
-    const address = this.#relays.get(node)?.address;
+  async describe(node: string, unit?: string): Promise<Inspector> {
+    const address = this.#relays.get(nameInspector(node, unit))?.address;
     const response =
       address && (await httpProbe(`http://${address}/json/list`, { timeoutMs: probeTimeoutMs }));
     const url = response ? /"(ws:[^"]+)"/.exec(response.body)?.[1] : undefined;
@@ -90,8 +92,17 @@ export class InspectorRelays implements Debuggers {
     return [...this.#relays].filter(([, relay]) => relay.isPaused).map(([node]) => node);
   }
 
-  whileDetached<T>(node: string, work: () => Promise<T>): Promise<T> {
-    return this.#relays.get(node)?.whileDetached(work) ?? work();
+  whileDetached<T>(node: string, work: () => Promise<T>, unit?: string): Promise<T> {
+    const isAffected = (name: string): boolean =>
+      unit === undefined ? isInspectorOnNode(name, node) : name === nameInspector(node, unit);
+    return [...this.#relays]
+      .filter(([name]) => isAffected(name))
+      .reduce(
+        (inner, [, relay]) =>
+          () =>
+            relay.whileDetached(inner),
+        work,
+      )();
   }
 
   /** Keeps all programs running until `work` ends, by disconnecting each debugger that has paused one. */

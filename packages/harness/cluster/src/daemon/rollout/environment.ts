@@ -6,15 +6,15 @@ import type { ClusterStatus } from '../../model/status/status.js';
 
 export type RolloutEvent = Progress;
 
-/** The debuggers that are attached to the nodes' stores and to the discovery service. */
+/** The debuggers that are attached to the nodes' programs and to the discovery service. */
 export interface Debuggers {
-  /** Returns the names of the nodes whose program is paused, for example at a breakpoint. */
+  /** Names the programs that are paused, for example at a breakpoint. A store has its node's name. */
   listPaused(): readonly string[];
   /**
-   * Keeps debuggers off a node while `work` stops or restarts it. A paused program ignores SIGTERM,
-   * and Node does not exit while a debugger is attached.
+   * Keeps debuggers off a node, or only off its `unit`, while `work` stops or restarts it. A paused
+   * program ignores SIGTERM, and Node does not exit while a debugger is attached.
    */
-  whileDetached<T>(node: string, work: () => Promise<T>): Promise<T>;
+  whileDetached<T>(node: string, work: () => Promise<T>, unit?: string): Promise<T>;
 }
 
 export type RolloutEnvironment = {

@@ -152,8 +152,9 @@ class Rollout {
   }
 
   #whileDetached<T>({ plan }: NodeHandle, work: () => Promise<T>): Promise<T> {
-    const restartsStore = this.#change.unit === storeUnit;
-    return restartsStore ? this.#env.debuggers.whileDetached(plan.name, work) : work();
+    const { unit, bootUnit, rebootsNode = bootUnit !== undefined } = this.#change;
+    if (unit === undefined) return work();
+    return this.#env.debuggers.whileDetached(plan.name, work, rebootsNode ? undefined : unit);
   }
 
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {

@@ -79,12 +79,12 @@ export interface ClientListeners {
   servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void>;
 }
 
-/** The path from the host to the inspector of a node's etcd, or of the discovery service. */
+/** The path from the host to the inspectors of a node's programs, or of the discovery service. */
 export interface InspectorAccess {
   /** The loopback address on which the program is to open its inspector. */
   readonly host: string;
-  /** Connects the streams to the inspector. Settles when that connection has closed. */
-  forward(input: Readable, output: Writable): Promise<void>;
+  /** Connects the streams to the inspector on `port`, by default etcd's. Settles when that connection has closed. */
+  forward(input: Readable, output: Writable, port?: number): Promise<void>;
 }
 
 /** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */

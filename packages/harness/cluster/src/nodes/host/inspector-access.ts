@@ -8,8 +8,8 @@ import type { InspectorAccess } from '../../model/runtime/runtime.js';
 export function hostInspectorAccess(host: string): InspectorAccess {
   return {
     host,
-    async forward(input, output) {
-      const socket = connect({ host, port: inspectorPort, noDelay: true });
+    async forward(input, output, port = inspectorPort) {
+      const socket = connect({ host, port, noDelay: true });
       input.pipe(socket).pipe(output);
       await once(socket, 'close');
     },

@@ -8,7 +8,7 @@ import type { InspectorAccess } from '../../../model/runtime/runtime.js';
 import { execStreaming } from './streaming-exec.js';
 
 const host = '127.0.0.1';
-const tunnelScript = `const socket = net.connect({ host: '${host}', port: ${inspectorPort}, noDelay: true });
+const tunnelScript = `const socket = net.connect({ host: '${host}', port: Number(process.argv[1]), noDelay: true });
 process.stdin.pipe(socket).pipe(process.stdout);
 socket.on('close', () => process.stdin.destroy());`;
 
@@ -19,8 +19,8 @@ export function containerInspectorAccess(
 ): InspectorAccess {
   return {
     host,
-    async forward(stdin, stdout) {
-      const args = [...wrapper, '/usr/bin/node', '--eval', tunnelScript];
+    async forward(stdin, stdout, port = inspectorPort) {
+      const args = [...wrapper, '/usr/bin/node', '--eval', tunnelScript, String(port)];
       const stdio = { stdin, stdout, stderr: new PassThrough().resume() };
       await execStreaming(getContainer(), args, stdio, { environment: {}, cwd: '/', tty: false });
     },
