@@ -72,6 +72,8 @@ export async function healBySnapshot(
     ).length;
   const before = await countInstalled();
   await appendEntries(cluster, retainedEntries + snapshotEntries);
+  // On a slow disk, the leader's last snapshot can be far behind its log.
+  await saveSnapshots(cluster, { members: [(await cluster.waitFor.leader()).name] });
   // A cut link only holds data back, and would deliver the entries that the leader has sent into it.
   const peers = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node);
   await cluster.resetConnections(peers, node);
