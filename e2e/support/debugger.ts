@@ -72,6 +72,14 @@ export class Debugger {
     return result.value;
   }
 
+  async evaluate(expression: string): Promise<unknown> {
+    const { result } = await this.#send<{ readonly result: { readonly value: unknown } }>(
+      'Runtime.evaluate',
+      { expression, returnByValue: true },
+    );
+    return result.value;
+  }
+
   async resume(): Promise<void> {
     await this.#send('Debugger.resume');
   }

@@ -31,6 +31,10 @@ export class TreeCopy {
     writeFileSync(file, parts.join(newText));
   }
 
+  insertAfter(path: string, anchor: string, text: string): void {
+    this.edit(path, anchor, `${anchor}\n${text}`);
+  }
+
   [Symbol.dispose](): void {
     rmSync(this.dir, { recursive: true, force: true });
   }

@@ -1,6 +1,7 @@
 // Implements `corral status` and `corral ls`.
 import { Cluster, formatAge, recoverClusters } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
+import { listOutdatedCode } from '@corral/cluster/internal';
 import { errorMessage, escapeControls, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -35,15 +36,10 @@ export async function runStatus(
   for (const text of cluster.outsideEtcdWarnings)
     printErr(context, `warning: ${escapeControls(text)}\n`);
   if (flags.watch !== true) {
-    await printStatus(
-      await withFleet(
-        cluster,
-        await loadStatusView(cluster, await cluster.status({ fresh: true })),
-      ),
-      format,
-      flags,
-      context,
-    );
+    const view = await loadStatusView(cluster, await cluster.status({ fresh: true }));
+    await printStatus(await withFleet(cluster, view), format, flags, context);
+    const outdated = flags.quiet === true ? [] : await listOutdatedCode(context.home, view.status);
+    for (const text of outdated) printErr(context, `warning: ${escapeControls(text)}\n`);
     return;
   }
   const watcher = new StatusWatcher(context.signal);

@@ -41,7 +41,10 @@ inspector stays open, also across restarts, until --reset, or a rollout of that
 component to that node without --inspect.
 
 With --check or --watch, type errors are reported but do not stop the rollout.
-To see which code each node runs, use corral status -o wide.`,
+To see which code each node runs, use corral status -o wide.
+
+To set an option of the new code, use corral up --set NAME=VALUE. To try a change
+to the first boot, use corral up --dev --recreate.`,
         ),
     ),
   ).action(async (component: string | undefined, nodes: readonly string[], flags: DevFlags) =>

@@ -143,6 +143,10 @@ function addUpCommand(program: Command, context: Context): void {
       'exit with 8 if any part of a cloud-config failed; the cluster keeps running',
     )
     .option('--recreate', 'first remove the existing cluster with this name, including its data')
+    .option(
+      '--dev',
+      "boot a new cluster on the working tree's code, to try a change to the first boot",
+    )
     .option('--no-pull', 'never pull a base image for the node image')
     .option('--keep-on-failure', 'keep the cluster for debugging if the boot fails')
     .option('--timeout <duration>', 'fail after this long, and undo the boot');

@@ -47,7 +47,8 @@ export function addStoreOptions(command: Command): Command {
     )
     .option(
       '--set <name=value>',
-      'set an etcd flag or environment variable on all members, such as quota-backend-bytes=16777216; repeatable',
+      'set an etcd flag or environment variable on all members, such as quota-backend-bytes=16777216, or ' +
+        'an option of another component: proxy-NAME, discovery.NAME, fleet.NAME, locksmith.NAME or flannel.NAME; repeatable',
       collect,
       [],
     );

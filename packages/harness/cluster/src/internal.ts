@@ -13,3 +13,6 @@ export { describeProblems, reportProblems, summarizeProblems } from './model/sta
 export type { ProblemReport } from './model/status/problems.js';
 export { hasProblem } from './model/status/status.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
+export { buildPrograms } from './client/dev/cluster-code.js';
+export { listOutdatedCode } from './client/dev/outdated-code.js';
+export { findChangedSettings } from './model/store-settings/requested-settings.js';

@@ -47,6 +47,8 @@ export type BuiltinProgram = {
     readonly renewal: ReloadStrategy;
     /** Whether other code loads the package as a library instead of starting the program. */
     readonly isLibrary?: boolean;
+    /** The module with which the harness validates the program's options, in the format of `main`. */
+    readonly validator?: string;
     /**
      * Other names that `corral dev` accepts for the component, such as those of libraries that only
      * this program uses.
@@ -67,6 +69,7 @@ export const builtinPrograms = [
     dev: {
       name: 'kv-raft',
       renewal: { by: 'unit', unit: 'etcd2.service', end: 'stop' },
+      validator: 'settings',
       aliases: ['proxy', 'raft', 'store'],
     },
   },
@@ -85,6 +88,7 @@ export const builtinPrograms = [
     dev: {
       name: 'flanneld',
       renewal: { by: 'unit', unit: 'flanneld.service', end: 'stop' },
+      validator: 'check-options',
       aliases: ['flannel'],
     },
   },
@@ -105,6 +109,7 @@ export const builtinPrograms = [
       name: 'discovery-service',
       renewal: { by: 'cluster' },
       isLibrary: true,
+      validator: 'check-options',
       aliases: ['discovery'],
     },
   },
@@ -116,7 +121,7 @@ export const builtinPrograms = [
     isCompiled: true,
     image: 'coreos-cloudinit',
     aloneIn: 'cloudinit',
-    dev: { name: 'cloudinit', renewal: { by: 'boot' }, isLibrary: true },
+    dev: { name: 'cloudinit', renewal: { by: 'boot' }, isLibrary: true, validator: 'index' },
   },
   {
     name: 'cloud-config-validator',
@@ -162,6 +167,7 @@ export const builtinPrograms = [
     dev: {
       name: 'fleetd',
       renewal: { by: 'unit', unit: 'fleet.service', end: 'kill' },
+      validator: 'check-options',
       aliases: ['fleet'],
     },
   },
@@ -187,6 +193,7 @@ export const builtinPrograms = [
     dev: {
       name: 'locksmithd',
       renewal: { by: 'unit', unit: 'locksmithd.service', end: 'stop' },
+      validator: 'check-options',
     },
   },
   {

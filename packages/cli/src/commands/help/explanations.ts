@@ -383,10 +383,11 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_DEV_WORSE: {
     exitCode: 1,
-    meaning: 'The new code degraded a node or the cluster, so that node was rolled back.',
+    meaning:
+      'New code or a new setting degraded a node or the cluster, so that node was rolled back.',
     causes: [
-      'During corral dev, a node did not start with the new code or did not catch up within 10 s, or the cluster now tolerates fewer node failures than before.',
-      'Nodes that were already updated keep the new code. The remaining nodes were not changed.',
+      'During corral dev or corral up --set, a node did not start with the change or did not catch up within 10 s, or the cluster now tolerates fewer node failures than before.',
+      'Nodes that were already updated keep the change. The remaining nodes were not changed.',
       'An unrelated failure at the same moment has the same effect.',
     ],
     remedies: [

@@ -21,7 +21,9 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import {
+  findChangedSettings,
   findNamespaceLimits,
+  listOutdatedCode,
   summarizeProblems,
   noProxyChanges,
   findProxyVariable,
@@ -43,6 +45,7 @@ import { loadStatusView } from '../../status-view/report.js';
 import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
 import { readRequestedRuntime } from '../../options/runtime.js';
+import { buildDevCode } from './dev-code.js';
 import { readSpec } from './up-spec.js';
 import type { SpecFlags } from './up-spec.js';
 
@@ -50,6 +53,7 @@ export type UpFlags = CommonOptions &
   SpecFlags & {
     readonly runtime?: string;
     readonly keepOnFailure?: boolean;
+    readonly dev?: boolean;
     readonly recreate?: boolean;
     readonly pull?: boolean;
     readonly timeout?: string;
@@ -60,6 +64,8 @@ export type UpFlags = CommonOptions &
   };
 
 const stoppedAgainMessage = 'The cluster is stopped again; its data is kept';
+
+type UpAction = 'boot' | 'start' | 'reconfigure' | 'leave';
 
 type StartFlags = CommonOptions & { readonly timeout?: string };
 
@@ -83,8 +89,9 @@ export async function runUp(
   const { runtime, why: reason } = await selectRuntime(
     requestedSpec,
     requestedRuntime,
-    keptPlan,
+    flags.dev === true ? existing?.plan : keptPlan,
     context,
+    flags,
   );
   if (flags.quiet !== true) {
     const reasonSuffix = reason === '' ? '' : ` (${reason})`;
@@ -94,7 +101,8 @@ export async function runUp(
     );
   }
   for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
-  const spec = { ...requestedSpec, runtime };
+  using devCode = flags.dev === true ? await buildDevCode(flags, context) : undefined;
+  const spec = { ...requestedSpec, runtime, devCodeDir: devCode?.dir };
   if (replaced !== undefined) await Cluster.check(context.home, spec, context.environment);
   if (flags.dryRun === true) {
     await printDryRun(spec, existing, replaced, format, context);
@@ -102,22 +110,28 @@ export async function runUp(
   }
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
-  const { cluster, was: previousState } = await boot(spec, keptPlan !== undefined, flags, context);
+  const action = await predictAction(spec, keptPlan && existing);
+  const { cluster, was: previousState } = await boot(spec, action, flags, context);
   // Nodes report their units as they boot, so right after a boot the unit status costs nothing.
   const status = await cluster.status({ asTold: previousState !== 'running' });
   const reportsLimits =
     runtime === 'process' && previousState !== 'running' && flags.quiet !== true;
   const denial = reportsLimits ? await findNamespaceLimits() : undefined;
   if (denial !== undefined) printErr(context, `  warning  ${denial.limits}; ${denial.reason}\n`);
+  const outdated = flags.quiet === true ? [] : await listOutdatedCode(context.home, status);
+  for (const text of outdated) printErr(context, `  warning  ${text}\n`);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  const headline = { absent: 'Ready in', stopped: 'Started in', running: 'Unchanged,' }[
-    previousState
-  ];
+  const headline = {
+    absent: 'Ready in',
+    stopped: 'Started in',
+    running: action === 'reconfigure' ? 'Reconfigured in' : 'Unchanged,',
+  }[previousState];
   printOut(context, `${headline} ${seconds} s. ${describeHealth(status)}\n`);
   for (const { remedy } of reportDisks(status.nodes)) printOut(context, `  fix    ${remedy}\n`);
-  if (previousState !== 'absent') printOut(context, await describeExistingState(cluster, status));
+  if (previousState !== 'absent' && action !== 'reconfigure')
+    printOut(context, await describeExistingState(cluster, status));
   if (flags.quiet !== true) {
     // The notes of the status and each skipped unit would repeat the warning.
     const problems =
@@ -165,20 +179,33 @@ export async function runStart(
   if (flags.verbose === true) printOut(context, formatDetails(cluster, view.status, context));
 }
 
+async function predictAction(
+  spec: ClusterSpec,
+  keptCluster: Cluster | undefined,
+): Promise<UpAction> {
+  if (keptCluster === undefined) return 'boot';
+  const changes = findChangedSettings(spec.set ?? {}, keptCluster.plan);
+  if (!(await keptCluster.isRunning())) return 'start';
+  return changes.length === 0 ? 'leave' : 'reconfigure';
+}
+
 /** Creates or starts the cluster, and undoes the work if it is interrupted or times out. */
 async function boot(
   spec: ClusterSpec,
-  isExisting: boolean,
+  action: UpAction,
   flags: UpFlags,
   context: Context,
 ): ReturnType<typeof Cluster.ensure> {
   const { name } = spec;
   const keepOnFailure = flags.keepOnFailure === true;
-  const cleanupMessage = keepOnFailure
-    ? 'The cluster is stopped and kept'
-    : isExisting
-      ? stoppedAgainMessage
-      : `"${name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
+  const cleanupMessage =
+    action === 'reconfigure'
+      ? 'The node in progress was either updated or rolled back; the remaining nodes are unchanged'
+      : keepOnFailure
+        ? 'The cluster is stopped and kept'
+        : action !== 'boot'
+          ? stoppedAgainMessage
+          : `"${name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
   const progress = createProgress(flags, context, `corral up ${name}`);
   const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${formatUpCommand(spec)}`;
   context.onLeave({ undoing: cleanupMessage, hint });
@@ -212,13 +239,14 @@ async function selectRuntime(
   requestedRuntime: ReturnType<typeof readRequestedRuntime>,
   existing: ClusterPlan | undefined,
   { environment }: Context,
+  { dev = false }: UpFlags,
 ): Promise<ChosenRuntime> {
   if (requestedRuntime !== 'auto') return { runtime: requestedRuntime, why: '' };
   const requiredRuntime = presetLayouts[preset].runtime;
   if (requiredRuntime !== undefined)
     return { runtime: requiredRuntime, why: `--preset ${preset} requires containers` };
   return existing === undefined
-    ? chooseRuntime(environment)
+    ? chooseRuntime(environment, { mayUpdateImage: dev })
     : { runtime: existing.runtime, why: '' };
 }
 
@@ -235,8 +263,7 @@ async function printDryRun(
   const warnings = wouldBoot ? await Cluster.check(home, spec, environment) : [];
   if (!wouldBoot) await existing.checkSame(spec);
   for (const { text } of warnings) printErr(context, `  warning  ${text}\n`);
-  const isRunning = wouldBoot ? false : await existing.isRunning();
-  const action = wouldBoot ? 'boot' : isRunning ? 'leave' : 'start';
+  const action = await predictAction(spec, wouldBoot ? undefined : existing);
   if (format !== 'table') {
     const { name, central, workers } = spec;
     const result = { name, would: action, removes: replaced !== undefined, central, workers };

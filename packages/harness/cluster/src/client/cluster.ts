@@ -17,7 +17,8 @@ import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './data-imp
 import { Fleet } from './fleet/fleet.js';
 import { adjustRemediesAfterRollback } from '../model/status/boot-errors.js';
 import type { HealTarget, NodeAction, InspectOptions } from '../model/runtime/runtime.js';
-import { deployCode, fetchUpgradePlan, runUpgrade } from './rollouts.js';
+import { installPrograms, withValidators } from './dev/cluster-code.js';
+import { deployCode, deploySettings, fetchUpgradePlan, runUpgrade } from './rollouts.js';
 import type { DevOptions, UpgradeOptions } from './rollouts.js';
 import type { CodeRolloutReport } from '../daemon/dev/code-rollout.js';
 import type { UpgradePlan } from '../daemon/upgrade/upgrade-plan.js';
@@ -60,7 +61,7 @@ import { checkHome } from '../model/state/directory-errors.js';
 import { explainFullDisk } from '../model/status/disk-check.js';
 import { readMembership } from '../model/status/membership-file.js';
 import { withMembership, withoutRemovedNodes } from '../model/status/membership.js';
-import { withCloudConfigs } from '../model/planner/reload.js';
+import { checkChangedSettings, withCloudConfigs } from '../model/planner/reload.js';
 import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './daemon-client.js';
 import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
@@ -134,7 +135,7 @@ export class Cluster extends FaultShorthands {
   /** Resolves after a test write to the new cluster has succeeded. Throws ClusterError. */
   static async up(options: UpOptions): Promise<Cluster> {
     const { home, signal, pull, onProgress = () => undefined } = options;
-    const spec = withDefaultRuntime(options.spec);
+    const spec = await withValidators(withDefaultRuntime(options.spec));
     checkHome(home);
     mkdirSync(home, { recursive: true, mode: 0o700 });
     const cluster = new Cluster(home, spec.name);
@@ -152,10 +153,13 @@ export class Cluster extends FaultShorthands {
         state.rejectForeignDir('create');
         throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
       }
-      await data?.copyTo(state).catch((error: unknown) => {
+      try {
+        await data?.copyTo(state);
+        if (spec.devCodeDir !== undefined) installPrograms(spec.devCodeDir, state, plan);
+      } catch (error) {
         state.remove();
         throw error;
-      });
+      }
       await startDaemon(state, 'up');
     } catch (error) {
       throw explainFullDisk(error, state.dir);
@@ -181,14 +185,14 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Boots the cluster if it does not exist, starts it with the cloud-configs of `spec` if it is
-   * stopped, and leaves it alone if it is running. Throws ClusterError E_CLUSTER_EXISTS if the
-   * existing cluster differs from `spec` in any other way.
+   * stopped, and rolls out the changes in `spec.set` if it is running. Throws ClusterError
+   * E_CLUSTER_EXISTS if the existing cluster differs from `spec` in any other way.
    */
   static async ensure(
     options: UpOptions,
   ): Promise<{ readonly cluster: Cluster; readonly was: 'absent' | 'stopped' | 'running' }> {
-    const { home, spec, signal, onProgress = () => undefined } = options;
-    const cluster = new Cluster(home, spec.name);
+    const { home, signal, onProgress = () => undefined } = options;
+    const cluster = new Cluster(home, options.spec.name);
     const clusterExists = (): boolean => cluster.#state.exists;
     if (!clusterExists()) {
       try {
@@ -199,6 +203,7 @@ export class Cluster extends FaultShorthands {
       }
     }
     const running = await cluster.isRunning();
+    const spec = await withValidators(options.spec, cluster.#state);
     await cluster.checkSame(spec);
     const { plan, warnings } = running
       ? { plan: undefined, warnings: listChangedFileWarnings(spec, cluster.plan) }
@@ -214,6 +219,7 @@ export class Cluster extends FaultShorthands {
       throw explainFullDisk(error, cluster.folder);
     }
     await cluster.start(onProgress, signal);
+    if (running) await deploySettings(cluster.#state, cluster.#daemon, { ...options, spec });
     return { cluster, was: running ? 'running' : 'stopped' };
   }
 
@@ -231,7 +237,7 @@ export class Cluster extends FaultShorthands {
     cluster.#state.rejectForeignDir('create');
     await cluster.#checkPorts(spec);
     await DataImport.read(spec);
-    const fullSpec = withDefaultRuntime(spec);
+    const fullSpec = await withValidators(withDefaultRuntime(spec));
     const provider = createProvider(fullSpec, environment);
     return checkPlan(provider, home, fullSpec).finally(() => provider.release?.());
   }
@@ -239,19 +245,21 @@ export class Cluster extends FaultShorthands {
   /** Throws ClusterError if a port in `spec` is in use, unless this cluster holds it. */
   async #checkPorts(spec: ClusterSpec): Promise<void> {
     if (spec.ports === undefined) return;
-    checkSpec(spec);
+    checkSpec({ ...spec, set: undefined });
     const ownPorts = this.#state.exists && (await this.isRunning()) ? (this.plan.ports ?? []) : [];
     await requireLocalPorts(spec.ports.filter((port) => !ownPorts.includes(port)));
   }
 
   /**
    * Throws ClusterError E_CLUSTER_EXISTS if the cluster does not match `spec`. Differences that the
-   * next start would apply are allowed.
+   * next start or a rollout of settings would apply are allowed.
    */
-  async checkSame(spec: ClusterSpec): Promise<void> {
-    checkSpec(spec);
+  async checkSame(requested: ClusterSpec): Promise<void> {
+    const spec = await withValidators(requested, this.#state);
+    checkSpec(spec, this.plan);
     checkCloudConfigTargets(spec, this.plan.nodes);
     const running = await this.isRunning();
+    if (running) checkChangedSettings(this.plan, spec);
     if (listDifferences(spec, this.plan, running).length === 0) return;
     // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
     withCloudConfigs(this.plan, spec);

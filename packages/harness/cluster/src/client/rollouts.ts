@@ -4,14 +4,15 @@
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterError, systemClock } from '@corral/kit';
-import { buildComponent, findWorkingTree } from './dev/build.js';
-import { splitAtSourceMap, writeCode } from '../model/installation/code-files.js';
+import { ClusterError } from '@corral/kit';
+import { findWorkingTree } from './dev/build.js';
+import { buildPrograms } from './dev/cluster-code.js';
+import { splitAtSourceMap } from '../model/installation/code-files.js';
 import { components, findComponent, requireInspectable } from '../daemon/dev/components.js';
 import type { ComponentName } from '../daemon/dev/components.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import type { DaemonClient } from './daemon-client.js';
-import type { Progress } from '../model/planner/up-options.js';
+import type { Progress, UpOptions } from '../model/planner/up-options.js';
 import type { ClusterProvider } from '../model/runtime/provider.js';
 import type { NewSystem } from '../daemon/upgrade/system-change.js';
 import { hashPrograms } from '../daemon/upgrade/system.js';
@@ -19,6 +20,8 @@ import type { UpgradeReport } from '../daemon/upgrade/upgrade-nodes.js';
 import type { UpgradePlan } from '../daemon/upgrade/upgrade-plan.js';
 import type { RolloutEvent } from '../daemon/rollout/environment.js';
 import type { CodeRolloutReport } from '../daemon/dev/code-rollout.js';
+import { checkChangedSettings } from '../model/planner/reload.js';
+import { findChangedSettings } from '../model/store-settings/requested-settings.js';
 
 export type DevOptions = {
   readonly component: ComponentName;
@@ -60,6 +63,24 @@ export async function deployCode(
   } finally {
     if (sourceMapFile !== undefined) rmSync(sourceMapFile, { force: true });
   }
+}
+
+/** Rolls out the settings of `spec` that the running cluster lacks. Throws as `deployCode` does. */
+export async function deploySettings(
+  state: ClusterState,
+  daemon: DaemonClient,
+  { spec, onProgress, signal }: UpOptions,
+): Promise<void> {
+  const plan = state.readPlan();
+  const changes = findChangedSettings(spec.set ?? {}, plan);
+  if (changes.length === 0) return;
+  for (const text of checkChangedSettings(plan, spec)) onProgress?.({ kind: 'warning', text });
+  const settings = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
+  await awaitRollout(
+    daemon,
+    daemon.call('set', { settings }, { onEvent: onProgress, signal }),
+    signal,
+  );
 }
 
 /**
@@ -166,20 +187,11 @@ async function buildSystem(
   signal: AbortSignal | undefined,
 ): Promise<NewSystem> {
   const tree = findWorkingTree(from);
-  const startedAt = systemClock.now();
-  onProgress({ kind: 'step', name: 'build', state: 'started' });
   const dir = mkdtempSync(join(state.dir, 'system-'));
   try {
-    const nodeComponents = components.filter(({ renewal }) => renewal.by !== 'cluster');
-    for (const component of nodeComponents) {
-      signal?.throwIfAborted();
-      writeCode(dir, component.program, (await buildComponent(component, tree)).text);
-    }
-    const code = hashPrograms(dir);
-    const ms = Math.round(systemClock.now() - startedAt);
-    const text = `${code ?? ''} · ${nodeComponents.length} programs from ${tree}`;
-    onProgress({ kind: 'step', name: 'build', state: 'done', ms, text });
-    return { code, folder: dir };
+    const selection = components.filter(({ renewal }) => renewal.by !== 'cluster');
+    await buildPrograms(tree, dir, { selection, onProgress, signal });
+    return { code: hashPrograms(dir), folder: dir };
   } catch (error) {
     rmSync(dir, { recursive: true, force: true });
     throw error;

@@ -236,6 +236,10 @@ const handlers: CallHandlers = {
   },
   dev: (params, context) => deployCode(params, context, false),
   devWithInspector: (params, context) => deployCode(params, context, true),
+  async set({ settings }, context) {
+    await controller.set(Object.entries(settings), withRolloutEvent('new settings', context));
+    return undefined;
+  },
   upgrade: (request, context) =>
     controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
   upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),

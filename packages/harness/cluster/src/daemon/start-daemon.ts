@@ -1,9 +1,10 @@
 // Starts a cluster's daemon as a background process in its own session, so that Ctrl-C and terminal
 // hangups do not reach it.
 import { spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
-import { ClusterError, poll, systemClock } from '@corral/kit';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { ClusterError, poll, systemClock, tryOrUndefined } from '@corral/kit';
 import { findInstallation, requirePrograms } from '../model/installation/installation.js';
+import { readBuildTime } from '../model/installation/store-code.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { bootTimeoutMs } from '../model/runtime/boot-timeout.js';
 import { readExitReason } from './exit-log.js';
@@ -20,9 +21,14 @@ type DaemonMode = 'up' | 'start' | 'adopt';
  * E_FAILED with the reason from the daemon's log.
  */
 export async function startDaemon(state: ClusterState, mode: DaemonMode): Promise<void> {
-  if (state.readPlan().runtime === 'process') requirePrograms();
+  const hasProcessNodes = state.readPlan().runtime === 'process';
+  if (hasProcessNodes) requirePrograms();
+  const installation = findInstallation();
+  // Containers keep the programs of their first boot. The time only serves a warning, so a full disk is ignored.
+  if (hasProcessNodes || mode === 'up')
+    tryOrUndefined(() => writeFileSync(state.buildTimeFile, String(readBuildTime(installation))));
   const log = openSync(state.daemonLog, 'a', 0o600);
-  const child = spawn(process.execPath, [findInstallation().keeper, state.dir, mode], {
+  const child = spawn(process.execPath, [installation.keeper, state.dir, mode], {
     detached: true,
     stdio: ['ignore', 'ignore', log],
   });

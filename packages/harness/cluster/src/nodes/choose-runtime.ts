@@ -24,9 +24,13 @@ export function defaultRuntime(): RuntimeKind {
 
 /**
  * Prefers containers if all their requirements are met. Does not build or pull an image. Systems
- * other than Linux always get containers, and the boot reports a missing requirement.
+ * other than Linux always get containers, and the boot reports a missing requirement. With
+ * `mayUpdateImage`, the image of an earlier build is enough, because the boot only replaces its programs.
  */
-export async function chooseRuntime(environment: Environment): Promise<ChosenRuntime> {
+export async function chooseRuntime(
+  environment: Environment,
+  { mayUpdateImage = false } = {},
+): Promise<ChosenRuntime> {
   if (defaultRuntime() === 'docker') return { runtime: 'docker', why: 'process nodes need Linux' };
   const { engine, error } = await findEngine(environment);
   if (engine === undefined) {
@@ -46,7 +50,16 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
     };
   }
   const { findNodeImage } = await import('@corral/images');
-  const image = await findNodeImage(engine);
+  const latest = 'corral/node:latest';
+  const findLatest = (): Promise<string | undefined> =>
+    engine.docker
+      .getImage(latest)
+      .inspect()
+      .then(
+        () => latest,
+        () => undefined,
+      );
+  const image = (await findNodeImage(engine)) ?? (mayUpdateImage ? await findLatest() : undefined);
   if (image === undefined) {
     const reason = 'container nodes need the node image: corral image build node' satisfies Hint;
     return { runtime: 'process', why: reason };

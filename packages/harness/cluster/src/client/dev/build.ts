@@ -1,6 +1,6 @@
 // Bundles a component from a working tree's TypeScript sources into one file, in a fraction of a
 // second. Type checking is optional and separate (type-check.ts).
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
@@ -9,6 +9,7 @@ import { ClusterError, errorMessage, readLimitedSync, shellQuote } from '@corral
 import { findPackages } from '@corral/kit/internal';
 import type * as Rolldown from 'rolldown';
 import { stampCode } from '../../model/installation/code-files.js';
+import { validatorExport } from '../../model/installation/load-validators.js';
 import type { Component } from '../../daemon/dev/components.js';
 
 export type BuiltCode = {
@@ -31,6 +32,8 @@ export type BuildProblem = {
 
 const treeMarkerFile = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
+/** This module reads a file in node_modules, which nodes lack. */
+const bcryptModule = '/bcrypt-source.js';
 /** Matches tsconfig.base.json: the newest target that all supported Node versions can run. */
 const target = 'es2023';
 const manifestBytesMax = 1024 * 1024;
@@ -121,31 +124,41 @@ type Plugin = {
  * A rolldown plugin that provides the entry module, and resolves `@corral/...` to the sources in
  * `tree` instead of the installed packages.
  */
-function sourcesPlugin({ entry, library }: Component, tree: string): Plugin {
+function sourcesPlugin(component: Component, tree: string): Plugin {
   const packages = findPackages(tree);
   const virtualEntryId = `\0${entryName}`;
+  const virtualBcryptId = '\0corral:bcrypt';
   return {
     name: 'corral-sources',
     resolveId(id) {
       if (id === entryName) return virtualEntryId;
+      if (id.endsWith(bcryptModule)) return virtualBcryptId;
       const [, name = '', subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
       const dir = packages.get(name);
       return dir === undefined ? null : resolvePackageSource(join(tree, dir), `.${subpath}`);
     },
-    load: (id) =>
-      id === virtualEntryId ? generateEntry(locateSource(tree, entry), library, tree) : null,
+    load(id) {
+      if (id === virtualEntryId) return generateEntry(component, tree);
+      if (id !== virtualBcryptId) return null;
+      const source = readFileSync(resolveDevTool('bcryptjs', tree), 'utf8');
+      return `export const bcryptSource = () => ${JSON.stringify(source)};`;
+    },
   };
 }
 
 /**
- * With a `library`, the bundle runs `main` only when it is executed. When it is imported, it just
- * provides the library's exports.
+ * With a `library` or a `validator`, the bundle runs `entry` only when it is executed. When it is
+ * imported, it just provides their exports.
  */
-function generateEntry(main: string, library: string | undefined, tree: string): string {
-  const quoted = JSON.stringify(main);
-  if (library === undefined) return `import ${quoted};\n`;
+function generateEntry({ entry, library, validator }: Component, tree: string): string {
+  const quote = (path: string): string => JSON.stringify(locateSource(tree, path));
+  const quoted = quote(entry);
+  // The tree of an earlier release has no validators for most programs.
+  const hasValidator = validator !== undefined && existsSync(locateSource(tree, validator));
+  if (library === undefined && !hasValidator) return `import ${quoted};\n`;
   return [
-    `export * from ${JSON.stringify(locateSource(tree, library))};`,
+    ...(library === undefined ? [] : [`export * from ${quote(library)};`]),
+    ...(hasValidator ? [`export * as ${validatorExport} from ${quote(validator)};`] : []),
     `import { realpathSync } from 'node:fs';`,
     `import { pathToFileURL } from 'node:url';`,
     `const [, started] = process.argv;`,

@@ -20,6 +20,10 @@ import { resetCluster } from './reset.js';
 import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
 import { InspectorRelays } from '../dev/inspector-relays.js';
 import { findUnit } from '../dev/components.js';
+import { findInheritedCode } from '../dev/inherited-code.js';
+import { rollOutSettings } from '../dev/settings-rollout.js';
+import { loadValidators } from '../../model/installation/load-validators.js';
+import type { Setting } from '../../model/store-settings/component-options.js';
 import { listInspectorTargets } from '../dev/inspector-targets.js';
 import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
@@ -492,8 +496,13 @@ export class Controller {
     return this.#serialize(async () => {
       const { runtime, clock } = this.#options;
       const startedAt = clock.wallTime();
-      const { node, warnings } = prepareAddedNode(this.#plan, role, ownFile);
       const status = await this.status({ units: false });
+      const running = status.nodes.filter(({ state }) => state === 'running');
+      const code = await findInheritedCode(
+        running.map(({ name }) => this.#getHandle(name)),
+        role,
+      );
+      const { node, warnings } = prepareAddedNode(this.#plan, role, ownFile, code);
       requirePossibleQuorum(status);
       if (role === 'worker') checkNewWorker(node, this.#plan, status);
       for (const text of warnings) warn?.(text);
@@ -506,6 +515,7 @@ export class Controller {
       this.#handles.set(plan.name, runtime.create(plan));
       try {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
+        code.copyTo(this.#getHandle(plan.name));
         await this.#start(plan.name, signal);
         const handle = this.#getHandle(plan.name);
         const warning = await this.#watchDisks(
@@ -550,7 +560,7 @@ export class Controller {
   async dev(request: CodeRolloutRequest, context: RolloutCaller): Promise<CodeRolloutReport> {
     const { runtime } = this.#options;
     const { name, etcd } = this.#plan;
-    if (etcd !== undefined && request.component.program === 'etcd2') {
+    if (etcd !== undefined && request.component.program === 'etcd2' && request.text !== undefined) {
       const message = `"${name}" runs etcd ${etcd.version}, so none of its nodes would run this code`;
       const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
       throw new ClusterError('E_CONFIG', message, { remedies });
@@ -567,6 +577,18 @@ export class Controller {
     const names = report.nodes.map(({ node }) => node);
     const inspectors = await this.#inspectors.describeAll(names, warn, findUnit(request.component));
     return { ...report, inspectors };
+  }
+
+  /** See `rollOutSettings`. */
+  set(settings: readonly Setting[], context: RolloutCaller): Promise<void> {
+    return this.#serialize(() =>
+      rollOutSettings(settings, {
+        ...this.#rolloutEnvironment(context),
+        discovery: this.#options.runtime.discovery,
+        getPlan: () => this.#plan,
+        setPlan: (plan) => this.#setPlan(plan),
+      }),
+    );
   }
 
   upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {
@@ -685,10 +707,13 @@ export class Controller {
    * contents and the cluster's current members. See `reloadNodeConfig`.
    */
   async #reloadCloudConfig(name: string): Promise<void> {
+    const shared = await loadValidators(this.#getHandle(name).devDir, ['coreos-cloudinit']);
     const { state } = await this.#getHandle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
     const before = this.#getHandle(name).plan;
-    const { node: reloaded, warnings } = reloadNodeConfig(this.#plan, before);
+    const { node: reloaded, warnings } = reloadNodeConfig(this.#plan, before, {
+      validators: { shared },
+    });
     const node = withCurrentMembers(this.#plan, this.#membership.current, reloaded);
     this.#warnings.set(name, warnings);
     if (node === before) return;

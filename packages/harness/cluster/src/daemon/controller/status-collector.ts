@@ -70,7 +70,7 @@ export class StatusCollector {
     );
     const queriedNodes = await Promise.all(
       observations.map(({ handle, info }) =>
-        this.#nodeStatus(handle, info, views.get(handle.plan.name)),
+        this.#nodeStatus(handle, info, isThorough, views.get(handle.plan.name)),
       ),
     );
     // Use the current plan, because a node may have been added or deleted during the queries.
@@ -151,6 +151,7 @@ export class StatusCollector {
   async #nodeStatus(
     handle: NodeHandle,
     info: NodeInfo,
+    isThorough: boolean,
     view: MemberView = emptyView,
   ): Promise<NodeStatus> {
     const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
@@ -189,6 +190,9 @@ export class StatusCollector {
       faults: this.#options.listFaults(plan.name),
       dev: listCode(devDir),
       ...(info.code === undefined ? {} : { code: info.code }),
+      ...(isThorough &&
+        info.state === 'running' &&
+        handle.runsInstalledCode?.() === false && { predatesBuild: true }),
     };
   }
 }

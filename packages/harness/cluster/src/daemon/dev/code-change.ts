@@ -15,12 +15,12 @@ import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
 /** How long etcd must stay healthy after a restart, to catch code that crashes on its first heartbeats. */
-const storeSteadyMs = 100;
+export const storeSteadyMs = 100;
 /**
  * How long a program other than etcd must keep running after a restart. This is longer, because
  * staying alive is its only health check.
  */
-const otherSteadyMs = 1_000;
+export const otherSteadyMs = 1_000;
 /** Runs coreos-cloudinit on a container node. */
 const cloudinitUnit = 'user-cloudinit@var-lib-coreos\\x2dinstall-user_data.service';
 
@@ -71,12 +71,16 @@ export class CodeChange implements NodeChange {
     return readCode(node.devDir, options.component.program) === codeFor(node, options);
   }
 
-  async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {
+  async apply(
+    node: NodeHandle,
+    state: NodeState,
+    units: NodeStatus['units'],
+  ): Promise<string | undefined> {
     const { component, bootLater = [] } = this.#options;
     this.#previousCode.set(node.plan.name, readCode(node.devDir, component.program));
     await this.#install(node, codeFor(node, this.#options));
     if (state !== 'running') return state;
-    if (component.renewal.by === 'nothing')
+    if (component.renewal.by === 'nothing' || !runsOn(component, { units }))
       return `applies at the next start of ${component.program}`;
     if (bootLater.includes(node.plan.name)) return 'applies at the next boot';
     await this.#restart(node);

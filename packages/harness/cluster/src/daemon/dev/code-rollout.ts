@@ -1,7 +1,6 @@
 // Rolls out one program's code to the running nodes, one at a time, or to the cluster's discovery
 // service.
-import { ClusterError, errorMessage } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { ClusterError } from '@corral/kit';
 import { runRollout } from '../rollout/rollout.js';
 import type { RolloutResult } from '../rollout/rollout.js';
 import type { Version } from '../rollout/node-change.js';
@@ -12,6 +11,7 @@ import type { CodeChangeOptions } from './code-change.js';
 import { discoveryName } from './components.js';
 import type { Component } from './components.js';
 import type { Inspector } from './inspector-relays.js';
+import { restartDiscovery } from './restart-discovery.js';
 import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
 import { readCode, removeCode, writeCode } from '../../model/installation/code-files.js';
 
@@ -53,13 +53,11 @@ export async function rollOutDiscovery(
   discovery: DiscoveryHandle,
   rolloutEnv: Pick<RolloutEnvironment, 'clock' | 'emit' | 'debuggers' | 'signal'>,
 ): Promise<CodeRolloutReport> {
-  const { clock, emit, debuggers, signal } = rolloutEnv;
-  if (await waitForDebuggers(rolloutEnv)) signal.throwIfAborted();
+  if (await waitForDebuggers(rolloutEnv)) rolloutEnv.signal.throwIfAborted();
   const { component } = request;
   const text = codeFor(discovery, request);
   const { devDir } = discovery;
   const { program } = component;
-  const startedAt = clock.now();
   const report = { component: component.name, program, code: toCodeVersion(text), skipped: [] };
   if (devDir === undefined) {
     if (text === undefined) return { ...report, nodes: [], ms: 0 };
@@ -72,44 +70,15 @@ export async function rollOutDiscovery(
     now: toCodeVersion(text),
   };
   if (previousCode === text) return { ...report, nodes: [{ ...versions, ms: 0 }], ms: 0 };
-  const wasRunning = discovery.url !== undefined;
-  const apply = async (code: string | undefined): Promise<void> => {
-    if (code === undefined) removeCode(devDir, program);
-    else writeCode(devDir, program, code);
-    await debuggers.whileDetached(discoveryName, async () => {
-      await discovery.stop();
-      if (wasRunning) await discovery.start();
-    });
-  };
-  emit({ kind: 'step', name: discoveryName, state: 'started' });
-  try {
-    await apply(text);
-  } catch (error) {
-    const rollbackText = await apply(previousCode).then(
-      () => 'the previous code was restored',
-      (rollbackError: unknown) =>
-        `it also failed to start with the previous code: ${errorMessage(rollbackError)}`,
-    );
-    throw new ClusterError(
-      'E_DEV_WORSE',
-      `${component.name} ${versions.now ?? ''} failed to start: ${errorMessage(error)}; ${rollbackText}`,
-      { cause: error, details: { log: explainStartFailure(error) } },
-    );
-  }
-  const ms = Math.round(clock.now() - startedAt);
-  const changeText = `${versions.was ?? 'installed code'} → ${versions.now ?? 'installed code'}`;
-  emit({
-    kind: 'step',
-    name: discoveryName,
-    state: 'done',
-    ms,
-    text: `${changeText} · ${discovery.url ?? 'stopped'}`,
-  });
+  const install = (code: string | undefined): void =>
+    code === undefined ? removeCode(devDir, program) : writeCode(devDir, program, code);
+  const change = {
+    title: `${component.name} ${versions.now ?? ''}`,
+    noun: 'code',
+    summary: `${versions.was ?? 'installed code'} → ${versions.now ?? 'installed code'}`,
+    apply: () => install(text),
+    undo: () => install(previousCode),
+  } as const;
+  const ms = await restartDiscovery(change, discovery, rolloutEnv);
   return { ...report, nodes: [{ ...versions, ms }], ms };
-}
-
-/** A service in its own process reports its log. One that runs in the daemon throws its exception. */
-function explainStartFailure(error: unknown): unknown {
-  if (error instanceof ClusterError) return error.details['log'];
-  return errorFields(error).stack?.split('\n');
 }

@@ -14,6 +14,8 @@ export type Component = {
   readonly entry: string;
   /** A module whose exports the bundle re-exports, so that the bundle can also be imported as a library. */
   readonly library: string | undefined;
+  /** The module that validates the component's options. The bundle exports it for `loadValidators`. */
+  readonly validator?: string | undefined;
   /** Other names for the component: its program, and packages that only run as part of it. */
   readonly aliases: readonly string[];
   /** How a node starts running new code: for example by restarting a unit, or by rebooting. */
@@ -23,7 +25,13 @@ export type Component = {
 export const components: readonly Component[] = builtinPrograms.flatMap(
   (builtin: BuiltinProgram) => {
     if (builtin.dev === undefined) return [];
-    const { name, aliases = [], renewal: reloadStrategy, isLibrary = false } = builtin.dev;
+    const {
+      name,
+      aliases = [],
+      renewal: reloadStrategy,
+      isLibrary = false,
+      validator,
+    } = builtin.dev;
     const sources = `packages/${builtin.package}/src`;
     return [
       {
@@ -31,6 +39,7 @@ export const components: readonly Component[] = builtinPrograms.flatMap(
         program: builtin.name,
         entry: `${sources}/${builtin.main}.ts`,
         library: isLibrary ? `${sources}/index.ts` : undefined,
+        validator: validator && `${sources}/${validator}.ts`,
         aliases: [builtin.name, ...aliases].filter((alias) => alias !== name),
         renewal: reloadStrategy,
       },
@@ -76,5 +85,8 @@ export function runsOn(
 ): boolean {
   if (reloadStrategy.by === 'cluster') return false;
   if (reloadStrategy.by !== 'unit') return true;
-  return units.some(({ name, state }) => name === reloadStrategy.unit && state !== 'skipped');
+  return units.some(
+    ({ name, state, reason = '' }) =>
+      name === reloadStrategy.unit && (state !== 'skipped' || reason.startsWith('starting')),
+  );
 }

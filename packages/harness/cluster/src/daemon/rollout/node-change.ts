@@ -11,7 +11,7 @@ export interface NodeChange {
   /** Names the change in messages, including the new version. */
   readonly title: string;
   /** What is being changed, for messages. */
-  readonly noun: 'code' | 'system';
+  readonly noun: 'code' | 'system' | 'configuration';
   /** The error code to use if the change makes a node less healthy. */
   readonly errorCode: ClusterErrorCode;
   readonly version: Version;
@@ -33,7 +33,11 @@ export interface NodeChange {
    * Installs the change and restarts whatever needs it. Returns undefined if the rollout should
    * wait for that restart, and otherwise a short note such as "applies at the next boot".
    */
-  apply(node: NodeHandle, state: NodeState): Promise<string | undefined>;
+  apply(
+    node: NodeHandle,
+    state: NodeState,
+    units: NodeStatus['units'],
+  ): Promise<string | undefined>;
   /** Restores what the node had before `apply`, and makes the node run it. */
   undo(node: NodeHandle): Promise<void>;
   /** Called for each changed node once it has reached its final state. */

@@ -136,7 +136,7 @@ class Rollout {
     this.#changeTimes.set(name, clock.wallTime());
     let outcomeText: string;
     try {
-      const note = await this.#whileDetached(node, () => change.apply(node, state));
+      const note = await this.#whileDetached(node, () => change.apply(node, state, units));
       outcomeText = note ?? (await this.#waitAndDescribe(node, units));
     } catch (error) {
       throw await this.#rollBack(node, error);

@@ -107,6 +107,12 @@ export type DaemonCalls = {
   >;
   /** A call of its own, because an older daemon would ignore an unknown parameter of `dev`. */
   readonly devWithInspector: DaemonCalls['dev'];
+  /** Rolls out `--set` options. */
+  readonly set: CallSignature<
+    { readonly settings: Readonly<Record<string, string>> },
+    undefined,
+    Progress
+  >;
   readonly upgrade: CallSignature<
     // `isNamed` is true if the user chose the system with `--to` or `--from`.
     { readonly system: NewSystem; readonly isNamed: boolean },
@@ -197,6 +203,11 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       bootLater: params.optionalTexts('bootLater') ?? [],
     }),
     devWithInspector: (params) => paramParsers.dev(params),
+    set(params) {
+      const values = params.inner('settings');
+      const names = Object.keys(params.any('settings') as object);
+      return { settings: Object.fromEntries(names.map((name) => [name, values.text(name)])) };
+    },
     upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
     upgradePlan: (params) => ({ system: parseSystem(params) }),
     upgradeProgress: noParams,

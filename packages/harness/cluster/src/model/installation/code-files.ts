@@ -17,6 +17,7 @@ import { createHash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { systemErrorCode } from '@corral/kit';
+import type { RuntimeKind } from '../plan/cluster-plan.js';
 
 /** Makes Node's stack traces name the TypeScript sources. docker/node/usr/lib/corral/launch also has it. */
 export const sourceMapsOption = '--enable-source-maps';
@@ -47,6 +48,15 @@ export function splitAtSourceMap(text: string): readonly [code: string, sourceMa
   return index < 0 ? [text, ''] : [text.slice(0, index), text.slice(index)];
 }
 
+/** Returns the contents of the files from which stamped text was built, by file URL. */
+export function readSources(text: string): ReadonlyMap<string, string | undefined> {
+  const encoded = splitAtSourceMap(text)[1].slice(sourceMapPrefix.length);
+  const { sources = [], sourcesContent = [] } = JSON.parse(
+    Buffer.from(encoded, 'base64').toString() || '{}',
+  ) as Partial<Record<string, readonly string[]>>;
+  return new Map(sources.map((url, i) => [url, sourcesContent[i]]));
+}
+
 /** Returns undefined if the text was not stamped. */
 export function parseCodeHash(text: string): string | undefined {
   return headerPattern.exec(text)?.[1];
@@ -73,6 +83,11 @@ export function removeCode(dir: string, program: string): void {
   for (const path of [linkPath(dir, program), codePath(dir, program)]) {
     rmSync(path, { force: true });
   }
+}
+
+/** Returns the directory with the development code of a cluster's discovery service. */
+export function discoveryDevDir(clusterDir: string, runtime: RuntimeKind): string {
+  return join(clusterDir, runtime === 'docker' ? 'discovery/dev' : 'dev');
 }
 
 /** Returns undefined if the node runs the installed program. */
@@ -129,7 +144,7 @@ function readHeader(path: string): string {
 }
 
 /**
- * Imports the dev version of a program that runs inside the daemon (discovery or cloudinit).
+ * Imports the dev version of a program as a library.
  * Returns `installed` if `dir` has no such code. Rejects if the code cannot be loaded.
  */
 export async function loadCode<T>(dir: string, program: string, installed: T): Promise<T> {

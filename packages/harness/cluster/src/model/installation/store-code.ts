@@ -40,14 +40,26 @@ export function findChangedSource(installation: Installation): string | undefine
     const buildFile =
       buildFiles.find((file) => file.startsWith(join(tree, dir, 'dist'))) ?? buildFiles[0];
     const builtAt = buildFile === undefined ? 0 : statSync(buildFile).mtimeMs;
-    const sourceDir = join(tree, dir, 'src');
-    const changed = readdirSync(sourceDir, { recursive: true, encoding: 'utf8' })
-      .filter((file) => /\.tsx?$/.test(file))
-      .map((file) => join(sourceDir, file))
-      .find((file) => statSync(file).mtimeMs > builtAt);
+    const changed = findSourceNewerThan(join(tree, dir), builtAt);
     if (changed !== undefined) return relative(tree, changed);
   }
   return undefined;
+}
+
+export function findSourceNewerThan(packageDir: string, timeMs: number): string | undefined {
+  const sourceDir = join(packageDir, 'src');
+  return readdirSync(sourceDir, { recursive: true, encoding: 'utf8' })
+    .filter((file) => /\.tsx?$/.test(file))
+    .map((file) => join(sourceDir, file))
+    .find((file) => (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0) > timeMs);
+}
+
+/** Returns when the installed programs were last built. */
+export function readBuildTime({ marks: listMarkerFiles }: Installation): number {
+  return Math.max(
+    0,
+    ...listMarkerFiles().map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0),
+  );
 }
 
 /**

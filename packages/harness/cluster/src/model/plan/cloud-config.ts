@@ -5,7 +5,6 @@ import { resolve } from 'node:path';
 import {
   allFindings,
   parseUserData,
-  rules,
   substituteAddresses,
   userDataBytesMax,
   userDataText,
@@ -13,6 +12,8 @@ import {
 import type { Finding, UserData } from '@corral/cloudinit';
 import { ClusterError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { CloudConfigFile, ClusterSpec, NodePlan, PlanWarning } from './cluster-plan.js';
+import { selectValidators } from './validators.js';
+import type { WithValidators } from './validators.js';
 
 /** `file` is the name to show in messages. Throws ClusterError E_CLOUD_CONFIG. */
 export function readCloudConfig(file: string, path: string = resolve(file)): CloudConfigFile {
@@ -37,6 +38,7 @@ export function renderCloudConfig(node: NodePlan): string {
 /** Parsed cloud-configs, by file and node address. Plans are queried often, and parsing YAML is slow. */
 const userDataCache = new WeakMap<CloudConfigFile, Map<string, UserData>>();
 
+/** The installed parser is enough to plan a node: it skips keys and keeps values that it does not know. */
 export function getUserData(node: NodePlan): UserData {
   const byAddress = userDataCache.get(node.cloudConfig) ?? new Map<string, UserData>();
   userDataCache.set(node.cloudConfig, byAddress);
@@ -45,16 +47,22 @@ export function getUserData(node: NodePlan): UserData {
   return data;
 }
 
+/** Parses the cloud-config with the code that will apply it. */
+function parseAsNode(node: NodePlan, spec: WithValidators): UserData {
+  const parse = selectValidators(spec, node)['coreos-cloudinit'].parseUserData;
+  return parse === parseUserData ? getUserData(node) : parse(renderCloudConfig(node));
+}
+
 /**
  * Returns the warnings about a cloud-config that should be shown at boot. Throws ClusterError
  * E_CLOUD_CONFIG if it has errors.
  */
 export function validateCloudConfig(
   node: NodePlan,
-  spec: Pick<ClusterSpec, 'ignoreUnknown'>,
+  spec: Pick<ClusterSpec, 'ignoreUnknown'> & WithValidators,
 ): readonly PlanWarning[] {
   const { file, text } = node.cloudConfig;
-  const data = getUserData(node);
+  const data = parseAsNode(node, spec);
   const errors = data.findings.filter(
     (finding) => finding.severity === 'error' || (isUnknownKey(finding) && !spec.ignoreUnknown),
   );
@@ -82,7 +90,10 @@ export function validateCloudConfig(
       ],
     });
   }
-  const warnings = allFindings(data).filter(({ rule }) => rules[rule].isToldAtBoot);
+  const cloudinit = selectValidators(spec, node)['coreos-cloudinit'];
+  const warnings = cloudinit
+    .allFindings(data)
+    .filter(({ rule }) => cloudinit.rules[rule].isToldAtBoot);
   return warnings.map((finding) => ({
     text: `${file}:${finding.line}:${finding.column} ${formatFinding(finding)}`,
   }));
@@ -107,8 +118,8 @@ export function prefixWithFile(file: string, text: string): string {
   return line === null ? `${file}: ${text}` : `${file}:${line[1]} ${text.slice(line[0].length)}`;
 }
 
-export function hasUnknownKeys(node: NodePlan): boolean {
-  return getUserData(node).findings.some(isUnknownKey);
+export function hasUnknownKeys(node: NodePlan, spec: WithValidators = {}): boolean {
+  return parseAsNode(node, spec).findings.some(isUnknownKey);
 }
 
 /** Marks the node's file as its own, so that neither its role's file replaces it nor another node copies it. */

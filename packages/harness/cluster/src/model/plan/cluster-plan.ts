@@ -58,7 +58,10 @@ export type ClusterSpec = {
    * cluster defaults to `redirect`, and an existing one keeps its mode.
    */
   readonly outsideEtcd?: OutsideEtcd | undefined;
-  /** etcd settings for all members, by flag or variable name, such as `{ 'max-txn-ops': 64 }`. */
+  /**
+   * etcd settings for all members, by flag or variable name, and options of the other components:
+   * `{ 'max-txn-ops': 64, 'proxy-dial-timeout': 500, 'fleet.agent-ttl': '10s' }`.
+   */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
   /**
    * The path of data to import: a v3 snapshot, or the data directory of a stopped member of etcd
@@ -67,6 +70,8 @@ export type ClusterSpec = {
   readonly from?: string | undefined;
   /** Ports on localhost that forward to a live member, for clients that only take one fixed address. */
   readonly ports?: readonly number[] | undefined;
+  /** A directory of development code with which a new cluster boots, as `corral up --dev` builds it. */
+  readonly devCodeDir?: string | undefined;
   /** Replaces etcd's ports 2379 and 2380 in the built-in cloud-configs. */
   readonly memberPorts?: { readonly client: number; readonly peer: number } | undefined;
   /** Reports unknown cloud-config keys as warnings instead of errors. */
@@ -111,6 +116,8 @@ export type NodePlan = {
   readonly ownCloudConfig?: { readonly hasUnknownKeys: boolean };
   /** Environment variables for the node's etcd. They override the cloud-config, but not a later drop-in. */
   readonly environment: Readonly<Record<string, string>>;
+  /** The `--set` options of the proxy, fleet, locksmith and flannel. See component-options.ts. */
+  readonly options?: Readonly<Record<string, string>> | undefined;
   /**
    * etcd settings that Corral derives where the cloud-config omits them or refers to something that
    * does not exist. Precedence: `environment`, then these, then the cloud-config. See `planStore`.
@@ -131,6 +138,9 @@ export type NodePlan = {
   readonly openDoor?: PublicPort;
 };
 
+/** The part of a node's plan that can change while the node runs. */
+export type NodeSettings = Pick<NodePlan, 'environment' | 'options'>;
+
 export type ClusterPlan = {
   readonly schema: 1;
   readonly name: string;
@@ -140,6 +150,8 @@ export type ClusterPlan = {
   /** The first port of the cluster's block of ports. Present only in a bare cluster. */
   readonly portBlock?: number;
   readonly discoveryPort: number;
+  /** The `--set` options of the discovery service. */
+  readonly discoveryOptions?: Readonly<Record<string, string>> | undefined;
   readonly token: string;
   /**
    * The discovery.etcd.io tokens that the cloud-configs use. The cluster's own discovery service

@@ -5,12 +5,13 @@ import { readCloudConfig, locateSetting, validateCloudConfig } from '../plan/clo
 import type { CloudConfigFile, ClusterPlan, NodePlan, Role } from '../plan/cluster-plan.js';
 import { nodesSharingFile } from '../plan/node-slots.js';
 import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
-import { validateSettings } from '../store-settings/requested-settings.js';
+import { validateSettings } from '../store-settings/check-settings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
 import { findForeignHosts, nodeUrls } from '../store-settings/store-urls.js';
 import { checkCentralNodes } from './check-central-nodes.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { centralNodes, getBootstrap, planAddedNode, withStoreOverrides } from './plan.js';
+import type { WithValidators } from '../plan/validators.js';
 
 /** A cloud-config for the added node alone. */
 export type NodeFileRequest = {
@@ -24,6 +25,7 @@ export function prepareAddedNode(
   plan: ClusterPlan,
   role: Role,
   request?: NodeFileRequest,
+  { validators }: WithValidators = {},
 ): { readonly node: NodePlan; readonly warnings: readonly string[] } {
   if (request === undefined && nodesSharingFile(plan.nodes, role).length > 0) {
     return { node: planAddedNode(plan, role), warnings: [] };
@@ -31,12 +33,12 @@ export function prepareAddedNode(
   // No node has booted with this file, so it has not been validated.
   const currentPlan = request === undefined ? withCurrentRoleFile(plan, role) : plan;
   const node = planAddedNode(currentPlan, role, request?.cloudConfig);
-  const fileWarnings = validateCloudConfig(node, request ?? { ignoreUnknown: true });
+  const fileWarnings = validateCloudConfig(node, { ignoreUnknown: true, ...request, validators });
   checkCentralNodes({ nodes: [node] });
   if (role === 'central') checkOwnIdentity(node, plan);
   const nodes = [...plan.nodes, node];
   const store = withStoreOverrides(node, getBootstrap(plan), centralNodes(nodes), plan.outsideEtcd);
-  const settingWarnings = validateSettings([node], plan.etcd ? { store: 'etcd' } : {});
+  const settingWarnings = validateSettings([node], { store: plan.etcd && 'etcd', validators });
   const warnings = [
     ...[...fileWarnings, ...store.warnings, ...settingWarnings].map(({ text }) => text),
     ...outsideEtcdWarnings({ ...plan, nodes }, node),

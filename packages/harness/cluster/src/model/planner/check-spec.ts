@@ -2,7 +2,7 @@
 import { ClusterError } from '@corral/kit';
 import { presetLayouts, constrainNodeCounts } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
-import { checkSettings } from '../store-settings/requested-settings.js';
+import { checkSettings } from '../store-settings/check-settings.js';
 import { checkFailover } from '../store-settings/failover-setting.js';
 import type {
   CloudConfigFile,
@@ -28,7 +28,7 @@ const workersMax = 140;
 export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
 /** Throws ClusterError E_CONFIG if the spec is invalid. */
-export function checkSpec(spec: ClusterSpec): void {
+export function checkSpec(spec: ClusterSpec, existing?: ClusterPlan): void {
   const { name, central, workers, preset = 'plain' } = spec;
   const configError = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
   if (!namePattern.test(name)) {
@@ -49,7 +49,7 @@ export function checkSpec(spec: ClusterSpec): void {
     if (spec.ports?.indexOf(port) !== i) throw configError(`--port ${port}: specified twice`);
   }
   checkFailover(spec);
-  checkSettings(spec, (set) => formatUpCommand({ ...spec, set }));
+  checkSettings(spec, (set) => formatUpCommand({ ...spec, set }), existing);
   for (const role of ['central', 'workers'] as const) {
     const reason = explainFixedCount(preset, role, spec[role]);
     if (reason === undefined) continue;

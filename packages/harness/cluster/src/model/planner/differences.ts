@@ -14,7 +14,11 @@ import {
 import { addNodesCommand, addNodeWithFileCommand, nameFlag } from '../status/missing-nodes.js';
 import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
 import { withCloudConfig } from './reload.js';
-import { findChangedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
+import {
+  findChangedSettings,
+  formatSetOptions,
+  settingsWithOwnFlag,
+} from '../store-settings/requested-settings.js';
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
 import { outsideEtcdCommand } from '../store-settings/outside-etcd.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
@@ -51,6 +55,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (requestsDifferentData(spec, plan)) {
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
+  if (spec.devCodeDir !== undefined) diffs.push({ text: '--dev needs a first boot' });
   // A stopped cluster gets the v3 API at its next start.
   if (running && spec.enableV3 === true && !servesV3(plan)) {
     diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
@@ -77,7 +82,10 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
       remedy: `corral stop ${name} && corral up ${name} ${formatPortOptions(spec.ports).join(' ')}`,
     });
   }
-  const changed = running ? findChangedSettings(spec.set ?? {}, plan) : [];
+  // The other settings are rolled out to a running cluster.
+  const changed = findChangedSettings(spec.set ?? {}, plan).filter(
+    (setting) => running && settingsWithOwnFlag.includes(setting.name),
+  );
   diffs.push(
     ...changed.map(({ name: setting, before: previous, value }): Difference => {
       const option = formatSetOptions({ [setting]: value }).join('');
@@ -151,7 +159,7 @@ function compareNodeFiles(spec: ClusterSpec, plan: ClusterPlan): readonly Differ
   if (spec.ignoreUnknown) options.push('--ignore-unknown');
   return changes.map(({ node, file, isEdited }): Difference =>
     isEdited
-      ? describeChangedFile(node, [node.name], plan)
+      ? describeChangedFile(node, [node.name], plan, spec)
       : {
           text: `${node.name} cloud-config: ${node.cloudConfig.file} -> ${file}`,
           remedy: `corral stop ${spec.name} && corral up ${spec.name} ${options.join(' ')}`,
@@ -198,7 +206,7 @@ function compareCloudConfig(
   if (first === undefined) return [];
   if (!isSamePath(first.cloudConfig)) return [describeReplacement(first.cloudConfig)];
   const names = differingNodes.map(({ name }) => name);
-  return [describeChangedFile(first, names, plan)];
+  return [describeChangedFile(first, names, plan, spec)];
 }
 
 function formatCloudConfigFlag(
@@ -215,22 +223,23 @@ function describeChangedFile(
   node: NodePlan,
   names: readonly string[],
   plan: ClusterPlan,
+  spec: ClusterSpec,
 ): Required<Difference> {
   const flag = nameFlag(plan.name);
   const { file } = node.cloudConfig;
   return {
     text: `${node.ownCloudConfig === undefined ? node.role : node.name} cloud-config: ${file} has changed since ${names.join(' ')} started`,
     remedy:
-      findRequiredFix(node, plan) ??
+      findRequiredFix(node, plan, spec) ??
       joinRemedies(names.map((name): Remedy => `corral node restart ${name}${flag}`)),
   };
 }
 
 /** Returns a remedy if the node's changed cloud-config cannot be applied, or undefined if it is valid. */
-function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
+function findRequiredFix(node: NodePlan, plan: ClusterPlan, spec: ClusterSpec): Remedy | undefined {
   const { file, path } = node.cloudConfig;
   try {
-    withCloudConfig(plan, node, readCloudConfig(file, path));
+    withCloudConfig(plan, node, readCloudConfig(file, path), { ...spec, ignoreUnknown: false });
     return undefined;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
@@ -265,7 +274,7 @@ export function listChangedFileWarnings(spec: ClusterSpec, plan: ClusterPlan): r
     else group.names.push(name);
   }
   return [...groups.values()].map(({ first, names }) => {
-    const { text, remedy } = describeChangedFile(first, names, plan);
+    const { text, remedy } = describeChangedFile(first, names, plan, spec);
     return `${text}: ${remedy}`;
   });
 }
@@ -305,8 +314,10 @@ export function clusterExistsError(
         // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
         // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from`
-        // differs, because neither imports data.
-        ...(remedies.length > 0 || requestsDifferentData(spec, plan)
+        // differs or with `--dev`, because neither imports data or deploys code.
+        ...(remedies.length > 0 ||
+        requestsDifferentData(spec, plan) ||
+        spec.devCodeDir !== undefined
           ? []
           : running
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)

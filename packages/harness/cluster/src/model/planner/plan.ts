@@ -19,7 +19,7 @@ import type { Preset } from '../plan/presets.js';
 import { publicHost, parsePublicToken } from '../plan/discovery-url.js';
 import {
   requestedSettings,
-  validateSettings,
+  planDiscoveryOptions,
   withSettings,
 } from '../store-settings/requested-settings.js';
 import { withInheritedDefaults, withInitialDefaults } from '../store-settings/defaults-setting.js';
@@ -40,6 +40,7 @@ import type {
   RealEtcd,
 } from '../plan/cluster-plan.js';
 import { placeBareNode } from '../plan/bare-ports.js';
+import { validateSettings } from '../store-settings/check-settings.js';
 
 type SharedSettings = Pick<
   ClusterPlan,
@@ -95,6 +96,7 @@ export function makePlan(
     number: allocation.number,
     ...(allocation.portBlock === undefined ? {} : { portBlock: allocation.portBlock }),
     discoveryPort: allocation.discoveryPort,
+    ...planDiscoveryOptions(spec),
     token: allocation.token,
     publicTokens: token === undefined || token === allocation.token ? [] : [token],
     size: spec.central,

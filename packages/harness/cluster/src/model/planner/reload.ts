@@ -23,11 +23,17 @@ import { slotOf } from '../plan/node-slots.js';
 import { withChangedHostname } from './hostnames.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
-import { validateSettings, withSettings } from '../store-settings/requested-settings.js';
+import {
+  findChangedSettings,
+  planDiscoveryOptions,
+  withSettings,
+} from '../store-settings/requested-settings.js';
 import { effectiveFailover } from '../store-settings/failover-setting.js';
 import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
 import { planToSpec, formatUpCommand } from './up-command.js';
+import { validateSettings } from '../store-settings/check-settings.js';
+import type { WithValidators } from '../plan/validators.js';
 
 export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonly string[] };
 
@@ -35,12 +41,18 @@ export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonl
 const identityVariables = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
 
 /** Returns the node with the current contents of its cloud-config file. */
-export function reloadNodeConfig(plan: ClusterPlan, node: NodePlan): ReloadedNode {
+export function reloadNodeConfig(
+  plan: ClusterPlan,
+  node: NodePlan,
+  { validators }: WithValidators = {},
+): ReloadedNode {
   const { file, path, text } = node.cloudConfig;
   if (path === undefined) return { node, warnings: [] };
   try {
     const current = readCloudConfig(file, path);
-    return current.text === text ? { node, warnings: [] } : withCloudConfig(plan, node, current);
+    return current.text === text
+      ? { node, warnings: [] }
+      : withCloudConfig(plan, node, current, { validators });
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     const fallbackText = `${node.name} keeps its previous cloud-config`;
@@ -53,13 +65,14 @@ export function withCloudConfig(
   plan: ClusterPlan,
   node: NodePlan,
   cloudConfig: CloudConfigFile,
-  ignoreUnknown = false,
+  { ignoreUnknown = false, validators }: { readonly ignoreUnknown?: boolean } & WithValidators = {},
 ): ReloadedNode {
   const withFile = { ...node, cloudConfig };
   const changed = node.ownCloudConfig === undefined ? withFile : asOwnCloudConfig(withFile);
   // Reject unknown keys as `up` does, unless the node's previous file already had some.
   const warnings = validateCloudConfig(changed, {
-    ignoreUnknown: ignoreUnknown || hasUnknownKeys(node),
+    ignoreUnknown: ignoreUnknown || hasUnknownKeys(node, { validators }),
+    validators,
   });
   const withHostname = withChangedHostname(changed, plan);
   const central = centralNodes(plan.nodes).map((other) =>
@@ -149,12 +162,26 @@ export function withCloudConfigs(
   for (const { text } of validateSettings(nodes, { ...spec, from: plan.data?.path }))
     warnings.add(text);
   const { ports } = spec;
-  const newPlan = { ...plan, nodes, ...planRoleCloudConfigs(spec, plan), ...(ports && { ports }) };
+  const newPlan = {
+    ...plan,
+    nodes,
+    ...planRoleCloudConfigs(spec, plan),
+    ...planDiscoveryOptions(spec, plan),
+    ...(ports && { ports }),
+  };
   if (plan.outsideEtcd !== storedPlan.outsideEtcd) {
     for (const text of nodes.flatMap((node) => outsideEtcdWarnings(newPlan, node)))
       warnings.add(text);
   }
   return { plan: newPlan, warnings: [...warnings] };
+}
+
+/** Returns the warnings about `spec.set` for a running cluster. Throws ClusterError as `validateSettings` does. */
+export function checkChangedSettings(plan: ClusterPlan, spec: ClusterSpec): readonly string[] {
+  if (findChangedSettings(spec.set ?? {}, plan).length === 0) return [];
+  const nodes = plan.nodes.map((node) => withSettings(node, spec.set ?? {}));
+  const warnings = validateSettings(nodes, { ...spec, from: plan.data?.path });
+  return [...new Set(warnings.map(({ text }) => text))];
 }
 
 function withRequestedFile(plan: ClusterPlan, node: NodePlan, spec: ClusterSpec): ReloadedNode {
@@ -168,5 +195,5 @@ function withRequestedFile(plan: ClusterPlan, node: NodePlan, spec: ClusterSpec)
   // requested no change, so keep the old text.
   const isBuiltIn = spec.cloudConfigs[target] === undefined;
   if (isBuiltIn && file.file === node.cloudConfig.file) return { node, warnings: [] };
-  return withCloudConfig(plan, node, file, spec.ignoreUnknown);
+  return withCloudConfig(plan, node, file, spec);
 }

@@ -59,6 +59,7 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
   const args = [
     shellQuote(name),
     ...(extraArgs === '' ? [] : [extraArgs]),
+    ...(spec.devCodeDir === undefined ? [] : ['--dev']),
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
     ...(store === 'etcd' ? ['--store etcd'] : []),
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
@@ -104,7 +105,7 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
     ...(ports === undefined ? {} : { ports }),
     ...(outsideEtcd === 'keep' ? { outsideEtcd } : {}),
     set: requestedSettings(plan),
-    ignoreUnknown: nodes.some(hasUnknownKeys),
+    ignoreUnknown: nodes.some((node) => hasUnknownKeys(node)),
   };
   return toNewClusterSpec(spec, plan);
 }

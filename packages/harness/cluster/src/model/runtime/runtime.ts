@@ -5,7 +5,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { DirectedLink } from '@corral/check';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
-import type { ClusterPlan, NodePlan, RuntimeKind } from '../plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan, NodeSettings, RuntimeKind } from '../plan/cluster-plan.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
 
@@ -142,6 +142,11 @@ export interface NodeHandle {
    * programs come from the node's image.
    */
   runsInstalledCode?(): boolean;
+  /**
+   * Changes `plan`. Each unit gets the new settings at its next start. The node must not be paused.
+   * Absent if the node has no units.
+   */
+  applySettings?(settings: NodeSettings): Promise<void>;
   /** Atomically replaces a file on the running node. */
   replaceFile(path: string, text: string): Promise<void>;
   /**
@@ -197,6 +202,8 @@ export interface DiscoveryHandle {
    * until it is up.
    */
   readonly canStartAfterNodes: boolean;
+  /** Sets the `--set` options for the next start. Throws ClusterError E_FAILED if the service cannot take any. */
+  setOptions?(options: ClusterPlan['discoveryOptions']): Promise<void>;
   /** Does the part of `start` that must precede the nodes' start. */
   prepare?(): Promise<void>;
   start(): Promise<void>;

@@ -102,6 +102,11 @@ export class ClusterState {
     return join(this.dir, 'members.json');
   }
 
+  /** Holds the time of the build with which the nodes were booted. */
+  get buildTimeFile(): string {
+    return join(this.dir, 'build-time');
+  }
+
   lastDaemonLogLines(count: number): readonly string[] {
     return lastLines(this.daemonLog, count);
   }
@@ -112,6 +117,10 @@ export class ClusterState {
 
   nodeRoot(node: string): string {
     return join(this.nodeDir(node), 'root');
+  }
+
+  nodeDevDir(node: string): string {
+    return join(this.nodeDir(node), 'dev');
   }
 
   nodeLogs(node: string): string {

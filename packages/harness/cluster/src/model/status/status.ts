@@ -119,6 +119,8 @@ export type NodeStatus = {
    * process node, or if the daemon is too old to report it.
    */
   readonly code?: string;
+  /** Set if Corral has been rebuilt since this process node booted. A quick status omits it. */
+  readonly predatesBuild?: true;
 };
 
 /** An etcd member that was added by hand, and does not run on a node of the cluster. */

@@ -1,23 +1,26 @@
 // Runs the discovery service in a container. It uses the public service's host name and a TLS
 // certificate from the cluster's CA, so a cloud-config with the public discovery URL boots
 // unchanged.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { ClusterError, issueCertificates, poll } from '@corral/kit';
+import { ClusterError, issueCertificates, poll, shellQuote } from '@corral/kit';
 import type { Certificate, Clock } from '@corral/kit';
 import { crashSearchLineCount, findCrash } from '../../model/logs/crash.js';
 import { clusterNetwork } from '../../model/plan/addresses.js';
 import { publicHost } from '../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { httpProbe } from '../../model/store-adapters/http-probe.js';
+import { formatUpCommand, planToSpec } from '../../model/planner/up-command.js';
+import { discoveryArgs, discoveryVariables } from '../../model/store-settings/discovery-command.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import { caCertLabel, clusterLabels, resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
 import { limitedLogConfig } from './engine/log-config.js';
 import { waitForFreePorts } from './forwarded-ports.js';
-import { MountedDirs } from './container/mounted-dirs.js';
+import { MountedDirs, mountPoints } from './container/mounted-dirs.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
 
 export type DockerDiscoveryOptions = {
@@ -31,6 +34,10 @@ export type DockerDiscoveryOptions = {
 };
 
 const httpPort = 80;
+/** A container's environment is fixed, so the options are in a file beside the development code. */
+const optionsFile = 'options.sh';
+const optionsPath = `${mountPoints.dev}/${optionsFile}`;
+const entryScript = `. /usr/lib/corral/take-given; [ ! -e ${optionsPath} ] || . ${optionsPath}; exec "$0" "$@"`;
 
 type ContainerCreation = {
   readonly caCert: string;
@@ -43,12 +50,36 @@ export class DockerDiscovery {
   readonly #options: DockerDiscoveryOptions;
   readonly #mountedDirs: MountedDirs;
   #creation: Promise<ContainerCreation> | undefined;
+  #serviceOptions: ClusterPlan['discoveryOptions'];
 
   constructor(options: DockerDiscoveryOptions) {
     this.#options = options;
     this.containerName = resourceName(options.key, 'discovery');
     this.#mountedDirs = new MountedDirs(join(options.clusterDir, 'discovery'), options.plan);
     this.devDir = this.#mountedDirs.dev;
+    this.#serviceOptions = options.plan.discoveryOptions;
+  }
+
+  async setOptions(options: ClusterPlan['discoveryOptions'] = {}): Promise<void> {
+    this.#serviceOptions = options;
+    const entrypoint = String((await this.inspect())?.Config.Entrypoint ?? entryScript);
+    if (Object.keys(options).length > 0 && !entrypoint.includes(optionsPath)) {
+      throw new ClusterError(
+        'E_FAILED',
+        'the discovery container is from an earlier release, and takes no options',
+        {
+          remedies: [
+            `${formatUpCommand(planToSpec(this.#options.plan), '--recreate')}  # deletes its data`,
+            'remove the option with an empty value: --set NAME=',
+          ],
+        },
+      );
+    }
+    const lines = Object.entries(discoveryVariables(options)).map(
+      ([name, value]) => `export ${shellQuote(`${name}=${value}`)}\n`,
+    );
+    this.#mountedDirs.create();
+    writeFileSync(join(this.devDir, optionsFile), lines.join(''));
   }
 
   /** The nodes trust this CA. Does not wait until the container has been created. */
@@ -109,6 +140,7 @@ export class DockerDiscovery {
     if (plan.isEngineInVm === true && (await this.inspect())?.State.Status === 'exited')
       await waitForFreePorts('the discovery service', [plan.discoveryPort], clock);
     this.#mountedDirs.create();
+    if (this.#serviceOptions !== undefined) await this.setOptions(this.#serviceOptions);
     const container = engine.docker.getContainer(this.containerName);
     await this.#mountedDirs
       .syncDev(container)
@@ -167,25 +199,20 @@ export class DockerDiscovery {
   async #containerOptions(caCert: string): Promise<Docker.ContainerCreateOptions> {
     const { key, plan, image } = this.#options;
     const networkName = resourceName(key, undefined);
-    const tokens = [...new Set([plan.token, ...plan.publicTokens])];
     return {
       name: this.containerName,
       Image: await image(),
       Labels: { ...clusterLabels(key), [caCertLabel]: caCert },
-      Entrypoint: ['/bin/sh', '-c', '. /usr/lib/corral/take-given; exec "$0" "$@"'],
+      Entrypoint: ['/bin/sh', '-c', entryScript],
       Cmd: [
         '/usr/bin/discovery-service',
-        '--addr',
-        '0.0.0.0:443',
+        ...discoveryArgs(plan, '0.0.0.0:443', '/var/lib/discovery'),
         '--plain-addr',
         `0.0.0.0:${httpPort}`,
         '--cert-file',
         '/etc/corral/discovery.crt',
         '--key-file',
         '/etc/corral/discovery.key',
-        '--data-dir',
-        '/var/lib/discovery',
-        ...tokens.flatMap((token) => ['--token', `${token}=${plan.size}`]),
       ],
       StopSignal: 'SIGTERM',
       ExposedPorts: { [`${httpPort}/tcp`]: {} },

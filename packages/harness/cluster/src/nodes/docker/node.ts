@@ -13,7 +13,7 @@ import {
 import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
-import type { NodePlan, ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type { NodePlan, NodeSettings, ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
   InspectOptions,
@@ -241,6 +241,16 @@ export class DockerNode implements NodeHandle {
     if (exists)
       await this.stateCache.bypassDuring(() => removeContainer(engine, this.containerName));
     await removeVolume(engine, this.#factory.volume);
+  }
+
+  async applySettings(settings: NodeSettings): Promise<void> {
+    this.plan = { ...this.plan, ...settings };
+    const archive = await createTar(this.#factory.applySettings(settings));
+    const action = 'given its settings';
+    await this.#runIfPresent(action, () => this.#container.putArchive(archive, { path: '/' }));
+    if (!(await this.isRunning())) return;
+    const { code, stderr } = await this.exec(['systemctl', 'daemon-reload']);
+    if (code !== 0) throw this.#wrapError(action, new Error(stderr.trim()));
   }
 
   async replaceFile(path: string, text: string): Promise<void> {

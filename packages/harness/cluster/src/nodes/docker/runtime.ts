@@ -87,6 +87,7 @@ export class DockerRuntime implements NodeRuntime {
       get url() {
         return isUp() ? `http://127.0.0.1:${plan.discoveryPort}` : undefined;
       },
+      setOptions: (serviceOptions) => this.#discovery.setOptions(serviceOptions),
       start: () => this.#startDiscovery(),
       stop: async () => {
         this.#isDiscoveryUp = false;

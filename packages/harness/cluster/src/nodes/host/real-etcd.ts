@@ -6,7 +6,7 @@ import { basename, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ClusterError, errorMessage, etcdShimDirectory } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
-import { checkSettingNames } from '../../model/store-settings/requested-settings.js';
+import { checkSettingNames } from '../../model/store-settings/check-settings.js';
 import { formatUpCommand } from '../../model/planner/up-command.js';
 import type { Environment } from '../../model/runtime/provider.js';
 

@@ -6,6 +6,7 @@ import * as installedCloudinit from '@corral/cloudinit';
 import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/installation/code-files.js';
 import { renderCloudConfig, prefixWithFile } from '../../model/plan/cloud-config.js';
+import { listOptionDropIns } from '../../model/store-settings/component-options.js';
 import { etcdCommand } from '../../model/store-settings/etcd-plan.js';
 import {
   fleetSettings,
@@ -66,16 +67,21 @@ export async function configureNode(
   return { commands, failures: [...failures, ...ignoredCodeWarnings(root, programs, plan.name)] };
 }
 
+export function writeSettings({ plan, node, nodes, root }: ProcessNodeOptions): void {
+  writeInRoot(root, storeDropInPath, storeDropIn(node, etcdCommand(plan, node, nodes())));
+  for (const { path, text } of listOptionDropIns(node)) writeInRoot(root, path, text);
+}
+
 /** Clears /run, as a boot does, and writes the files that exist before the cloud-config is applied. */
-function writeBaseSystem({ plan, node, nodes, root }: ProcessNodeOptions): void {
+function writeBaseSystem(options: ProcessNodeOptions): void {
+  const { node, root } = options;
   removeTree(join(root, 'run'));
   writeShippedUnits(root);
   writeShippedFiles(root, {
     '/etc/machine-id': `${node.machineId}\n`,
     '/etc/hostname': `${node.hostname}\n`,
   });
-  const command = etcdCommand(plan, node, nodes());
-  writeInRoot(root, storeDropInPath, storeDropIn(node, command));
+  writeSettings(options);
   writeInRoot(root, fleetDropInPath, fleetDropIn);
   for (const [path, text] of Object.entries(flannelFiles(node.address))) {
     writeInRoot(root, path, text);

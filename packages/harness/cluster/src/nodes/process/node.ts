@@ -21,7 +21,7 @@ import {
 } from '../../model/status/boot-errors.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { clientProxyAddress } from '../../model/plan/client-proxy-addresses.js';
-import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import type { NodePlan, NodeSettings } from '../../model/plan/cluster-plan.js';
 import type {
   InspectOptions,
   InspectorAccess,
@@ -37,7 +37,7 @@ import { StartCoordinator } from '../lifecycle/start-coordinator.js';
 import { HostMachine } from '../machine/host-machine.js';
 import { requirePorts } from '../host/preflight.js';
 import { writeAccounts, replaceInRoot } from './system-files.js';
-import { configureNode } from './configure.js';
+import { configureNode, writeSettings } from './configure.js';
 import { hostInspectorAccess } from '../host/inspector-access.js';
 import { newBootId } from './sandbox/devices.js';
 import { runtimeDir } from './sandbox/mount-points.js';
@@ -76,7 +76,7 @@ export class ProcessNode implements NodeHandle {
   readonly machine: HostMachine;
   plan: NodePlan;
   readonly #root: string;
-  readonly #options: ProcessNodeOptions;
+  #options: ProcessNodeOptions;
   #state: NodeState = 'stopped';
   #bootFingerprint = '';
   #storeBuildId: string | undefined;
@@ -234,6 +234,14 @@ export class ProcessNode implements NodeHandle {
 
   runsInstalledCode(): boolean {
     return this.#bootFingerprint === this.#options.programsFingerprint();
+  }
+
+  async applySettings(settings: NodeSettings): Promise<void> {
+    this.plan = { ...this.plan, ...settings };
+    this.#options = { ...this.#options, node: { ...this.#options.node, ...settings } };
+    if (this.#state !== 'running') return;
+    writeSettings(this.#options);
+    await this.#supervisor?.daemonReload();
   }
 
   replaceFile(path: string, text: string): Promise<void> {

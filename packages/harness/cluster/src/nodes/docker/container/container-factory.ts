@@ -22,6 +22,9 @@ import { adaptForPodman } from './podman.js';
 import { toNodeError, removeContainer } from '../engine/removal.js';
 import type { ArchiveFile } from '../archive/tar.js';
 import { replaceDirectory } from '../archive/upload.js';
+import { listCode } from '../../../model/installation/code-files.js';
+import type { NodeSettings } from '../../../model/plan/cluster-plan.js';
+import { listOptionDropIns } from '../../../model/store-settings/component-options.js';
 
 /** Where a container has its scripts and its rule for disk, power and clock faults. docker/ has the same paths. */
 export const machineDir = '/usr/lib/corral/machine';
@@ -31,7 +34,7 @@ export class NodeContainerFactory {
   readonly name: string;
   readonly volume: string;
   readonly mountedDirs: MountedDirs;
-  readonly #options: DockerNodeOptions;
+  #options: DockerNodeOptions;
 
   constructor(options: DockerNodeOptions) {
     const { key, node, clusterDir } = options;
@@ -57,7 +60,9 @@ export class NodeContainerFactory {
     const { engine, key, ensureNetwork, node, plan, clusterDir } = this.#options;
     const configFiles = await this.#configFiles();
     const image = pinnedImage ?? (await this.#options.image());
-    await this.mountedDirs.writeInitialFiles([...configFiles, ...unitFiles(node)]);
+    // Development code may write other unit files than the installed coreos-cloudinit.
+    const units = 'coreos-cloudinit' in listCode(this.mountedDirs.dev) ? [] : unitFiles(node);
+    await this.mountedDirs.writeInitialFiles([...configFiles, ...units]);
     const dataDir = plan.data && join(clusterDir, initialDataName);
     const copiesData = dataDir !== undefined && plan.isEngineInVm === true;
     const options = nodeContainerOptions({
@@ -89,12 +94,18 @@ export class NodeContainerFactory {
 
   /** The cloud-config is applied at each boot, and may have changed since the last one. */
   async renderRestartFiles(): Promise<readonly ArchiveFile[]> {
-    const { node } = this.#options;
-    const dropIn = {
-      path: storeDropInPath,
-      text: storeDropIn(withAdvertisedProxy(node), this.#command, this.#preStartCommand),
-    };
-    return [...(await this.#configFiles()), dropIn];
+    return [...(await this.#configFiles()), this.#storeDropIn];
+  }
+
+  /** Returns the files that depend on the settings. */
+  applySettings(settings: NodeSettings): readonly ArchiveFile[] {
+    this.#options = { ...this.#options, node: { ...this.#options.node, ...settings } };
+    return [this.#storeDropIn, ...listOptionDropIns(this.#options.node)];
+  }
+
+  get #storeDropIn(): ArchiveFile {
+    const node = withAdvertisedProxy(this.#options.node);
+    return { path: storeDropInPath, text: storeDropIn(node, this.#command, this.#preStartCommand) };
   }
 
   async #configFiles(): Promise<ReturnType<typeof nodeFiles>> {

@@ -9,7 +9,7 @@ import { replaceDirectory } from '../archive/upload.js';
 import { createTar } from '../archive/tar.js';
 import type { ArchiveFile } from '../archive/tar.js';
 
-const mountPoints = { dev: '/usr/lib/corral/dev', initialFiles: '/usr/lib/corral/given' };
+export const mountPoints = { dev: '/usr/lib/corral/dev', initialFiles: '/usr/lib/corral/given' };
 
 export class MountedDirs {
   /** The host directory for development code, which is built from a working tree. */

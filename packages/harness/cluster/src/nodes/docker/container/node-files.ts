@@ -4,6 +4,7 @@
 import { quoteUnitFileWord, withMarkerVariables } from '@corral/kit';
 import { planCloudConfig } from '@corral/cloudinit';
 import { getUserData } from '../../../model/plan/cloud-config.js';
+import { listOptionDropIns } from '../../../model/store-settings/component-options.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import { redirectVariables } from '../../../model/store-settings/outside-etcd.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -61,6 +62,7 @@ export function nodeFiles({
     ...unitTrackingFiles(node),
     { path: '/etc/systemd/system/docker.service.d/20-flannel.conf', text: dockerDropIn(node) },
     ...storeOverrides(node, command, preStartCommand),
+    ...listOptionDropIns(node),
   ];
 }
 

@@ -3,17 +3,20 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
-import * as installedService from '@corral/discovery-service';
-import type { DiscoveryServiceOptions } from '@corral/discovery-service';
-import { backoff, issueCertificates } from '@corral/kit';
+import { startDiscoveryService } from '@corral/discovery-service';
+import { readServiceConfig } from '@corral/discovery-service/internal/options';
+import { ClusterError, backoff, issueCertificates } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import { codePath, loadCode } from '../../../model/installation/code-files.js';
-import { opensInspector } from '../../../model/installation/inspector-code.js';
+import { codePath, discoveryDevDir } from '../../../model/installation/code-files.js';
 import { nodeAddress } from '../../../model/plan/addresses.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import type { DiscoveryHandle, InspectorAccess } from '../../../model/runtime/runtime.js';
+import {
+  discoveryArgs,
+  discoveryVariables,
+} from '../../../model/store-settings/discovery-command.js';
 import { caCertPath } from '../environment/node-environment.js';
 import { hostInspectorAccess } from '../../host/inspector-access.js';
 import { requireDiscoveryPort } from '../../host/preflight.js';
@@ -51,6 +54,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   readonly #options: ClusterDiscoveryOptions;
   #service: DiscoveryService | undefined;
   #publicProxy: DiscoveryProxy | undefined;
+  #serviceOptions: ClusterPlan['discoveryOptions'];
   #startCount = 0;
   #starting: Promise<void> | undefined;
   #restarting: Promise<void> | undefined;
@@ -65,6 +69,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   constructor(options: ClusterDiscoveryOptions) {
     this.#options = options;
     const { plan, clusterDir } = options;
+    this.#serviceOptions = plan.discoveryOptions;
     const usesProxy = plan.portBlock === undefined && plan.etcd === undefined;
     this.canStartAfterNodes = usesProxy && !existsSync(join(clusterDir, dataDirName));
     if (plan.portBlock === undefined)
@@ -74,7 +79,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   }
 
   get devDir(): string {
-    return join(this.#options.clusterDir, 'dev');
+    return discoveryDevDir(this.#options.clusterDir, 'process');
   }
 
   /** Undefined while the service is stopped, but not while it is being restarted after a crash. */
@@ -84,6 +89,11 @@ export class ClusterDiscovery implements DiscoveryHandle {
 
   get proxyAddress(): string {
     return `127.0.0.1:${this.#proxyPort}`;
+  }
+
+  setOptions(options: ClusterPlan['discoveryOptions']): Promise<void> {
+    this.#serviceOptions = options;
+    return Promise.resolve();
   }
 
   start(): Promise<void> {
@@ -126,29 +136,35 @@ export class ClusterDiscovery implements DiscoveryHandle {
 
   async #startService(): Promise<DiscoveryService> {
     const { plan, clusterDir, clock, prng, logger, pid } = this.#options;
-    const { discoveryPort: port, token, size, publicTokens } = plan;
-    const options: DiscoveryServiceOptions = {
-      listen: { host: '127.0.0.1', port },
-      // Unlike the public host name, this address also works without the discovery proxy.
-      host: `http://127.0.0.1:${port}`,
-      dataDir: join(clusterDir, dataDirName),
-      tokens: [token, ...publicTokens].map((name) => ({ name, size })),
-      strict: false,
+    const listen = { host: '127.0.0.1', port: plan.discoveryPort };
+    const address = `${listen.host}:${listen.port}`;
+    // Unlike the public host name, this `--host` also works without the discovery proxy.
+    const args = [
+      ...discoveryArgs(plan, address, join(clusterDir, dataDirName)),
+      '--host',
+      `http://${address}`,
+    ];
+    const environment = discoveryVariables(this.#serviceOptions);
+    const onFatal = (error: unknown): void => {
+      this.#logFailure(error);
+      this.#restarting ??= this.#restart().finally(() => (this.#restarting = undefined));
+    };
+    const file = codePath(this.devDir, program);
+    if (existsSync(file))
+      return startServiceProcess({ file, args, environment, listen, clock, onFatal });
+    const config = readServiceConfig(args, environment);
+    if (config === undefined)
+      throw new ClusterError('E_FAILED', `${program} only printed its help`);
+    return startDiscoveryService({
+      ...config,
       clock,
       // Fork a different PRNG for each start, so that the service gets a new session. With the old
       // one, its requests would be mistaken for retries.
       prng: prng.fork(`discovery ${this.#startCount++}`),
       logger: logger.child({ part: 'discovery' }),
       pid,
-      onFatal: (error) => {
-        this.#logFailure(error);
-        this.#restarting ??= this.#restart().finally(() => (this.#restarting = undefined));
-      },
-    };
-    if (opensInspector(this.devDir, program))
-      return startServiceProcess(codePath(this.devDir, program), options);
-    const { startDiscoveryService } = await loadCode(this.devDir, program, installedService);
-    return startDiscoveryService(options);
+      onFatal,
+    });
   }
 
   /** Replaces a service that has crashed, as Docker does in a container cluster. Retries until `stop`. */

@@ -1,5 +1,5 @@
-// Runs the discovery service in a process of its own, for a debugger. In the daemon, a breakpoint
-// would also stop the links between the nodes, and every command.
+// Runs the development code of the discovery service in a process of its own, from its real main
+// file. In the daemon, a crash or a breakpoint would also stop the links between the nodes.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
@@ -13,21 +13,28 @@ import { bootTimeoutMs } from '../../../model/runtime/boot-timeout.js';
 
 export type DiscoveryService = Pick<RunningDiscoveryService, 'url' | 'handle' | 'close'>;
 
+type ServiceProcessOptions = Pick<DiscoveryServiceOptions, 'listen' | 'clock' | 'onFatal'> & {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+};
+
 const stopTimeoutMs = 5_000;
 const outputLengthMax = 16 * 1024;
 
 /** Runs the program in `file`. Throws ClusterError E_FAILED with its log if it exits before it is ready. */
-export async function startServiceProcess(
-  file: string,
-  { listen, dataDir, tokens, clock, onFatal }: DiscoveryServiceOptions,
-): Promise<DiscoveryService> {
-  const address = `${listen.host}:${listen.port}`;
-  const url = `http://${address}`;
-  const tokenFlags = tokens.flatMap(({ name, size }) => ['--token', `${name}=${size}`]);
-  const flags = ['--addr', address, '--host', url, '--data-dir', dataDir, ...tokenFlags];
-  const child = spawn(process.execPath, [sourceMapsOption, file, ...flags], {
-    env: { [ownerPipeVariable]: '3' },
-    stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+export async function startServiceProcess({
+  file,
+  args,
+  environment,
+  listen,
+  clock,
+  onFatal,
+}: ServiceProcessOptions): Promise<DiscoveryService> {
+  const url = `http://${listen.host}:${listen.port}`;
+  const child = spawn(process.execPath, [sourceMapsOption, file, ...args], {
+    env: { ...environment, [ownerPipeVariable]: '3' },
+    stdio: ['ignore', process.stderr.fd, 'pipe', 'pipe'],
   });
   await once(child, 'spawn');
   const [, , stderr, ownerPipe] = child.stdio as readonly unknown[] as readonly Readable[];

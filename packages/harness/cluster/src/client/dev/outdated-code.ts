@@ -1,0 +1,123 @@
+// Finds the components that a cluster runs in an older version than the working tree has. Development
+// code carries its sources, which are compared. For installed code, the modification times decide.
+import { readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { tryOrUndefined } from '@corral/kit';
+import type { Hint } from '@corral/kit';
+import { findPackagesWithDependencies } from '@corral/kit/internal';
+import { components, runsOn } from '../../daemon/dev/components.js';
+import type { Component } from '../../daemon/dev/components.js';
+import {
+  discoveryDevDir,
+  listCode,
+  readCode,
+  readSources,
+} from '../../model/installation/code-files.js';
+import { findInstallation } from '../../model/installation/installation.js';
+import type { Installation } from '../../model/installation/installation.js';
+import {
+  findSourceNewerThan,
+  findWorkingTreeDir,
+  hashStoreCode,
+  readBuildTime,
+} from '../../model/installation/store-code.js';
+import { ClusterState } from '../../model/state/cluster-state.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+
+/** Returns a warning for each outdated component, or none if Corral does not run from a working tree. */
+export async function listOutdatedCode(
+  home: string,
+  status: ClusterStatus,
+  installation: Installation = findInstallation(),
+): Promise<readonly Hint[]> {
+  const tree = findWorkingTreeDir(installation);
+  if (tree === undefined || status.state === 'stopped') return [];
+  const state = new ClusterState(home, status.name);
+  const buildTime = readBuildTime(installation);
+  const bootBuildTime =
+    Number(tryOrUndefined(() => readFileSync(state.buildTimeFile, 'utf8'))) || buildTime;
+  const isRebuilt = bootBuildTime !== buildTime;
+  const currentCode = isRebuilt ? await identifyBuild(status, installation) : undefined;
+  const hasCurrentBuild = (
+    { program, renewal }: Component,
+    node: NodeStatus | undefined,
+  ): boolean => {
+    if (node === undefined) return false;
+    if (status.runtime === 'docker' || program === 'etcd2') return node.code === currentCode;
+    // coreos-cloudinit runs in the daemon.
+    return renewal.by === 'unit' && node.predatesBuild !== true;
+  };
+  // Nodes share their code, and components share packages.
+  const results = new Map<string, string | undefined>();
+  const once = (key: string, find: () => string | undefined): string | undefined => {
+    if (!results.has(key)) results.set(key, find());
+    return results.get(key);
+  };
+  return components.flatMap((component): readonly Hint[] => {
+    const { name, program } = component;
+    const hosts = listHosts(component, status);
+    // A package.json that is being edited must not break the status.
+    const dirs =
+      hosts.length === 0 ? [] : (tryOrUndefined(() => listPackageDirs(component, tree)) ?? []);
+    const changes = hosts.flatMap((node) => {
+      const devDir =
+        node === undefined
+          ? discoveryDevDir(state.dir, status.runtime)
+          : state.nodeDevDir(node.name);
+      const hash = listCode(devDir)[program];
+      const builtAt = hasCurrentBuild(component, node) ? buildTime : bootBuildTime;
+      const file =
+        hash === undefined
+          ? dirs
+              .map((dir) => once(`${dir} ${builtAt}`, () => findSourceNewerThan(dir, builtAt)))
+              .find(Boolean)
+          : once(hash, () => findEditedSource(readCode(devDir, program) ?? '', dirs));
+      return file === undefined ? [] : [{ node, file }];
+    });
+    const [first] = changes;
+    if (first === undefined) return [];
+    const location =
+      first.node === undefined ? '' : ` on ${changes.map(({ node }) => node?.name).join(' ')}`;
+    return [
+      `${name}${location} is older than ${relative(tree, first.file)}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
+    ];
+  });
+}
+
+/** Returns what a node with the current build reports as its `code`. */
+async function identifyBuild(
+  { runtime }: ClusterStatus,
+  installation: Installation,
+): Promise<string | undefined> {
+  if (runtime === 'process') return hashStoreCode(installation);
+  const { nodeImageReference } = await import('@corral/images');
+  return tryOrUndefined(nodeImageReference)?.split(':').at(-1);
+}
+
+/** Undefined stands for the discovery service. Clients such as etcdctl run nowhere. */
+function listHosts(
+  component: Component,
+  { nodes, etcd }: ClusterStatus,
+): readonly (NodeStatus | undefined)[] {
+  const { program, renewal } = component;
+  if (renewal.by === 'cluster') return [undefined];
+  if (renewal.by === 'nothing' || (program === 'etcd2' && etcd !== undefined)) return [];
+  return nodes.filter((node) => node.state === 'running' && runsOn(component, node));
+}
+
+/** Omits the store that the discovery service embeds, or every change to the store would report both. */
+function listPackageDirs({ entry, renewal }: Component, tree: string): readonly string[] {
+  const [, name = ''] = /([^/]+)\/src\//.exec(entry) ?? [];
+  const dirs = findPackagesWithDependencies(tree, [name]).map((dir) => join(tree, dir));
+  return renewal.by === 'cluster' ? dirs.slice(0, 1) : dirs;
+}
+
+function findEditedSource(text: string, packageDirs: readonly string[]): string | undefined {
+  const prefixes = packageDirs.map((dir) => pathToFileURL(join(dir, 'src/')).href);
+  const edited = [...readSources(text)]
+    .filter(([url]) => prefixes.some((prefix) => url.startsWith(prefix)))
+    .find(([url, content]) => tryOrUndefined(() => readFileSync(new URL(url), 'utf8')) !== content);
+  return edited && fileURLToPath(edited[0]);
+}

@@ -1,0 +1,59 @@
+// Restarts the discovery service, which runs on no node, with new code or options.
+import { ClusterError, errorMessage } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
+import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
+import type { RolloutEnvironment } from '../rollout/environment.js';
+import type { NodeChange } from '../rollout/node-change.js';
+import { discoveryName } from './components.js';
+
+type DiscoveryChange = Pick<NodeChange, 'title' | 'noun'> & {
+  /** The text of the progress step, as "BEFORE → AFTER". */
+  readonly summary: string;
+  apply(): Promise<void> | void;
+  undo(): Promise<void> | void;
+};
+
+/**
+ * Returns the duration in milliseconds. A stopped service stays stopped. If the service does not
+ * start, undoes the change and throws ClusterError E_DEV_WORSE.
+ */
+export async function restartDiscovery(
+  change: DiscoveryChange,
+  discovery: DiscoveryHandle,
+  { clock, emit, debuggers }: Pick<RolloutEnvironment, 'clock' | 'emit' | 'debuggers'>,
+): Promise<number> {
+  const startedAt = clock.now();
+  const wasRunning = discovery.url !== undefined;
+  const restartAfter = async (action: 'apply' | 'undo'): Promise<void> => {
+    await change[action]();
+    await debuggers.whileDetached(discoveryName, async () => {
+      await discovery.stop();
+      if (wasRunning) await discovery.start();
+    });
+  };
+  emit({ kind: 'step', name: discoveryName, state: 'started' });
+  try {
+    await restartAfter('apply');
+  } catch (error) {
+    const rollbackText = await restartAfter('undo').then(
+      () => `the previous ${change.noun} was restored`,
+      (rollbackError: unknown) =>
+        `it also failed to start with the previous ${change.noun}: ${errorMessage(rollbackError)}`,
+    );
+    throw new ClusterError(
+      'E_DEV_WORSE',
+      `${change.title} failed to start: ${errorMessage(error)}; ${rollbackText}`,
+      { cause: error, details: { log: explainStartFailure(error) } },
+    );
+  }
+  const ms = Math.round(clock.now() - startedAt);
+  const text = `${change.summary} · ${discovery.url ?? 'stopped'}`;
+  emit({ kind: 'step', name: discoveryName, state: 'done', ms, text });
+  return ms;
+}
+
+/** A service in its own process reports its log. One that runs in the daemon throws its exception. */
+function explainStartFailure(error: unknown): unknown {
+  if (error instanceof ClusterError) return error.details['log'];
+  return errorFields(error).stack?.split('\n');
+}

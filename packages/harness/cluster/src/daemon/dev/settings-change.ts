@@ -1,0 +1,86 @@
+// The `NodeChange` that gives one component new `--set` options, and restarts its unit.
+import { ClusterError } from '@corral/kit';
+import type { NodeSettings } from '../../model/plan/cluster-plan.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import type { Setting } from '../../model/store-settings/component-options.js';
+import { readNodeSetting, withSettings } from '../../model/store-settings/requested-settings.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+import type { NodeChange } from '../rollout/node-change.js';
+import { otherSteadyMs, storeSteadyMs } from './code-change.js';
+import { findUnit } from './components.js';
+import type { Component } from './components.js';
+
+type SavePlan = (node: NodeHandle) => Promise<void>;
+
+export class SettingsChange implements NodeChange {
+  readonly title: string;
+  readonly noun = 'configuration';
+  readonly errorCode = 'E_DEV_WORSE';
+  readonly version: string;
+  readonly unit: string | undefined;
+  readonly steadyMs: number;
+  /** The plan is saved last, so that a rollout whose daemon was killed can be repeated. */
+  readonly finish: SavePlan;
+  readonly #component: Component;
+  readonly #settings: readonly Setting[];
+  /** By node name. */
+  readonly #previousSettings = new Map<string, NodeSettings>();
+
+  constructor(component: Component, settings: readonly Setting[], savePlan: SavePlan) {
+    this.#component = component;
+    this.#settings = settings;
+    this.finish = savePlan;
+    this.version = describeSettings(settings);
+    this.title = this.version;
+    this.unit = findUnit(component);
+    this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
+  }
+
+  skipReason(): undefined {
+    return undefined;
+  }
+
+  getVersion({ plan }: NodeHandle): string {
+    return describeSettings(this.#settings.map(([name]) => [name, readNodeSetting(plan, name)]));
+  }
+
+  isAppliedTo({ plan }: NodeHandle): boolean {
+    return this.#settings.every(([name, value]) => readNodeSetting(plan, name) === value);
+  }
+
+  async apply(node: NodeHandle): Promise<undefined> {
+    const { name, environment, options = {} } = node.plan;
+    this.#previousSettings.set(name, { environment, options });
+    await this.install(node);
+    await this.#restart(node);
+  }
+
+  hasRestarted(name: string): boolean {
+    return this.#previousSettings.has(name);
+  }
+
+  /** Changes the node's settings without a restart. */
+  async install(node: NodeHandle): Promise<void> {
+    if (node.applySettings === undefined)
+      throw new ClusterError(
+        'E_FAILED',
+        'this runtime cannot change the settings of a running cluster',
+      );
+    const { environment, options } = withSettings(node.plan, Object.fromEntries(this.#settings));
+    await node.applySettings({ environment, options });
+  }
+
+  async undo(node: NodeHandle): Promise<void> {
+    await node.applySettings?.(this.#previousSettings.get(node.plan.name) ?? node.plan);
+    await this.#restart(node);
+  }
+
+  async #restart(node: NodeHandle): Promise<void> {
+    const { renewal } = this.#component;
+    if (renewal.by === 'unit') await node.restartUnit(renewal.unit, renewal.end);
+  }
+}
+
+export function describeSettings(settings: readonly Setting[]): string {
+  return settings.map(([name, value]) => `${name}=${value || '(default)'}`).join(' ');
+}

@@ -1,0 +1,101 @@
+// Rolls out `--set` options to a running cluster, one component and one node at a time. The caller
+// has validated them.
+import { ClusterError } from '@corral/kit';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type { DiscoveryHandle, NodeHandle } from '../../model/runtime/runtime.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { NodeStatus } from '../../model/status/status.js';
+import {
+  mergeOptions,
+  selectSettings,
+  services,
+  splitSettingName,
+} from '../../model/store-settings/component-options.js';
+import type { Setting } from '../../model/store-settings/component-options.js';
+import type { RolloutEnvironment } from '../rollout/environment.js';
+import { runRollout } from '../rollout/rollout.js';
+import { waitForDebuggers } from '../rollout/wait-for-debuggers.js';
+import { findComponent, runsOn } from './components.js';
+import { restartDiscovery } from './restart-discovery.js';
+import { SettingsChange, describeSettings } from './settings-change.js';
+
+export type SettingsEnvironment = RolloutEnvironment & {
+  readonly discovery: DiscoveryHandle;
+  readonly getPlan: () => ClusterPlan;
+  readonly setPlan: (plan: ClusterPlan) => Promise<void>;
+};
+
+/** Throws ClusterError as `rollOutCode` does. */
+export async function rollOutSettings(
+  settings: readonly Setting[],
+  rolloutEnv: SettingsEnvironment,
+): Promise<void> {
+  const prefixes = new Set(settings.map(([name]) => splitSettingName(name).component));
+  for (const prefix of prefixes) {
+    await waitForDebuggers(rolloutEnv);
+    if (rolloutEnv.signal.aborted) return;
+    const selected = selectSettings(settings, prefix);
+    if (prefix === 'discovery') await changeDiscovery(selected, rolloutEnv);
+    else await changeNodes(prefix, selected, rolloutEnv);
+  }
+}
+
+async function changeNodes(
+  prefix: string,
+  settings: readonly Setting[],
+  rolloutEnv: SettingsEnvironment,
+): Promise<void> {
+  const { getHandle, getPlan, setPlan, emit, signal } = rolloutEnv;
+  const savePlan = ({ plan: node }: NodeHandle): Promise<void> => {
+    const nodes = getPlan().nodes.map((other) => (other.name === node.name ? node : other));
+    return setPlan({ ...getPlan(), nodes });
+  };
+  const component = findComponent(services.get(prefix)?.program ?? 'etcd2');
+  const change = new SettingsChange(component, settings, savePlan);
+  const status = await rolloutEnv.status();
+  const nodes = status.nodes.filter(({ role }) => prefix !== 'store' || role === 'central');
+  // A paused node would resume without a boot, and so with its old settings.
+  const paused = nodes.find(({ state }) => state === 'paused');
+  if (paused !== undefined) {
+    throw new ClusterError('E_FAILED', `${paused.name} is paused, so ${change.title} was not set`, {
+      remedies: [`corral fault heal ${paused.name}${nameFlag(status.name)}`],
+    });
+  }
+  const needsRestart = (node: NodeStatus): boolean =>
+    node.state === 'running' &&
+    node.removed !== true &&
+    node.damage === undefined &&
+    runsOn(component, node) &&
+    (prefix !== 'proxy' || node.role === 'worker');
+  const names = nodes.filter(needsRestart).map(({ name }) => name);
+  if (names.length > 0) await runRollout(change, { names }, rolloutEnv);
+  if (signal.aborted) return;
+  for (const { name } of nodes.filter((node) => !change.hasRestarted(node.name))) {
+    await change.install(getHandle(name));
+    await savePlan(getHandle(name));
+  }
+  if (names.length === 0 && services.has(prefix))
+    emit({
+      kind: 'warning',
+      text: `no node runs ${component.program}: ${change.title} applies when it starts`,
+    });
+}
+
+async function changeDiscovery(
+  settings: readonly Setting[],
+  rolloutEnv: SettingsEnvironment,
+): Promise<void> {
+  const { discovery, getPlan, setPlan } = rolloutEnv;
+  const previous = getPlan().discoveryOptions;
+  const discoveryOptions = mergeOptions(previous, settings);
+  const previousText = describeSettings(settings.map(([name]) => [name, previous?.[name] ?? '']));
+  const change = {
+    title: `discovery-service with ${describeSettings(settings)}`,
+    noun: 'configuration',
+    summary: `${previousText} → ${describeSettings(settings)}`,
+    apply: () => discovery.setOptions?.(discoveryOptions),
+    undo: () => discovery.setOptions?.(previous),
+  } as const;
+  await restartDiscovery(change, discovery, rolloutEnv);
+  await setPlan({ ...getPlan(), discoveryOptions });
+}
