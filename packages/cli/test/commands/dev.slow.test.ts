@@ -408,3 +408,28 @@ describe('corral upgrade', () => {
     expect(stderr).toContain('"hack" has process nodes, which do not use an image');
   });
 });
+
+describe('corral up --dev', () => {
+  it('replaces a cluster with one that runs the working tree, and reconfigures it with --set', async () => {
+    const up = (...args: readonly string[]) =>
+      corral('up', 'fresh', '--central', '1', '--workers', '0', ...args);
+    const readNode = () => Cluster.attach(home, 'fresh').resolve('n1');
+    onTestFinished(() => Cluster.attach(home, 'fresh').down());
+    await up();
+
+    const rejected = await up('--dev');
+    const recreated = await up('--dev', '--recreate', '--yes');
+    const before = await readNode();
+    const reconfigured = await up('--set', 'max-txn-ops=5');
+    const repeated = await up('--set', 'max-txn-ops=5');
+
+    expect(rejected.stderr).toMatch(/--dev needs a first boot[^]*corral up fresh --recreate --dev/);
+    expect(recreated.stderr).not.toContain('is older than');
+    expect(Object.keys(before.dev)).toEqual(expect.arrayContaining(['etcd2', 'coreos-cloudinit']));
+    expect([reconfigured.stdout, repeated.stdout]).toEqual([
+      expect.stringMatching(/^Reconfigured in /),
+      expect.stringMatching(/^Unchanged, /),
+    ]);
+    expect((await readNode()).pid).not.toBe(before.pid);
+  });
+});

@@ -364,8 +364,8 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral stop * && corral up * --set *',
-      trigger: 'corral up two --set max-txn-ops=5',
-      verify: 'corral up two --set max-txn-ops=5',
+      trigger: 'corral up two --set failover=etcd',
+      verify: 'corral up two --set failover=etcd',
     },
     {
       remedy: 'ETCDCTL_API=3 corral etcdctl% *',

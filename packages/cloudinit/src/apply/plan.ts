@@ -84,7 +84,11 @@ export function planCloudConfig(
 ): Step[] {
   const { hostname, users, sshAuthorizedKeys: keys, writeFiles, lines, ...rest } = config;
   // A type error here names a field of CloudConfig that nothing plans yet.
-  rest satisfies Record<Exclude<keyof typeof rest, FileField | UnitField | 'discovery'>, never>;
+  rest satisfies {
+    [Field in keyof typeof rest]: Field extends FileField | UnitField | 'discovery'
+      ? unknown
+      : never;
+  };
   const steps: Step[] = [];
   if (hostname !== '') {
     steps.push(...withLine(lines.get('hostname'), [{ kind: 'hostname', name: hostname }]));

@@ -88,7 +88,7 @@ export const builtinPrograms = [
     dev: {
       name: 'flanneld',
       renewal: { by: 'unit', unit: 'flanneld.service', end: 'stop' },
-      validator: 'check-options',
+      validator: 'flanneld/check-options',
       aliases: ['flannel'],
     },
   },
@@ -167,7 +167,7 @@ export const builtinPrograms = [
     dev: {
       name: 'fleetd',
       renewal: { by: 'unit', unit: 'fleet.service', end: 'kill' },
-      validator: 'check-options',
+      validator: 'fleetd/check-options',
       aliases: ['fleet'],
     },
   },
@@ -193,7 +193,7 @@ export const builtinPrograms = [
     dev: {
       name: 'locksmithd',
       renewal: { by: 'unit', unit: 'locksmithd.service', end: 'stop' },
-      validator: 'check-options',
+      validator: 'locksmithd/check-options',
     },
   },
   {

@@ -40,7 +40,12 @@ import { version } from '../../context/version.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
-import { resolveClusterName, openCluster, createProgress } from '../../options/options.js';
+import {
+  resolveClusterName,
+  openCluster,
+  createProgress,
+  readSettings,
+} from '../../options/options.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
@@ -102,7 +107,10 @@ export async function runUp(
   }
   for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
   using devCode = flags.dev === true ? await buildDevCode(flags, context) : undefined;
-  const spec = { ...requestedSpec, runtime, devCodeDir: devCode?.dir };
+  // Repeating the stored settings of a running cluster could undo those of a concurrent command.
+  const isRunning = keptPlan !== undefined && (await existing?.isRunning()) === true;
+  const set = isRunning ? readSettings(flags.set) : requestedSpec.set;
+  const spec = { ...requestedSpec, set, runtime, devCodeDir: devCode?.dir };
   if (replaced !== undefined) await Cluster.check(context.home, spec, context.environment);
   if (flags.dryRun === true) {
     await printDryRun(spec, existing, replaced, format, context);
@@ -121,7 +129,10 @@ export async function runUp(
   const outdated = flags.quiet === true ? [] : await listOutdatedCode(context.home, status);
   for (const text of outdated) printErr(context, `  warning  ${text}\n`);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
-  if (format !== 'table') return printObject(context, format, status);
+  if (format !== 'table') {
+    await printObject(context, format, status);
+    return;
+  }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const headline = {
     absent: 'Ready in',

@@ -34,7 +34,7 @@ import {
 } from '../nodes/choose-runtime.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
 import { requireLocalPorts } from '../nodes/host/local-port.js';
-import { requireEtcd } from '../nodes/host/real-etcd.js';
+import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
 import { getStoreAdapter } from '../model/store-adapters/adapters.js';
 import { readStoreContents } from '../model/store-adapters/contents.js';
 import type { StoreContents } from '../model/store-adapters/contents.js';
@@ -87,6 +87,7 @@ import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
 import { formatUpCommand } from '../model/planner/up-command.js';
 import type { AddNodeOptions, Progress, UpOptions } from '../model/planner/up-options.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
+import { findChangedSettings } from '../model/store-settings/requested-settings.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -260,6 +261,14 @@ export class Cluster extends FaultShorthands {
     checkCloudConfigTargets(spec, this.plan.nodes);
     const running = await this.isRunning();
     if (running) checkChangedSettings(this.plan, spec);
+    const { etcd } = this.plan;
+    const newValues = findChangedSettings(spec.set ?? {}, this.plan).filter(
+      ({ value }) => value !== '',
+    );
+    if (etcd !== undefined && newValues.length > 0) {
+      requireEtcd(this.plan);
+      await checkFlags(spec, etcd);
+    }
     if (listDifferences(spec, this.plan, running).length === 0) return;
     // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
     withCloudConfigs(this.plan, spec);

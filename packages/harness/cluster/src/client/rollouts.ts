@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import { findWorkingTree } from './dev/build.js';
 import { buildPrograms } from './dev/cluster-code.js';
+import { listUncheckedSettings } from './dev/outdated-code.js';
 import { splitAtSourceMap } from '../model/installation/code-files.js';
 import { components, findComponent, requireInspectable } from '../daemon/dev/components.js';
 import type { ComponentName } from '../daemon/dev/components.js';
@@ -76,6 +77,11 @@ export async function deploySettings(
   if (changes.length === 0) return;
   for (const text of checkChangedSettings(plan, spec)) onProgress?.({ kind: 'warning', text });
   const settings = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
+  if (plan.runtime === 'docker') {
+    const status = await daemon.call('status', { asTold: true });
+    for (const text of await listUncheckedSettings(Object.keys(settings), status))
+      onProgress?.({ kind: 'warning', text });
+  }
   await awaitRollout(
     daemon,
     daemon.call('set', { settings }, { onEvent: onProgress, signal }),

@@ -26,7 +26,7 @@ import type {
   KillLeader,
   RequestFaultInjector,
 } from '../../src/model/runtime/request-faults.js';
-import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan, NodeSettings } from '../../src/model/plan/cluster-plan.js';
 
 export class MemoryMachine implements MachineFaultControl {
   rule = healthyMachineRule;
@@ -50,7 +50,7 @@ export class MemoryMachine implements MachineFaultControl {
 
 export class MemoryNode implements NodeHandle {
   readonly cluster = 'memory';
-  readonly plan: NodePlan;
+  plan: NodePlan;
   readonly clientUrls: string[] = [];
   readonly peerUrls: readonly string[] = [];
   readonly doorUrls: readonly string[] = [];
@@ -107,6 +107,11 @@ export class MemoryNode implements NodeHandle {
   pause(): Promise<void> {
     if (this.state === 'running') return this.#setState('paused');
     return Promise.reject(new ClusterError('E_FAILED', `${this.plan.name} is ${this.state}`));
+  }
+
+  applySettings(settings: NodeSettings): Promise<void> {
+    this.plan = { ...this.plan, ...settings };
+    return Promise.resolve();
   }
 
   restartUnit(unit: string): Promise<void> {

@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { findPackagesWithDependencies } from '@corral/kit/internal';
-import { components, runsOn } from '../../daemon/dev/components.js';
+import { components, findComponent, runsOn } from '../../daemon/dev/components.js';
 import type { Component } from '../../daemon/dev/components.js';
 import {
   discoveryDevDir,
@@ -25,6 +25,7 @@ import {
 import { ClusterState } from '../../model/state/cluster-state.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+import { services, splitSettingName } from '../../model/store-settings/component-options.js';
 
 /** Returns a warning for each outdated component, or none if Corral does not run from a working tree. */
 export async function listOutdatedCode(
@@ -82,6 +83,28 @@ export async function listOutdatedCode(
       first.node === undefined ? '' : ` on ${changes.map(({ node }) => node?.name).join(' ')}`;
     return [
       `${name}${location} is older than ${relative(tree, first.file)}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
+    ];
+  });
+}
+
+/** The harness cannot load the validators of an image, so it checks `settings` with its own build. */
+export async function listUncheckedSettings(
+  settings: readonly string[],
+  status: ClusterStatus,
+): Promise<readonly Hint[]> {
+  const currentCode = await identifyBuild(status, findInstallation());
+  return settings.flatMap((setting): readonly Hint[] => {
+    const component = findComponent(
+      services.get(splitSettingName(setting).component)?.program ?? 'etcd2',
+    );
+    const names = listHosts(component, status).flatMap((node) =>
+      node === undefined || node.code === currentCode || component.program in node.dev
+        ? []
+        : [node.name],
+    );
+    if (names.length === 0) return [];
+    return [
+      `the image of ${names.join(' ')} is from another build, which may ignore ${setting}; to replace it: corral upgrade${nameFlag(status.name)}`,
     ];
   });
 }

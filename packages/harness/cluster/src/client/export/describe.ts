@@ -24,6 +24,8 @@ import {
   listOmittedSettings,
 } from './omissions.js';
 import { addNodesCommand } from '../../model/status/missing-nodes.js';
+import { selectSettings, services } from '../../model/store-settings/component-options.js';
+import { requestedSettings, toFlagEntries } from '../../model/store-settings/requested-settings.js';
 
 export type ExportOptions = {
   /** The etcd implementation that the new cluster runs. Defaults to the one that this cluster runs. */
@@ -67,6 +69,7 @@ export function describeForExport(
       })),
       ...omittedSettings.others,
       ...describeManualChanges(plan.nodes),
+      ...describeServiceOptions(plan),
     ],
   };
 }
@@ -99,6 +102,14 @@ function describeMissingImage({ kind, image }: ExportedStore): readonly Omission
   if (kind === 'etcd') return [];
   const instead = 'build it with "corral image build etcd2"';
   return [{ what: `the image ${image}`, why: 'it is not published in any registry', instead }];
+}
+
+function describeServiceOptions(plan: ClusterPlan): readonly Omission[] {
+  const settings = toFlagEntries(requestedSettings(plan) ?? {});
+  return selectSettings(settings, ...services.keys()).map(([name, value]) => ({
+    what: `--set ${name}=${value}`,
+    why: "only etcd's settings are exported",
+  }));
 }
 
 function describeManualChanges(nodes: readonly NodePlan[]): readonly Omission[] {

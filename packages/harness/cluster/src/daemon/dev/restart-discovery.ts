@@ -24,18 +24,18 @@ export async function restartDiscovery(
 ): Promise<number> {
   const startedAt = clock.now();
   const wasRunning = discovery.url !== undefined;
-  const restartAfter = async (action: 'apply' | 'undo'): Promise<void> => {
-    await change[action]();
-    await debuggers.whileDetached(discoveryName, async () => {
+  const restart = (): Promise<void> =>
+    debuggers.whileDetached(discoveryName, async () => {
       await discovery.stop();
       if (wasRunning) await discovery.start();
     });
-  };
+  await change.apply();
   emit({ kind: 'step', name: discoveryName, state: 'started' });
   try {
-    await restartAfter('apply');
+    await restart();
   } catch (error) {
-    const rollbackText = await restartAfter('undo').then(
+    await change.undo();
+    const rollbackText = await restart().then(
       () => `the previous ${change.noun} was restored`,
       (rollbackError: unknown) =>
         `it also failed to start with the previous ${change.noun}: ${errorMessage(rollbackError)}`,

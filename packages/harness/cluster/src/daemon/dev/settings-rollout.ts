@@ -52,33 +52,47 @@ async function changeNodes(
   };
   const component = findComponent(services.get(prefix)?.program ?? 'etcd2');
   const change = new SettingsChange(component, settings, savePlan);
-  const status = await rolloutEnv.status();
-  const nodes = status.nodes.filter(({ role }) => prefix !== 'store' || role === 'central');
-  // A paused node would resume without a boot, and so with its old settings.
-  const paused = nodes.find(({ state }) => state === 'paused');
-  if (paused !== undefined) {
-    throw new ClusterError('E_FAILED', `${paused.name} is paused, so ${change.title} was not set`, {
-      remedies: [`corral fault heal ${paused.name}${nameFlag(status.name)}`],
-    });
-  }
   const needsRestart = (node: NodeStatus): boolean =>
     node.state === 'running' &&
     node.removed !== true &&
     node.damage === undefined &&
     runsOn(component, node) &&
     (prefix !== 'proxy' || node.role === 'worker');
-  const names = nodes.filter(needsRestart).map(({ name }) => name);
-  if (names.length > 0) await runRollout(change, { names }, rolloutEnv);
-  if (signal.aborted) return;
-  for (const { name } of nodes.filter((node) => !change.hasRestarted(node.name))) {
-    await change.install(getHandle(name));
-    await savePlan(getHandle(name));
+  const visited = new Set<string>();
+  let nodes: readonly NodeStatus[];
+  // A node that returns during a round has booted with the old settings, and needs another round.
+  for (;;) {
+    const status = await rolloutEnv.status();
+    nodes = status.nodes.filter(
+      ({ name, role }) => !change.hasRestarted(name) && (prefix !== 'store' || role === 'central'),
+    );
+    rejectPausedNodes(nodes, status.name, change);
+    const names = nodes
+      .filter((node) => needsRestart(node) && !visited.has(node.name))
+      .map(({ name }) => name);
+    if (names.length === 0) break;
+    await runRollout(change, { names }, rolloutEnv);
+    if (signal.aborted) return;
+    for (const name of names) visited.add(name);
   }
-  if (names.length === 0 && services.has(prefix))
-    emit({
-      kind: 'warning',
-      text: `no node runs ${component.program}: ${change.title} applies when it starts`,
-    });
+  await Promise.all(nodes.map(({ name }) => change.install(getHandle(name))));
+  for (const { name } of nodes) await savePlan(getHandle(name));
+  if (visited.size > 0 || !services.has(prefix)) return;
+  const text = `no node runs ${component.program}: ${change.title} applies when it starts`;
+  emit({ kind: 'warning', text });
+}
+
+/** A paused node would resume without a boot, and so with its old settings. */
+function rejectPausedNodes(
+  nodes: readonly NodeStatus[],
+  cluster: string,
+  { title }: SettingsChange,
+): void {
+  const paused = nodes.find(({ state }) => state === 'paused');
+  if (paused === undefined) return;
+  throw new ClusterError('E_FAILED', `${paused.name} is paused, and cannot be given ${title}`, {
+    remedies: [`corral fault heal ${paused.name}${nameFlag(cluster)}  # then try again`],
+  });
 }
 
 async function changeDiscovery(

@@ -17,6 +17,7 @@ import { withCloudConfig } from './reload.js';
 import {
   findChangedSettings,
   formatSetOptions,
+  requestedSettings,
   settingsWithOwnFlag,
 } from '../store-settings/requested-settings.js';
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
@@ -301,7 +302,10 @@ export function clusterExistsError(
     diffs.length === 0 ? '' : `; your options differ from it: ${descriptions.join(', ')}`;
   const sizeText = `${count('central')}+${count('worker')} nodes`;
   const state = running ? `has been running since ${plan.createdAt}` : 'already exists (stopped)';
-  const newSpec = toNewClusterSpec(spec, plan);
+  const newSpec = toNewClusterSpec(
+    { ...spec, set: { ...requestedSettings(plan), ...spec.set } },
+    plan,
+  );
   const remedies = [
     ...new Set(diffs.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
   ];

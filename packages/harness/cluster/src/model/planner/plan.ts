@@ -129,7 +129,8 @@ export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConf
     preset,
     enableV3: isV3Requested(plan),
     failover: requestedFailover(plan),
-    set: requestedSettings(plan),
+    // If an unfinished rollout has left different values, those of the first member apply.
+    set: requestedSettings({ ...plan, nodes: centralNodes(plan.nodes).slice(0, 1) }),
     ignoreUnknown: true,
   };
   const node = withInheritedDefaults(plan, nameAddedNode(planNode(spec, role, index, plan), plan));

@@ -26,6 +26,7 @@ import { storeVariables } from '../store-settings/store-settings.js';
 import {
   findChangedSettings,
   planDiscoveryOptions,
+  requestedSettings,
   withSettings,
 } from '../store-settings/requested-settings.js';
 import { effectiveFailover } from '../store-settings/failover-setting.js';
@@ -180,7 +181,8 @@ export function withCloudConfigs(
 export function checkChangedSettings(plan: ClusterPlan, spec: ClusterSpec): readonly string[] {
   if (findChangedSettings(spec.set ?? {}, plan).length === 0) return [];
   const nodes = plan.nodes.map((node) => withSettings(node, spec.set ?? {}));
-  const warnings = validateSettings(nodes, { ...spec, from: plan.data?.path });
+  const set = { ...requestedSettings(plan), ...spec.set };
+  const warnings = validateSettings(nodes, { ...spec, set, from: plan.data?.path });
   return [...new Set(warnings.map(({ text }) => text))];
 }
 

@@ -3,10 +3,10 @@
 import { ClusterError, nearestName } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { resolveSettingName, flagToEnvVar } from '@corral/kv-raft/settings';
-import { locateSetting } from '../plan/cloud-config.js';
+import { getUserData, locateSetting } from '../plan/cloud-config.js';
 import type { ClusterPlan, ClusterSpec, NodePlan, PlanWarning } from '../plan/cluster-plan.js';
 import { installedValidators, selectValidators } from '../plan/validators.js';
-import type { Validators, WithValidators } from '../plan/validators.js';
+import type { OptionValidator, Validators, WithValidators } from '../plan/validators.js';
 import {
   mergeOptions,
   normalizeOptionName,
@@ -15,7 +15,7 @@ import {
   splitSettingName,
   toVariables,
 } from './component-options.js';
-import type { Setting } from './component-options.js';
+import type { Service, Setting } from './component-options.js';
 import { defaultsVariable } from './defaults-setting.js';
 import {
   findChangedSettings,
@@ -35,8 +35,6 @@ type CheckContext = {
   readonly spec: SettingsSpec;
   /** Empty for a new cluster. */
   readonly nodes: readonly NodePlan[];
-  /** The settings that the cluster already has. */
-  readonly stored: Settings;
   /** Throws for a name that the code does not know, unless a stored setting is being removed. */
   readonly rejectUnknown: (programName: string, nearest: string | undefined) => void;
 };
@@ -65,7 +63,7 @@ export function checkSettings(
     if (/[\r\n\0]/.test(value))
       throw settingError([name, JSON.stringify(value)], 'must be a single line');
     const check = isEtcdSetting(setting) ? checkEtcdSetting : checkServiceOption;
-    check(setting, { spec, nodes: existing?.nodes ?? [], stored, rejectUnknown });
+    check(setting, { spec, nodes: existing?.nodes ?? [], rejectUnknown });
   }
 }
 
@@ -124,7 +122,10 @@ function checkEtcdSetting(
   }
   if (store === 'etcd' || !results.every((result) => result.kind === 'unknown')) return;
   const nearest = results.find((result) => result.nearest !== undefined)?.nearest;
-  if (component === 'store') return rejectUnknown('etcd', nearest);
+  if (component === 'store') {
+    rejectUnknown('etcd', nearest);
+    return;
+  }
   const prefixed = `proxy-${option}`;
   const lacksPrefix = validators.some(
     ({ etcd2 }) => etcd2.checkSetting(prefixed, '', store).kind !== 'unknown',
@@ -137,12 +138,21 @@ function checkEtcdSetting(
 
 /**
  * `corral dev` skips the nodes that do not run a service, so their code must not reject an option.
- * If there is development code, the option is therefore valid if any of that code accepts it.
+ * If there is development code, an option is therefore valid if any of that code accepts it.
  */
-function checkServiceOption(
-  setting: Setting,
-  { spec, nodes, stored, rejectUnknown }: CheckContext,
-): void {
+function listServiceValidators(
+  { program, unit }: Service,
+  spec: WithValidators,
+  nodes: readonly NodePlan[],
+): readonly OptionValidator[] {
+  const installed = installedValidators[program];
+  const devValidators = listValidators(spec, unit === undefined ? [] : nodes)
+    .map((validators) => validators[program])
+    .filter((validator) => validator !== installed);
+  return devValidators.length === 0 ? [installed] : [...new Set(devValidators)];
+}
+
+function checkServiceOption(setting: Setting, { spec, nodes, rejectUnknown }: CheckContext): void {
   const { component, option } = splitSettingName(setting[0]);
   const service = services.get(component);
   if (service === undefined) {
@@ -150,11 +160,6 @@ function checkServiceOption(
     throw settingError(setting, `unknown component "${component}"; the components are ${prefixes}`);
   }
   const { program, unit, reservedPattern } = service;
-  const installed = installedValidators[program];
-  const devValidators = listValidators(spec, unit === undefined ? [] : nodes)
-    .map((validators) => validators[program])
-    .filter((validator) => validator !== installed);
-  const candidates = devValidators.length === 0 ? [installed] : devValidators;
   if (reservedPattern.test(option)) {
     throw settingError(setting, "the cluster's own configuration depends on this option", [
       unit === undefined
@@ -162,25 +167,40 @@ function checkServiceOption(
         : 'set it in a cloud-config',
     ]);
   }
-  const readers = candidates.filter(({ optionNames }) => optionNames.includes(option));
-  if (readers.length === 0) {
-    const nearest = nearestName(
-      option,
-      candidates.flatMap(({ optionNames }) => optionNames),
+  const names = listServiceValidators(service, spec, nodes).flatMap(
+    ({ optionNames }) => optionNames,
+  );
+  if (names.includes(option)) return;
+  const nearest = nearestName(option, names);
+  rejectUnknown(program, nearest && `${component}.${nearest}`);
+}
+
+/** A service's options may depend on each other and on the cloud-config, so they are checked together. */
+function checkServiceValues(nodes: readonly NodePlan[], spec: SettingsSpec): void {
+  for (const [component, service] of services) {
+    const options = mergeOptions({}, selectSettings(toFlagEntries(spec.set ?? {}), component));
+    if (Object.keys(options).length === 0) continue;
+    const variables = toVariables(Object.entries(options));
+    const sections = [{}, ...nodes.map((node) => readSection(node, component))];
+    // Code that does not know an option would accept any value.
+    const candidates = listServiceValidators(service, spec, nodes);
+    const readers = candidates.filter(({ optionNames }) =>
+      Object.keys(options).every((name) => optionNames.includes(splitSettingName(name).option)),
     );
-    return rejectUnknown(program, nearest && `${component}.${nearest}`);
+    const problems = (readers.length === 0 ? candidates : readers).flatMap(({ checkOptions }) =>
+      sections.map((section) => checkOptions({ ...section, ...variables })),
+    );
+    if (problems.includes(undefined)) continue;
+    const reason = `${service.program} would not start: ${problems[0] ?? ''}`;
+    throw new ClusterError('E_CONFIG', `${formatSetOptions(options).join(' ')}: ${reason}`);
   }
-  // Options may depend on each other, so they are checked together.
-  const options = Object.entries(
-    mergeOptions({}, selectSettings(toFlagEntries({ ...stored, ...spec.set }), component)),
-  );
-  const problems = readers.map(({ checkOptions }) => checkOptions(toVariables(options)));
-  if (problems.includes(undefined)) return;
-  const optionsText = formatSetOptions(Object.fromEntries(options)).join(' ');
-  throw new ClusterError(
-    'E_CONFIG',
-    `${optionsText}: ${program} would not start: ${problems[0] ?? ''}`,
-  );
+}
+
+function readSection(node: NodePlan, component: string): Readonly<Record<string, string>> {
+  const data = getUserData(node);
+  const section = (['fleet', 'locksmith', 'flannel'] as const).find((name) => name === component);
+  if (data.kind !== 'cloud-config' || section === undefined) return {};
+  return Object.fromEntries(data.config[section].map(({ variable, value }) => [variable, value]));
 }
 
 /**
@@ -227,13 +247,14 @@ function settingError([name, value]: Setting, reason: string, remedies: readonly
 
 /**
  * Returns a warning, with the reason, for each setting that has no effect. Throws ClusterError
- * E_CONFIG for settings with which a member would not start.
+ * E_CONFIG for settings with which a member or a service would not start.
  */
 export function validateSettings(
   nodes: readonly NodePlan[],
   spec: SettingsSpec,
 ): readonly PlanWarning[] {
   const { set = {} } = spec;
+  checkServiceValues(nodes, spec);
   const members = nodes.filter(({ role }) => role === 'central');
   const warnings = toFlagEntries(set)
     .filter(isEtcdSetting)

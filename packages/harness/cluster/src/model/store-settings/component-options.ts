@@ -6,7 +6,7 @@ import type { ServiceProgram } from '../plan/validators.js';
 
 export type Setting = readonly [name: string, value: string];
 
-type Service = {
+export type Service = {
   readonly program: ServiceProgram;
   readonly variablePrefix: string;
   readonly unit?: string;
@@ -32,7 +32,7 @@ export const services: ReadonlyMap<string, Service> = new Map<string, Service>([
       program: 'locksmithd',
       variablePrefix: 'LOCKSMITHD_',
       unit: 'locksmithd.service',
-      reservedPattern: /^(etcd-(\w+file|username|password)|endpoint|group)$/,
+      reservedPattern: /^(etcd-(\w+file|username|password)|endpoint|group|reboot-strategy)$/,
     },
   ],
   [

@@ -22,8 +22,8 @@ export type Settings = NonNullable<ClusterSpec['set']>;
 export const settingsWithOwnFlag = ['enable-v3', 'failover'];
 
 /**
- * Returns the cluster's current `--set` settings, or undefined if there are none. Added nodes get
- * the same settings. Omits a value that an unfinished rollout has left on only some nodes.
+ * Returns the cluster's current `--set` settings, or undefined if there are none.
+ * Omits a value that an unfinished rollout has left on only some nodes.
  */
 export function requestedSettings(
   plan: Pick<ClusterPlan, 'nodes' | 'etcd' | 'discoveryOptions'>,

@@ -61,7 +61,6 @@ export class DockerDiscovery {
   }
 
   async setOptions(options: ClusterPlan['discoveryOptions'] = {}): Promise<void> {
-    this.#serviceOptions = options;
     const entrypoint = String((await this.inspect())?.Config.Entrypoint ?? entryScript);
     if (Object.keys(options).length > 0 && !entrypoint.includes(optionsPath)) {
       throw new ClusterError(
@@ -75,6 +74,7 @@ export class DockerDiscovery {
         },
       );
     }
+    this.#serviceOptions = options;
     const lines = Object.entries(discoveryVariables(options)).map(
       ([name, value]) => `export ${shellQuote(`${name}=${value}`)}\n`,
     );

@@ -40,7 +40,7 @@ export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promis
 }
 
 /** Throws ClusterError E_CONFIG if the spec has a setting that this etcd does not support. */
-async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promise<void> {
+export async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promise<void> {
   const options = { timeout: execTimeoutMs, env: {} };
   const { stdout } = await promisify(execFile)(file, ['--help'], options);
   const flags = [...stdout.matchAll(/^\s+--([\w-]+)/gm)].map(([, name = '']) => name);

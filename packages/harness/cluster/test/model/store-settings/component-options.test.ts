@@ -10,7 +10,7 @@ import {
   requestedSettings,
   withSettings,
 } from '../../../src/model/store-settings/requested-settings.js';
-import { testPlan } from '../../support/plan.js';
+import { singleMemberConfig, testPlan } from '../../support/plan.js';
 
 function applyToStopped(plan: ClusterPlan, set: ClusterSpec['set']) {
   const spec = { ...planToSpec(plan), set: { ...requestedSettings(plan), ...set } };
@@ -35,6 +35,16 @@ describe('the options of a component', () => {
     ['fleet.metadata', 'a=b\nExecStart=/bin/true', 'must be a single line'],
   ])('rejects %s=%j', (name, value, message) => {
     expect(() => testPlan({ set: { [name]: value } })).toThrow(message);
+  });
+
+  it('are checked together with the section of the cloud-config', () => {
+    const set = { 'locksmith.reboot-window-length': '2h' };
+    const central = singleMemberConfig(
+      '  locksmith: { window_start: "04:00", window_length: 1h }\n',
+    );
+
+    expect(() => testPlan({ set })).toThrow('locksmithd would not start');
+    expect(requestedSettings(testPlan({ set, cloudConfigs: { central } }))).toEqual(set);
   });
 
   it('reach the first worker of a cluster, and no member', () => {

@@ -130,9 +130,9 @@ describe('settings that have no effect', () => {
     expect(planWarnings({ set: { [name]: true } })).toEqual([]);
   });
 
-  it('warns about a setting that only proxies read, or that needs the v3 API when it is disabled', () => {
-    expect(planWarnings({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
-      expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: .*only proxies read/),
+  it('warns about a proxy setting without workers, or one that needs the v3 API when it is disabled', () => {
+    expect(planWarnings({ workers: 0, set: { 'proxy-dial-timeout': 5 } })).toEqual([
+      expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: only workers read/),
     ]);
     expect(
       planWarnings({ enableV3: false, set: { 'max-txn-ops': 5, 'snapshot-count': 5 } }),

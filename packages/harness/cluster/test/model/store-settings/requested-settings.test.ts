@@ -102,14 +102,20 @@ describe('a cluster-wide setting', () => {
     const { plan: oldPlan } = planWithSettings(undefined);
     const requestedSpec = { ...baseSpec, set: { 'max-txn-ops': 64 } };
 
-    expect(listDifferences(requestedSpec, oldPlan)).toEqual(['max-txn-ops: default -> 64']);
-    expect(clusterExistsError(requestedSpec, oldPlan, true).remedies[0]).toBe(
-      'corral stop x && corral up x --set max-txn-ops=64',
-    );
     const newPlan = withCloudConfigs(oldPlan, requestedSpec).plan;
     expect(nodesHaveVariable(newPlan, txnLimit)).toEqual([true, true, false]);
     expect(listDifferences(requestedSpec, newPlan)).toEqual([]);
     expect(listDifferences(baseSpec, newPlan)).toEqual([]);
+  });
+
+  it('needs a stopped cluster only if all members must agree on it', () => {
+    const { plan } = planWithSettings(undefined);
+    const requestedSpec = { ...baseSpec, set: { 'max-txn-ops': 64, failover: 'quick' } };
+
+    expect(listDifferences(requestedSpec, plan)).toEqual(['failover: default -> quick']);
+    expect(clusterExistsError(requestedSpec, plan, true).remedies[0]).toBe(
+      'corral stop x && corral up x --set failover=quick',
+    );
   });
 
   it.each([

@@ -1,4 +1,4 @@
-// Tests development code for the components that the daemon runs itself: the discovery service, and
+// Tests development code for the components that the daemon starts itself: the discovery service, and
 // coreos-cloudinit when a node boots.
 import { readdirSync } from 'node:fs';
 import { systemClock } from '@corral/kit';
@@ -33,8 +33,10 @@ async function createFixture(): Promise<{
 
 describe('development code for the discovery service', () => {
   const devBuild = stampCode(
-    `export const startDiscoveryService = () =>
-      Promise.resolve({ url: 'http://replaced', handle() {}, close: () => Promise.resolve() });\n`,
+    `import { writeSync } from 'node:fs';
+    import { createServer } from 'node:http';
+    const [host, port] = process.argv[process.argv.indexOf('--addr') + 1].split(':');
+    createServer((_, response) => response.end('replaced')).listen(port, host, () => writeSync(3, 'ready'));\n`,
   );
 
   function rollOut(
@@ -56,15 +58,15 @@ describe('development code for the discovery service', () => {
     const events: RolloutEvent[] = [];
 
     const rollout = await rollOut(runtime, devBuild.text, events);
-    const urlWithDevCode = runtime.discovery.url;
+    const responseWithDevCode = await (await fetch(`${initialUrl}/health`)).text();
     const rollback = await rollOut(runtime, undefined);
 
     expect(rollout.nodes).toMatchObject([{ node: 'discovery', was: null, now: devBuild.hash }]);
     expect(events.at(-1)).toMatchObject({
       name: 'discovery',
-      text: `installed code → ${devBuild.hash} · http://replaced`,
+      text: `installed code → ${devBuild.hash} · ${initialUrl}`,
     });
-    expect(urlWithDevCode).toBe('http://replaced');
+    expect(responseWithDevCode).toBe('replaced');
     expect(rollback.nodes).toMatchObject([{ node: 'discovery', was: devBuild.hash, now: null }]);
     expect(runtime.discovery.url).toBe(initialUrl);
   });
@@ -89,10 +91,13 @@ describe('development code for the discovery service', () => {
     await expect(failure).rejects.toMatchObject({
       code: 'E_DEV_WORSE',
       message: expect.stringMatching(
-        /^discovery-service [0-9a-f]{12} failed to start: broken on purpose; the previous code was restored/,
+        /^discovery-service [0-9a-f]{12} failed to start: it exited with 1; the previous code was restored/,
       ) as string,
     });
-    await expect(failure).rejects.toHaveProperty('details.log.0', 'Error: broken on purpose');
+    await expect(failure).rejects.toHaveProperty(
+      'details.log',
+      expect.arrayContaining(['Error: broken on purpose']),
+    );
     expect(runtime.discovery.url).toBe(initialUrl);
     expect(listCode(runtime.discovery.devDir ?? '')).toEqual({});
   });

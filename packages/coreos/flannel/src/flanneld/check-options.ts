@@ -1,8 +1,8 @@
 // Lists and validates the FLANNELD_* options for `corral up --set`. The CLI loads this module at
 // every start, so it must not import a server or an etcd client.
 import { errorMessage } from '@corral/kit';
-import { checkInterfaceSettings } from './flanneld/interface.js';
-import { flags, readSettings } from './flanneld/settings.js';
+import { checkInterfaceSettings } from './interface.js';
+import { flags, readSettings } from './settings.js';
 
 export const optionNames: readonly string[] = Object.keys(flags).filter(
   (name) => name !== 'help' && name !== 'version',

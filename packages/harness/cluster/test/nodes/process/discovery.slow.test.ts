@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { seededPrng, silentLogger, systemClock } from '@corral/kit';
+import { join } from 'node:path';
+import { jsonLogger, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { freePort, ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -9,14 +10,18 @@ import { caCertPath } from '../../../src/nodes/process/environment/node-environm
 import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
 
-async function createDiscovery(clusterDir: string, clock: Clock): Promise<ClusterDiscovery> {
+async function createDiscovery(
+  clusterDir: string,
+  clock: Clock,
+  logger = silentLogger,
+): Promise<ClusterDiscovery> {
   return new ClusterDiscovery({
     plan: testPlan({}, { number: 0, discoveryPort: await freePort() }),
     clusterDir,
     pid: process.pid,
     clock,
     prng: seededPrng(1),
-    logger: silentLogger,
+    logger,
   });
 }
 
@@ -48,32 +53,32 @@ it('keeps the CA that the nodes trust when it is stopped and started again', asy
 
 describe('a discovery service that has crashed', () => {
   /** Crashes at once after its first start, fails to start the second time, and then works. */
-  const { text } = stampCode(`let starts = 0;
-export async function startDiscoveryService({ clock, onFatal }) {
-  starts += 1;
-  if (starts === 1) clock.setTimer(0, () => onFatal(new Error('crash')));
-  if (starts === 2) throw new Error('still broken');
-  return { url: 'http://start-' + starts, handle() {}, close: async () => {} };
-}
+  const { text } = stampCode(`import fs from 'node:fs';
+const file = new URL('starts', import.meta.url);
+fs.appendFileSync(file, 'x');
+const starts = fs.statSync(file).size;
+if (starts === 2) process.exit(2);
+fs.writeSync(3, 'ready');
+if (starts === 3) setInterval(() => {}, 1000);
 `);
 
   async function startAndCrash() {
     const clock = new ManualClock();
-    const discovery = await createDiscovery(createTempDir(), clock);
-    const { sourceMapsEnabled } = process;
+    const failures: string[] = [];
+    const logger = jsonLogger({ clock, write: (line) => void failures.push(line) });
+    const discovery = await createDiscovery(createTempDir(), clock, logger);
     onTestFinished(() => discovery.stop());
-    // Loading development code enables source maps in this process.
-    onTestFinished(() => process.setSourceMapsEnabled(sourceMapsEnabled));
     writeCode(discovery.devDir, 'discovery-service', text);
     await discovery.start();
-    await clock.advance(1);
+    await expect.poll(() => failures.length, { timeout: 30_000 }).toBe(1);
     return { clock, discovery };
   }
 
   it('is restarted until a start succeeds', async () => {
     const { clock, discovery } = await startAndCrash();
+    const countStarts = () => readFileSync(join(discovery.devDir, 'starts')).length;
 
-    await expect.poll(() => clock.advance(10_000).then(() => discovery.url)).toBe('http://start-3');
+    await expect.poll(() => clock.advance(200).then(countStarts), { timeout: 30_000 }).toBe(3);
   });
 
   it('is not restarted after a stop', async () => {
@@ -83,6 +88,6 @@ export async function startDiscoveryService({ clock, onFatal }) {
     await clock.advance(60_000);
 
     expect(discovery.url).toBeUndefined();
-    await expect(discovery.start()).rejects.toThrow('still broken');
+    await expect(discovery.start()).rejects.toThrow('it exited with 2');
   });
 });

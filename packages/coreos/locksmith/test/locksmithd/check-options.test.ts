@@ -1,7 +1,7 @@
 // Tests of the options that `corral up --set` passes as environment variables.
 import { expect, it } from 'vitest';
-import { checkOptions, optionNames } from '../src/check-options.js';
-import { readSettings } from '../src/locksmithd/settings.js';
+import { checkOptions, optionNames } from '../../src/locksmithd/check-options.js';
+import { readSettings } from '../../src/locksmithd/settings.js';
 
 it('lists the options that have a variable', () => {
   expect(optionNames).toEqual(

@@ -1,6 +1,6 @@
 // Tests of the options that `corral up --set` passes as environment variables.
 import { expect, it } from 'vitest';
-import { checkOptions, optionNames } from '../src/check-options.js';
+import { checkOptions, optionNames } from '../../src/flanneld/check-options.js';
 
 it('lists the options that have a variable', () => {
   expect(optionNames).toEqual(expect.arrayContaining(['ip-masq', 'iface']));

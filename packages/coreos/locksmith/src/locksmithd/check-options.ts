@@ -1,8 +1,8 @@
 // Lists and validates the LOCKSMITHD_* options for `corral up --set`. The CLI loads this module at
 // every start, so it must not import a server or an etcd client.
 import { errorMessage } from '@corral/kit';
-import { readSettings, variables } from './locksmithd/settings.js';
-import { hasVariable, options } from './options.js';
+import { readSettings, variables } from './settings.js';
+import { hasVariable, options } from '../options.js';
 
 export const optionNames: readonly string[] = [
   ...options.filter((option) => hasVariable(option, 'LOCKSMITHD')).map(({ name }) => name),

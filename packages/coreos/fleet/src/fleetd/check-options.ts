@@ -1,8 +1,8 @@
 // Lists and validates the FLEET_* options for `corral up --set`. The CLI loads this module at
 // every start, so it must not import a server or an etcd client.
 import { errorMessage } from '@corral/kit';
-import { parseConfig } from './fleetd/config.js';
-import { defaults, parseSettings } from './fleetd/settings.js';
+import { parseConfig } from './config.js';
+import { defaults, parseSettings } from './settings.js';
 
 export const optionNames: readonly string[] = Object.keys(defaults).map((key) =>
   key.replaceAll('_', '-'),
