@@ -47,6 +47,8 @@ function toProject(group: TestGroup): TestProjectInlineConfiguration {
       isolate: false,
       unstubEnvs: true,
       retry: 0,
+      // The harness imports the bundles of `corral dev`, which would take seconds to transform.
+      server: { deps: { external: [/\/(dev|programs|corral-dev-\w+)\/[\w-]+\.mjs/] } },
       // These timeouts only stop hung tests. A test that boots nodes takes about 30 seconds, and
       // several times as long on a busy machine.
       testTimeout: 180_000,

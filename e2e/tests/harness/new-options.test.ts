@@ -88,7 +88,7 @@ async function deploy(cluster: Cluster, name: string, tree: TreeCopy, inspect = 
   return cluster.dev({ component: component.name, text, inspect });
 }
 
-/** Does what `corral up --set` does. */
+/** The library's form of `corral up` for an existing cluster. */
 async function up(cluster: Cluster, changes: Partial<ClusterSpec>): Promise<void> {
   const { name, nodes } = cluster.plan;
   const central = nodes.filter(({ role }) => role === 'central').length;

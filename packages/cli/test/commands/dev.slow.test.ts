@@ -295,7 +295,7 @@ describe('corral dev', () => {
       2,
       /discovery-service does not run on a node; omit the node names/,
     ],
-    [['dev', 'etcdctl', '--inspect'], 2, /only kv-raft, the proxy and discovery-service can be/],
+    [['dev', 'etcdctl', '--inspect'], 2, /only long-running programs can be/],
     [['dev', '--reset', '--inspect'], 2, /--reset and --inspect cannot be used together/],
     [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
   ] as const)('rejects %j', async (args, exitCode, message) => {
