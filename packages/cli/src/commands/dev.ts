@@ -1,5 +1,6 @@
 // Implements `corral dev`, which builds a component from the working tree and rolls it out to
 // running nodes, once or after every change. `--reset` restores the installed code.
+import { requestedSettings } from '@corral/cluster';
 import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import {
   Coalescer,
@@ -57,6 +58,8 @@ export async function runDev(
   if (componentName === undefined) {
     throw new UsageError(`specify a component: ${components.map(({ name }) => name).join(', ')}`);
   }
+  if (componentName === 'cli')
+    throw new UsageError('the cli runs on no node; to rebuild it: npm run package');
   const component = findComponent(componentName);
   const tree = findWorkingTree(flags.from ?? import.meta.dirname);
   const cluster = await openCluster(undefined, flags, context);
@@ -373,6 +376,12 @@ async function reset(
   }
   if (resetReports.length === 0)
     printOut(context, 'nothing to reset: all nodes run the installed code\n');
+  const settings = Object.entries(requestedSettings(cluster.plan) ?? {}).filter(
+    ([, value]) => value !== '',
+  );
+  if (resetReports.length === 0 || settings.length === 0 || flags.quiet === true) return;
+  const names = settings.map(([name]) => name).join(', ');
+  printErr(context, `still set, and ignored by code that does not know them: ${names}\n`);
 }
 
 function appliesToTargets(targets: readonly string[]): (component: Component) => boolean {

@@ -418,12 +418,14 @@ describe('corral up --dev', () => {
     await up();
 
     const rejected = await up('--dev');
+    const typo = await up('--recreate', '--set', 'max-txn-op=5');
     const recreated = await up('--dev', '--recreate', '--yes');
     const before = await readNode();
     const reconfigured = await up('--set', 'max-txn-ops=5');
     const repeated = await up('--set', 'max-txn-ops=5');
 
     expect(rejected.stderr).toMatch(/--dev needs a first boot[^]*corral up fresh --recreate --dev/);
+    expect(typo.stderr).toContain('corral up fresh --recreate --set max-txn-ops=5');
     expect(recreated.stderr).not.toContain('is older than');
     expect(Object.keys(before.dev)).toEqual(expect.arrayContaining(['etcd2', 'coreos-cloudinit']));
     expect([reconfigured.stdout, repeated.stdout]).toEqual([

@@ -1,6 +1,6 @@
 // Implements `corral up` and `corral start`, which return once the cluster is running and has
 // committed a test write.
-import { ClusterError } from '@corral/kit';
+import { ClusterError, hasErrorCode } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import {
   Cluster,
@@ -108,10 +108,11 @@ export async function runUp(
   for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
   using devCode = flags.dev === true ? await buildDevCode(flags, context) : undefined;
   // Repeating the stored settings of a running cluster could undo those of a concurrent command.
-  const isRunning = keptPlan !== undefined && (await existing?.isRunning()) === true;
+  const isRunning =
+    existing !== undefined && replaced === undefined && (await existing.isRunning());
   const set = isRunning ? readSettings(flags.set) : requestedSpec.set;
   const spec = { ...requestedSpec, set, runtime, devCodeDir: devCode?.dir };
-  if (replaced !== undefined) await Cluster.check(context.home, spec, context.environment);
+  if (replaced !== undefined) await checkReplacement(spec, context);
   if (flags.dryRun === true) {
     await printDryRun(spec, existing, replaced, format, context);
     return;
@@ -119,15 +120,21 @@ export async function runUp(
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
   const action = await predictAction(spec, keptPlan && existing);
-  const { cluster, was: previousState } = await boot(spec, action, flags, context);
+  const { cluster, was: previousState } = await boot(spec, action, flags, context).catch(
+    async (error: unknown) => {
+      // The rejected option may exist only in code that is not deployed yet.
+      if (isRunning && hasErrorCode(error, 'E_CONFIG'))
+        await warnOfOutdatedCode(await existing.status(), flags, context);
+      throw error;
+    },
+  );
   // Nodes report their units as they boot, so right after a boot the unit status costs nothing.
   const status = await cluster.status({ asTold: previousState !== 'running' });
   const reportsLimits =
     runtime === 'process' && previousState !== 'running' && flags.quiet !== true;
   const denial = reportsLimits ? await findNamespaceLimits() : undefined;
   if (denial !== undefined) printErr(context, `  warning  ${denial.limits}; ${denial.reason}\n`);
-  const outdated = flags.quiet === true ? [] : await listOutdatedCode(context.home, status);
-  for (const text of outdated) printErr(context, `  warning  ${text}\n`);
+  await warnOfOutdatedCode(status, flags, context);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') {
     await printObject(context, format, status);
@@ -188,6 +195,31 @@ export async function runStart(
     flags.quiet === true ? `started ${cluster.name}\n` : renderStatus(view, context),
   );
   if (flags.verbose === true) printOut(context, formatDetails(cluster, view.status, context));
+}
+
+/** A corrected command must replace the cluster too. */
+async function checkReplacement(spec: ClusterSpec, { home, environment }: Context): Promise<void> {
+  await Cluster.check(home, spec, environment).catch((error: unknown) => {
+    if (!(error instanceof ClusterError)) throw error;
+    const command = `corral up ${spec.name} ` as const;
+    throw error.withRemedies(
+      error.remedies.map((remedy): Remedy =>
+        remedy.startsWith(command) && !remedy.includes('--recreate')
+          ? `${command}--recreate ${remedy.slice(command.length)}`
+          : remedy,
+      ),
+    );
+  });
+}
+
+async function warnOfOutdatedCode(
+  status: ClusterStatus,
+  flags: UpFlags,
+  context: Context,
+): Promise<void> {
+  if (flags.quiet === true) return;
+  for (const text of await listOutdatedCode(context.home, status))
+    printErr(context, `  warning  ${text}\n`);
 }
 
 async function predictAction(

@@ -56,7 +56,7 @@ export async function listOutdatedCode(
     if (!results.has(key)) results.set(key, find());
     return results.get(key);
   };
-  return components.flatMap((component): readonly Hint[] => {
+  const warnings = components.flatMap((component): readonly Hint[] => {
     const { name, program } = component;
     const hosts = listHosts(component, status);
     // A package.json that is being edited must not break the status.
@@ -85,6 +85,16 @@ export async function listOutdatedCode(
       `${name}${location} is older than ${relative(tree, first.file)}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
     ];
   });
+  return [...warnings, ...listUnbuiltCommand(tree, buildTime)];
+}
+
+function listUnbuiltCommand(tree: string, buildTime: number): readonly Hint[] {
+  const file = ['packages/cli', 'packages/harness/cluster']
+    .map((dir) => tryOrUndefined(() => findSourceNewerThan(join(tree, dir), buildTime)))
+    .find(Boolean);
+  return file === undefined
+    ? []
+    : [`corral itself is older than ${relative(tree, file)}; to rebuild it: npm run package`];
 }
 
 /** The harness cannot load the validators of an image, so it checks `settings` with its own build. */

@@ -132,7 +132,7 @@ function explainUnplaced(job: Job, snapshot: Snapshot, nodes: readonly FleetNode
     return `its node ${target.name} is ${target.state}. fleet will reschedule it once it detects this`;
   }
   if (target !== undefined && snapshot.machines.has(target.machineId)) {
-    return `${target.name} has not loaded it yet`;
+    return `${target.name} has not loaded it yet, or cannot reach etcd`;
   }
   const reason = explainUnit(snapshot, job.name)?.summary ?? 'it has just been removed';
   return nodes.reduce(

@@ -56,7 +56,7 @@ export function reloadNodeConfig(
       : withCloudConfig(plan, node, current, { validators });
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const fallbackText = `${node.name} keeps its previous cloud-config`;
+    const fallbackText = `${node.name} keeps its previous cloud-config until it is restarted with a valid one`;
     return { node, warnings: [`${error.message}; ${fallbackText}`] };
   }
 }

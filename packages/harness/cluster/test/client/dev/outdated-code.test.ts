@@ -54,6 +54,14 @@ describe('listOutdatedCode', () => {
     expect(await list({ predatesBuild: true })).toEqual(warningFor('w1'));
   });
 
+  it('says when the command itself needs a rebuild', async () => {
+    const { save, list } = await createFixture();
+
+    save('packages/cli/src/main.ts', 'edited', 30);
+
+    expect(await list()).toEqual([expect.stringMatching(/^corral itself .*npm run package$/)]);
+  });
+
   it('compares development code with the contents of its sources', async () => {
     const { tree, state, save, list } = await createFixture();
     const map = {

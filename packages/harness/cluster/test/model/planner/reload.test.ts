@@ -78,7 +78,7 @@ describe('reloading the cloud-config on a node restart', () => {
     [
       'was deleted',
       undefined,
-      /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config$/,
+      /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config until it is restarted with a valid one$/,
     ],
     ['has a syntax error', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 keeps its previous/],
     [
