@@ -208,6 +208,18 @@ describe('reboot', () => {
     expect(await cluster().readValue(lockKey)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
+  it('keeps the lock if the shutdown kills systemctl and then this command', async () => {
+    const shutdown = new AbortController();
+    const runProgram = (): Promise<number> => {
+      setImmediate(() => shutdown.abort());
+      return Promise.resolve(1);
+    };
+
+    await run('reboot', { runProgram, signal: shutdown.signal });
+
+    expect(await cluster().readValue(lockKey)).toBe('{"semaphore":0,"max":1,"holders":["self"]}');
+  });
+
   it('keeps the lock after a failed reboot if the machine already held it', async () => {
     await run('lock');
 

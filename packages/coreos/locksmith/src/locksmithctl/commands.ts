@@ -4,6 +4,7 @@ import type { LockStatus } from '../reboot-lock.js';
 import type { CommandContext } from './context.js';
 
 const unlockHintAfterMs = 30 * 60_000;
+const shutdownGraceMs = 1_000;
 
 /** Each command's error message prefix, used when it fails to read or change the lock. */
 export const errorPrefixes: Readonly<Record<string, string>> = {
@@ -88,7 +89,8 @@ export async function reboot(context: CommandContext): Promise<number> {
   if (id === undefined) return 1;
   const outcome = await acquire(id, 'locksmithctl reboot', context);
   if (outcome === undefined) return 1;
-  const problem = signal.aborted
+  const wasInterrupted = signal.aborted;
+  const problem = wasInterrupted
     ? 'interrupted'
     : await runProgram(['systemctl', 'reboot']).then(
         (code) => (code === 0 ? undefined : `systemctl reboot exited with ${code}`),
@@ -98,6 +100,12 @@ export async function reboot(context: CommandContext): Promise<number> {
   stderr(`Error rebooting: ${problem}\n`);
   // Only release a lock that this command acquired. An earlier holder may still need it.
   if (outcome === 'held') return 1;
+  // A shutdown kills systemctl too, possibly before its signal reaches this process.
+  await context.clock.sleep(shutdownGraceMs, { signal }).catch(() => undefined);
+  if (signal.aborted && !wasInterrupted) {
+    stderr('This machine may be shutting down, so it still holds the lock.\n');
+    return 1;
+  }
   const [unlockResult] = await Promise.allSettled([context.lock.unlock(id)]);
   stderr(
     unlockResult.status === 'fulfilled'

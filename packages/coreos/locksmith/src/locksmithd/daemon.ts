@@ -21,6 +21,7 @@ export type DaemonOptions = RebootSlotOptions & {
 };
 
 const loginGraceMs = 5 * 60_000;
+const shutdownGraceMs = 5_000;
 const retryMs = 5 * 60_000;
 /** If the machine is still up after this long, the reboot has failed. */
 const rebootTimeoutMs = 7 * 24 * 3_600_000;
@@ -48,8 +49,10 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
       isRebooting = true;
       onStateChange('rebooting');
       const problem = await machine.reboot().then(() => undefined, errorMessage);
-      // The shutdown may kill the reboot command itself. So if this process has been told to stop,
-      // ignore the command's failure.
+      // The shutdown may kill the reboot command itself, and this process can see that before its own
+      // SIGTERM. So the command has only failed if no signal follows.
+      if (problem !== undefined)
+        await clock.sleep(shutdownGraceMs, { signal }).catch(() => undefined);
       if (problem === undefined || signal.aborted) {
         logger.info('Reboot sent. Going to sleep.');
         await clock.sleep(rebootTimeoutMs, { signal });

@@ -211,6 +211,8 @@ describe('locksmithd main loop', () => {
     const results = [() => Promise.reject(new Error('no systemd')), () => Promise.resolve()];
     const daemon = startDaemon(cluster().client, { reboot: () => results.shift()!() });
     daemon.updates.requireReboot();
+    await waitFor(() => expect([daemon.reboots(), daemon.clock.pendingTimers]).toEqual([1, 1]));
+    await daemon.clock.advance(5_000);
     await waitFor(() => expect(daemon.messages()).toContain(unlockedMessage));
 
     expect(daemon.messages()[0]).toBe('Failed to reboot: no systemd. Retrying in 5m0s.');
@@ -219,6 +221,18 @@ describe('locksmithd main loop', () => {
     await daemon.clock.advance(300_000);
 
     await waitFor(() => expect(daemon.reboots()).toBe(2));
+    expect(await listHolders()).toEqual(['self']);
+  });
+
+  it('keeps the lock if the shutdown kills the reboot command before it stops the daemon', async () => {
+    const daemon = startDaemon(cluster().client, {
+      reboot: () => Promise.reject(new Error('killed')),
+    });
+    daemon.updates.requireReboot();
+    await waitFor(() => expect(daemon.reboots()).toBe(1));
+
+    await daemon.stop();
+
     expect(await listHolders()).toEqual(['self']);
   });
 
