@@ -72,6 +72,12 @@ export type ClusterSpec = {
   readonly ports?: readonly number[] | undefined;
   /** A directory of development code with which a new cluster boots, as `corral up --dev` builds it. */
   readonly devCodeDir?: string | undefined;
+  /** TCP ports of nodes to offer on the host's loopback, as `[ROLE|NODE=][HOST_PORT:]PORT`. */
+  readonly publish?: readonly string[] | undefined;
+  /** Host files or directories to show on nodes, as `[ROLE|NODE=]HOST_PATH:NODE_PATH[:rw]`. */
+  readonly mount?: readonly string[] | undefined;
+  /** Images to copy from the host's Docker into the nodes' Docker, as `[ROLE|NODE=]IMAGE`. */
+  readonly loadImage?: readonly string[] | undefined;
   /** Replaces etcd's ports 2379 and 2380 in the built-in cloud-configs. */
   readonly memberPorts?: { readonly client: number; readonly peer: number } | undefined;
   /** Reports unknown cloud-config keys as warnings instead of errors. */
@@ -88,6 +94,27 @@ export type ClusterSpec = {
  * remote clients use for this computer.
  */
 export type PublicPort = { readonly host: string; readonly port: number };
+
+/** Without a target, a rule applies to all nodes. See `selectRules`. */
+export type NodeRule = { readonly target?: CloudConfigTarget };
+
+/** A rule with a `hostPort` always targets a single node. */
+export type PublishRule = NodeRule & { readonly port: number; readonly hostPort?: number };
+
+/** Both paths are absolute, and `source` contains no symlink. */
+export type MountRule = NodeRule & {
+  readonly source: string;
+  readonly path: string;
+  readonly isWritable: boolean;
+};
+
+export type ImageRule = NodeRule & { readonly image: string };
+
+export type PublishedPort = {
+  readonly node: string;
+  readonly port: number;
+  readonly hostPort: number;
+};
 
 export type BarePorts = { readonly client: number; readonly peer: number };
 
@@ -176,6 +203,12 @@ export type ClusterPlan = {
   readonly data?: InitialData;
   /** Ports on localhost that forward to a live member. Absent if there are none. */
   readonly ports?: readonly number[];
+  /** These rules also apply to nodes that are added later. Each is absent if it is empty. */
+  readonly publish?: readonly PublishRule[];
+  readonly mount?: readonly MountRule[];
+  readonly loadImage?: readonly ImageRule[];
+  /** The host ports that the daemon has assigned for `publish`. */
+  readonly publishedPorts?: readonly PublishedPort[];
   /**
    * For container nodes, the address of their Docker daemon. `engineSettings` has the other
    * variables needed to reach it.
