@@ -10,6 +10,7 @@ import {
   initialDataContainerPath,
   initialDataName,
 } from '../../../model/plan/initial-data.js';
+import { selectRules } from '../../../model/plan/node-rules.js';
 import { etcdCommand } from '../../../model/store-settings/etcd-plan.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
@@ -76,6 +77,7 @@ export class NodeContainerFactory {
       discoveryAddress: clusterNetwork(plan.number).discovery,
       etcd: plan.etcd?.file,
       data: copiesData ? undefined : dataDir,
+      hostMounts: selectRules(plan.mount, node),
     });
     await ensureNetwork();
     const engineOptions = engine.isPodman

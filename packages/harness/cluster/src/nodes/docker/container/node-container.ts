@@ -2,7 +2,7 @@
 // `--privileged`. Does no I/O.
 import type Docker from 'dockerode';
 import { macAddress } from '../../../model/plan/addresses.js';
-import type { NodePlan } from '../../../model/plan/cluster-plan.js';
+import type { MountRule, NodePlan } from '../../../model/plan/cluster-plan.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
@@ -29,6 +29,8 @@ export type NodeContainerSpec = {
   readonly etcd?: string | undefined;
   /** The host path of etcd's initial data, if the cluster has some. */
   readonly data?: string | undefined;
+  /** The rules of `--mount` that apply to this node. */
+  readonly hostMounts?: readonly MountRule[];
 };
 
 /** The signal that makes systemd halt gracefully. (systemd(1), SIGRTMIN+3) */
@@ -132,9 +134,10 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
 }
 
 function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
-  const { key, node, volume, mountedDirs, etcd, data } = spec;
+  const { key, node, volume, mountedDirs, etcd, data, hostMounts = [] } = spec;
   return [
     ...mountedDirs.mounts,
+    ...hostMounts.map(toBindMount),
     ...(etcd === undefined ? [] : [readOnlyMount(etcd, etcdPathOnNode.docker)]),
     ...(data === undefined ? [] : [readOnlyMount(data, initialDataContainerPath)]),
     {
@@ -148,6 +151,10 @@ function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
       },
     },
   ];
+}
+
+export function toBindMount({ source, path, isWritable }: MountRule): Docker.MountSettings {
+  return { Type: 'bind', Source: source, Target: path, ReadOnly: !isWritable };
 }
 
 /** systemd reads the machine ID in this form. See machine-id(5). */
