@@ -137,6 +137,21 @@ function addUpCommand(program: Command, context: Context): void {
         "use the cluster's own etcd; keep: they connect to the outside one (default: redirect)",
     )
     .option(...portOption)
+    .option(
+      '--publish <[nodes=]port>',
+      "make a node's TCP port reachable on localhost: w1=8080:8000, or worker=8000 for free host ports; repeatable",
+      collect,
+    )
+    .option(
+      '--mount <[nodes=]src:dest>',
+      'show a host directory or file on a role, a node or all nodes: worker=./app:/opt/app. Read-only unless it ends in :rw; repeatable',
+      collect,
+    )
+    .option(
+      '--load-image <[nodes=]image>',
+      "copy an image from the host's Docker into the Docker of container nodes: worker=myapp:dev; repeatable",
+      collect,
+    )
     .option('--ignore-unknown', 'treat unknown keys in a cloud-config as warnings')
     .option(
       '--strict',

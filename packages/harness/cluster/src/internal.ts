@@ -16,3 +16,4 @@ export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { buildPrograms } from './client/dev/cluster-code.js';
 export { listOutdatedCode } from './client/dev/outdated-code.js';
 export { findChangedSettings } from './model/store-settings/requested-settings.js';
+export { withAddedRules } from './model/planner/node-rules.js';

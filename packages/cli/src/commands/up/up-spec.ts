@@ -13,7 +13,7 @@ import { UsageError } from '../../render/error.js';
 import { readChoice, readFailover, readSettings, readStore } from '../../options/options.js';
 import { readCloudConfigs } from '../../options/cloud-configs.js';
 
-export type SpecFlags = {
+export type SpecFlags = Pick<ClusterSpec, 'publish' | 'mount' | 'loadImage'> & {
   readonly central?: string;
   readonly workers?: string;
   readonly cloudConfig: readonly string[];
@@ -83,6 +83,9 @@ export function readSpec(
     set: { ...(existing && requestedSettings(existing)), ...readSettings(flags.set) },
     from: flags.from,
     ports: readPorts(flags.port) ?? existing?.ports,
+    publish: flags.publish,
+    mount: flags.mount,
+    loadImage: flags.loadImage,
     ignoreUnknown: flags.ignoreUnknown === true,
   };
 }

@@ -1,5 +1,6 @@
 // Implements `corral up` and `corral start`, which return once the cluster is running and has
 // committed a test write.
+import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, hasErrorCode } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import {
@@ -27,6 +28,7 @@ import {
   summarizeProblems,
   noProxyChanges,
   findProxyVariable,
+  withAddedRules,
 } from '@corral/cluster/internal';
 import type { ChosenRuntime, ClusterPlan, ClusterSpec, ClusterStatus } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
@@ -51,6 +53,7 @@ import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
 import { readRequestedRuntime } from '../../options/runtime.js';
 import { buildDevCode } from './dev-code.js';
+import { formatMountsAndPorts } from './node-rules.js';
 import { readSpec } from './up-spec.js';
 import type { SpecFlags } from './up-spec.js';
 
@@ -227,9 +230,11 @@ async function predictAction(
   keptCluster: Cluster | undefined,
 ): Promise<UpAction> {
   if (keptCluster === undefined) return 'boot';
-  const changes = findChangedSettings(spec.set ?? {}, keptCluster.plan);
+  const { plan } = keptCluster;
+  const changes = findChangedSettings(spec.set ?? {}, plan);
   if (!(await keptCluster.isRunning())) return 'start';
-  return changes.length === 0 ? 'leave' : 'reconfigure';
+  const hasNewRules = !isDeepStrictEqual(withAddedRules(plan, spec), plan);
+  return changes.length === 0 && !hasNewRules ? 'leave' : 'reconfigure';
 }
 
 /** Creates or starts the cluster, and undoes the work if it is interrupted or times out. */
@@ -274,11 +279,11 @@ async function boot(
 }
 
 /**
- * In order of precedence: the requested runtime, the one that the preset requires, that of the
- * existing cluster, and the best one available.
+ * In order of precedence: the requested runtime, the one that the preset or an image requires, that
+ * of the existing cluster, and the best one available.
  */
 async function selectRuntime(
-  { preset = 'plain' }: ClusterSpec,
+  { preset = 'plain', loadImage = [] }: ClusterSpec,
   requestedRuntime: ReturnType<typeof readRequestedRuntime>,
   existing: ClusterPlan | undefined,
   { environment }: Context,
@@ -288,6 +293,7 @@ async function selectRuntime(
   const requiredRuntime = presetLayouts[preset].runtime;
   if (requiredRuntime !== undefined)
     return { runtime: requiredRuntime, why: `--preset ${preset} requires containers` };
+  if (loadImage.length > 0) return { runtime: 'docker', why: '--load-image requires containers' };
   return existing === undefined
     ? chooseRuntime(environment, { mayUpdateImage: dev })
     : { runtime: existing.runtime, why: '' };
@@ -416,6 +422,7 @@ function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: C
     (status.ports ?? [])
       .map((port) => `  port   localhost:${port} forwards to a live member\n`)
       .join('') +
+    formatMountsAndPorts(cluster.plan) +
     (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
     (hasV3 ? '' : `  api    v2 only; to add the v3 API: ${enableV3Command(status.name)}\n`) +

@@ -64,5 +64,7 @@ export function withTimeToStepDown(
 
 function selectRuntime(spec: TestSpec, environment: Environment): RuntimeKind {
   const required = spec.runtime ?? presetLayouts[spec.preset ?? 'plain'].runtime;
-  return required ?? (environment['CORRAL_RUNTIME'] === 'docker' ? 'docker' : defaultRuntime());
+  const usesDocker =
+    environment['CORRAL_RUNTIME'] === 'docker' || (spec.loadImage ?? []).length > 0;
+  return required ?? (usesDocker ? 'docker' : defaultRuntime());
 }

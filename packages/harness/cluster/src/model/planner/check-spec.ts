@@ -122,6 +122,7 @@ export function checkCanAddNode(plan: ClusterPlan, role: Role, ownFile?: CloudCo
     ...spec,
     name: 'OTHER-NAME',
     ports: undefined,
+    publish: undefined,
     cloudConfigs: {},
     preset: largerPreset,
     central,

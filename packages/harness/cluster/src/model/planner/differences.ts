@@ -13,6 +13,8 @@ import {
 } from '../plan/node-slots.js';
 import { addNodesCommand, addNodeWithFileCommand, nameFlag } from '../status/missing-nodes.js';
 import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
+import { planMounts, withAddedRules } from './node-rules.js';
+import { formatRule } from '../plan/rule-syntax.js';
 import { withCloudConfig } from './reload.js';
 import {
   findChangedSettings,
@@ -41,6 +43,8 @@ export function listDifferences(
   plan: ClusterPlan,
   running = true,
 ): readonly string[] {
+  // New ports and images are no difference, but they must be valid.
+  withAddedRules(plan, spec);
   return compare(spec, plan, running).map(({ text }) => text);
 }
 
@@ -83,6 +87,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
       remedy: `corral stop ${name} && corral up ${name} ${formatPortOptions(spec.ports).join(' ')}`,
     });
   }
+  diffs.push(...compareMounts(spec, plan));
   // The other settings are rolled out to a running cluster.
   const changed = findChangedSettings(spec.set ?? {}, plan).filter(
     (setting) => running && settingsWithOwnFlag.includes(setting.name),
@@ -111,6 +116,15 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
 
 function requestsDifferentData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {
   return from !== undefined && resolve(from) !== data?.path;
+}
+
+/** A node gets its mounts when it is created. A spec without `mount` keeps them. */
+function compareMounts(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
+  if (spec.mount === undefined) return [];
+  const [current, requested] = [plan.mount ?? [], planMounts(spec, plan)].map(
+    (rules) => rules.map(formatRule).toSorted().join(' ') || 'none',
+  );
+  return current === requested ? [] : [{ text: `mounts: ${current} -> ${requested}` }];
 }
 
 function compareNodeCount(spec: ClusterSpec, plan: ClusterPlan, role: Role): readonly Difference[] {
@@ -317,17 +331,18 @@ export function clusterExistsError(
       remedies: [
         // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
-        // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from`
-        // differs or with `--dev`, because neither imports data or deploys code.
+        // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from` or
+        // `--mount` differs or with `--dev`, because neither command applies those.
         ...(remedies.length > 0 ||
         requestsDifferentData(spec, plan) ||
+        compareMounts(spec, plan).length > 0 ||
         spec.devCodeDir !== undefined
           ? []
           : running
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
         `${formatUpCommand(newSpec, '--recreate')}  # deletes its data`,
-        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
+        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined })}  # boots a second cluster`,
       ],
     },
   );

@@ -1,5 +1,5 @@
 // Turns a cluster spec into a plan with names, numbers, addresses and cloud-configs. The plan is
-// stored on disk, so that a restarted cluster is the same cluster. Does no I/O.
+// stored on disk, so that a restarted cluster is the same cluster.
 import { createHash } from 'node:crypto';
 import { nodeAddress } from '../plan/addresses.js';
 import { checkCanAddNode, checkCloudConfigTargets, checkSpec } from './check-spec.js';
@@ -12,6 +12,7 @@ import {
   slotName,
 } from '../plan/node-slots.js';
 import { applyHostnames, nameAddedNode } from './hostnames.js';
+import { planNodeRules } from './node-rules.js';
 import { inferPreset, planToSpec } from './up-command.js';
 import { publicPortUrl, portBehindPublicPort } from '../plan/client-proxy-addresses.js';
 import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
@@ -107,6 +108,7 @@ export function makePlan(
     createdAt: allocation.createdAt,
     ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
     ...(spec.ports === undefined ? {} : { ports: spec.ports }),
+    ...planNodeRules(spec),
   };
   for (const node of plan.nodes)
     warnings.push(...outsideEtcdWarnings(plan, node).map((text) => ({ text })));

@@ -21,6 +21,7 @@ import {
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
 import { slotOf } from '../plan/node-slots.js';
 import { withChangedHostname } from './hostnames.js';
+import { withAddedRules } from './node-rules.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
 import {
@@ -164,7 +165,7 @@ export function withCloudConfigs(
     warnings.add(text);
   const { ports } = spec;
   const newPlan = {
-    ...plan,
+    ...withAddedRules(plan, spec),
     nodes,
     ...planRoleCloudConfigs(spec, plan),
     ...planDiscoveryOptions(spec, plan),

@@ -25,6 +25,8 @@ import {
   slotName,
   slotOf,
 } from '../plan/node-slots.js';
+import { formatRule, formatRuleOptions, ruleFields, splitTarget } from '../plan/rule-syntax.js';
+import type { RuleField } from '../plan/rule-syntax.js';
 
 /** Returns undefined for a user's own file. */
 function findPresetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
@@ -71,6 +73,7 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
     ...(central === defaults.central ? [] : [`--central ${central}`]),
     ...(workers === defaults.workers ? [] : [`--workers ${workers}`]),
     ...files,
+    ...formatRuleOptions(spec),
     ...(ignoreUnknown ? ['--ignore-unknown'] : []),
   ];
   return `corral up ${args.join(' ')}`;
@@ -112,9 +115,13 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
 
 /**
  * Turns a spec for an existing cluster into one for a new cluster, in which the nodes still have
- * their own files. A new cluster has no gaps, so the file of w3 moves to w2 if w2 was removed.
+ * their own files and rules. A new cluster has no gaps, so those of w3 move to w2 if w2 was removed.
  */
-export function toNewClusterSpec(spec: ClusterSpec, { nodes }: ClusterPlan): ClusterSpec {
+export function toNewClusterSpec(spec: ClusterSpec, plan: ClusterPlan): ClusterSpec {
+  const { nodes } = plan;
+  const newTargets = new Map<CloudConfigTarget, CloudConfigTarget>(
+    roles.map((role) => [role, role]),
+  );
   const cloudConfigs: { -readonly [Target in CloudConfigTarget]?: CloudConfigFile } = {};
   const kept = [...(spec.kept ?? [])];
   let { ignoreUnknown } = spec;
@@ -126,6 +133,7 @@ export function toNewClusterSpec(spec: ClusterSpec, { nodes }: ClusterPlan): Clu
     );
     for (const [i, slot] of slots.entries()) {
       const newSlot = slotName(role, i + 1);
+      newTargets.set(slot, newSlot);
       const requested = spec.cloudConfigs[slot];
       const node = nodes.find((candidate) => slotOf(candidate) === slot);
       if (requested !== undefined) cloudConfigs[newSlot] = requested;
@@ -136,7 +144,26 @@ export function toNewClusterSpec(spec: ClusterSpec, { nodes }: ClusterPlan): Clu
       }
     }
   }
-  return { ...spec, cloudConfigs, kept, ignoreUnknown };
+  return { ...spec, cloudConfigs, kept, ignoreUnknown, ...retargetRules(spec, plan, newTargets) };
+}
+
+/** Returns the rules of `spec`, or else of `plan`, without those for nodes that were removed. */
+function retargetRules(
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+  newTargets: ReadonlyMap<CloudConfigTarget, CloudConfigTarget>,
+): Pick<ClusterSpec, RuleField> {
+  const rules: Partial<Record<RuleField, readonly string[]>> = {};
+  for (const field of ruleFields) {
+    const texts = spec[field] ?? plan[field]?.map(formatRule);
+    if (texts === undefined) continue;
+    rules[field] = texts.flatMap((text) => {
+      const { target, value } = splitTarget(field, text);
+      if (target === undefined) return text;
+      return newTargets.has(target) ? `${newTargets.get(target)}=${value}` : [];
+    });
+  }
+  return rules;
 }
 
 /**

@@ -1,0 +1,154 @@
+// Turns the ports, mounts and images of a spec into the rules of a plan, and checks them against
+// the cluster's nodes. Its only I/O is to resolve the sources of mounts.
+import { realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { errorMessage } from '@corral/kit';
+import type {
+  ClusterPlan,
+  ClusterSpec,
+  ImageRule,
+  MountRule,
+  NodeRule,
+  NodeSlot,
+  PublishRule,
+} from '../plan/cluster-plan.js';
+import { countKeys, listSlots, roles, targetRole } from '../plan/node-slots.js';
+import {
+  formatRule,
+  parseImageRule,
+  parseMountRule,
+  parsePublishRule,
+  ruleError,
+  splitTarget,
+} from '../plan/rule-syntax.js';
+import type { RuleField } from '../plan/rule-syntax.js';
+import { formatUpCommand } from './up-command.js';
+
+/** Returns the rules of a new cluster. Throws ClusterError E_CONFIG. */
+export function planNodeRules(spec: ClusterSpec): Pick<ClusterPlan, RuleField> {
+  const mount = planMounts(spec);
+  return { ...(mount.length === 0 ? {} : { mount }), ...planAddableRules(spec) };
+}
+
+/** Adds the ports and images of `spec` that `plan` lacks. Throws ClusterError E_CONFIG. */
+export function withAddedRules(plan: ClusterPlan, spec: ClusterSpec): ClusterPlan {
+  return { ...plan, ...planAddableRules(spec, plan) };
+}
+
+/** Throws ClusterError E_CONFIG. */
+export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly MountRule[] {
+  const rules: MountRule[] = [];
+  for (const { text } of listRequests('mount', spec, existing)) {
+    const rule = parseMountRule(text);
+    const conflict = rules.find((other) => other.path === rule.path && overlap(other, rule));
+    if (conflict !== undefined) {
+      throw ruleError('mount', text, `${conflict.source} is already mounted at ${rule.path}`, [
+        'use another path on the node, or mount them on different nodes',
+      ]);
+    }
+    rules.push({ ...rule, source: resolveSource(rule.source, text) });
+  }
+  return rules;
+}
+
+function planAddableRules(
+  spec: ClusterSpec,
+  existing?: ClusterPlan,
+): Pick<ClusterPlan, 'publish' | 'loadImage'> {
+  const publish = planPorts(spec, existing);
+  const loadImage = planImages(spec, existing);
+  return {
+    ...(publish.length === 0 ? {} : { publish }),
+    ...(loadImage.length === 0 ? {} : { loadImage }),
+  };
+}
+
+function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishRule[] {
+  const rules = [...(existing?.publish ?? [])];
+  for (const { text, slots } of listRequests('publish', spec, existing)) {
+    const rule = pinToNode(parsePublishRule(text), slots, text);
+    if (rules.some((other) => formatRule(other) === formatRule(rule))) continue;
+    const { hostPort } = rule;
+    if (hostPort !== undefined) {
+      const conflict = rules.find((other) => other.hostPort === hostPort);
+      if (conflict !== undefined || (spec.ports ?? existing?.ports ?? []).includes(hostPort)) {
+        const owner = conflict === undefined ? '--port' : `--publish ${formatRule(conflict)}`;
+        throw ruleError('publish', text, `host port ${hostPort} is already used by ${owner}`, [
+          'use another host port, or omit it to get a free one',
+        ]);
+      }
+    }
+    rules.push(rule);
+  }
+  return rules;
+}
+
+/** A fixed host port stays with its node when more nodes of that role are added. */
+function pinToNode(rule: PublishRule, slots: readonly NodeSlot[], text: string): PublishRule {
+  const { hostPort, ...withFreePort } = rule;
+  if (hostPort === undefined) return rule;
+  const [target = 'n1'] = slots;
+  if (slots.length === 1) return { ...rule, target };
+  const reason = `a fixed host port needs a single node, but this selects ${slots.join(' ') || 'none'}`;
+  throw ruleError('publish', text, reason, [
+    `use ${formatRule({ ...rule, target })} for one node`,
+    `use ${formatRule(withFreePort)} to get a free host port for each node`,
+  ]);
+}
+
+function planImages(spec: ClusterSpec, existing?: ClusterPlan): readonly ImageRule[] {
+  const rules = [...(existing?.loadImage ?? [])];
+  for (const { text } of listRequests('loadImage', spec, existing)) {
+    const rule = parseImageRule(text);
+    if ((spec.runtime ?? existing?.runtime) !== 'docker') {
+      const reason = 'this needs container nodes, because process nodes have no Docker daemon';
+      const containerSpec = { ...spec, runtime: 'docker' } as const;
+      throw ruleError('loadImage', text, reason, [
+        existing === undefined
+          ? formatUpCommand(containerSpec)
+          : `${formatUpCommand(containerSpec, '--recreate')}  # deletes its data`,
+      ]);
+    }
+    if (!rules.some((other) => formatRule(other) === formatRule(rule))) rules.push(rule);
+  }
+  return rules;
+}
+
+/** Returns each value with the nodes that it selects. A role may have no nodes yet. */
+function listRequests(
+  field: RuleField,
+  spec: ClusterSpec,
+  existing: ClusterPlan | undefined,
+): readonly { readonly text: string; readonly slots: readonly NodeSlot[] }[] {
+  return (spec[field] ?? []).map((text, i, texts) => {
+    if (texts.indexOf(text) !== i) throw ruleError(field, text, 'specified twice');
+    const scope = splitTarget(field, text);
+    const allSlots = roles.flatMap((role) =>
+      listSlots(existing?.nodes ?? [], role, spec[countKeys[role]]),
+    );
+    const slots = allSlots.filter((target) => overlap(scope, { target }));
+    if (slots.length > 0 || scope.target === 'worker') return { text, slots };
+    throw ruleError(field, text, `"${spec.name}" has no node ${scope.target}`, [
+      `use a role, or one of its nodes: ${allSlots.join(' ')}`,
+    ]);
+  });
+}
+
+/** Whether a node can match both rules. */
+function overlap({ target: a }: NodeRule, { target: b }: NodeRule): boolean {
+  if (a === undefined || b === undefined) return true;
+  return a === b || a === targetRole(b) || b === targetRole(a);
+}
+
+function resolveSource(source: string, text: string): string {
+  const path = resolve(source);
+  try {
+    return realpathSync(path);
+  } catch (error) {
+    const reason =
+      (error as NodeJS.ErrnoException).code === 'ENOENT'
+        ? `${path} does not exist`
+        : errorMessage(error);
+    throw ruleError('mount', text, reason, ['correct the path, or create it first']);
+  }
+}
