@@ -164,6 +164,7 @@ export const gateTests = [
   'e2e/tests/coreos/fleet',
   'e2e/tests/harness/client-faults',
   'e2e/tests/harness/new-options',
+  'e2e/tests/harness/own-application',
   'packages/harness/cluster/test/daemon/',
   'packages/harness/cluster/test/nodes/machine/power-loss',
   'packages/harness/cluster/test/nodes/process/',

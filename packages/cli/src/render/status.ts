@@ -47,6 +47,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     `${healthLine(view, context)}${storeSuffix(status)}`,
     nodeTable(rows, context, wide),
     ...otherMemberLines(status, wide),
+    ...publishedPortLines(status),
     ...waitingLines(status),
     ...removedLines(status),
     ...diskLines(status),
@@ -114,6 +115,15 @@ function otherMemberLines({ otherMembers = [] }: ClusterStatus, wide: boolean): 
   });
   const noun = count === 1 ? 'member that is not a node' : 'members that are not nodes';
   return [`${count} more ${noun} of this cluster: ${names.join(', ')}`];
+}
+
+function publishedPortLines({ publishedPorts = [], nodes }: ClusterStatus): readonly string[] {
+  const lines = publishedPorts.map(({ node, port, hostPort, problem }) => {
+    const state = nodes.find(({ name }) => name === node)?.state ?? 'stopped';
+    const note = state === 'running' ? problem : `${node} is ${state}`;
+    return `  localhost:${hostPort} -> ${node}:${port}${note === undefined ? '' : `  (${note})`}`;
+  });
+  return lines.length === 0 ? [] : ['published', ...lines];
 }
 
 function waitingLines({ nodes }: ClusterStatus): readonly string[] {

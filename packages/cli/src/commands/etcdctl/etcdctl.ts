@@ -123,6 +123,7 @@ const clientVariables = [
   'CORRAL_DIRECT_ENDPOINTS',
   'CORRAL_ETCDCTL_ENDPOINTS',
 ] as const;
+const publishedPortPrefix = 'CORRAL_PUBLISHED_';
 /** Docker's default TCP port. */
 const dockerPort = 2375;
 const dockerVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable] as const;
@@ -160,11 +161,16 @@ async function printEnv(
   );
   const { environment } = context;
   const outerHost = outerDockerHost(environment);
+  const oldPortVariables = Object.keys(environment).filter(
+    (name) => name.startsWith(publishedPortPrefix) && /^\w+$/.test(name),
+  );
   if (flags.unset === true) {
     const noProxyExports = noProxyWithoutNodes(environment).map(([name, value]) =>
       formatExport(name, value),
     );
-    context.streams.stdout(formatUnset(clientVariables, environment) + noProxyExports.join(''));
+    context.streams.stdout(
+      formatUnset([...clientVariables, ...oldPortVariables], environment) + noProxyExports.join(''),
+    );
     return;
   }
   const requestedApi =
@@ -192,6 +198,10 @@ async function printEnv(
     const value = values[i];
     return value === undefined ? `unset ${name}\n` : formatExport(name, value);
   });
+  lines.push(
+    ...oldPortVariables.map((name) => `unset ${name}\n`),
+    ...formatPublishedPorts(cluster),
+  );
   const noProxyUpdates = noProxyChanges(environment, cluster.plan, endpoints);
   lines.push(...noProxyUpdates.map(([name, value]) => formatExport(name, value)));
   if (node !== undefined && cluster.plan.runtime === 'docker') {
@@ -202,6 +212,14 @@ async function printEnv(
     else lines.push(...dockerVariables.map((name, i) => formatExport(name, dockerValues[i] ?? '')));
   }
   context.streams.stdout(lines.join(''));
+}
+
+/** For example `CORRAL_PUBLISHED_W1_8000=127.0.0.1:8080`. */
+function formatPublishedPorts({ plan: { publishedPorts = [] } }: Cluster): readonly string[] {
+  return publishedPorts.map(({ node, port, hostPort }) => {
+    const name = `${publishedPortPrefix}${node.toUpperCase().replaceAll(/\W/g, '_')}_${port}`;
+    return formatExport(name, `127.0.0.1:${hostPort}`);
+  });
 }
 
 /** Saves the user from naming the node of a single-node cluster that runs Docker. */

@@ -2,6 +2,7 @@
 // and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Timeline, ClusterWaiter, Workload, parseFault } from '@corral/check';
@@ -33,7 +34,7 @@ import {
   withDefaultRuntime,
 } from '../nodes/choose-runtime.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
-import { requireLocalPorts } from '../nodes/host/local-port.js';
+import { requireLocalPorts, requirePublishedPorts } from '../nodes/host/local-port.js';
 import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
 import { getStoreAdapter } from '../model/store-adapters/adapters.js';
 import { readStoreContents } from '../model/store-adapters/contents.js';
@@ -51,6 +52,8 @@ import {
   clusterExistsError,
 } from '../model/planner/differences.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning, Role } from '../model/plan/cluster-plan.js';
+import { parsePublishRule } from '../model/plan/rule-syntax.js';
+import { withAddedRules } from '../model/planner/node-rules.js';
 import { checkPlan, preparePlan } from '../model/planner/prepare-plan.js';
 import {
   dashboardUrl,
@@ -186,8 +189,8 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Boots the cluster if it does not exist, starts it with the cloud-configs of `spec` if it is
-   * stopped, and rolls out the changes in `spec.set` if it is running. Throws ClusterError
-   * E_CLUSTER_EXISTS if the existing cluster differs from `spec` in any other way.
+   * stopped, and rolls out the changes in `spec.set` if it is running. New ports and images are added
+   * to its plan. Throws ClusterError E_CLUSTER_EXISTS if it differs from `spec` in any other way.
    */
   static async ensure(
     options: UpOptions,
@@ -220,6 +223,7 @@ export class Cluster extends FaultShorthands {
       throw explainFullDisk(error, cluster.folder);
     }
     await cluster.start(onProgress, signal);
+    if (running) await cluster.#addRules(spec);
     if (running) await deploySettings(cluster.#state, cluster.#daemon, { ...options, spec });
     return { cluster, was: running ? 'running' : 'stopped' };
   }
@@ -243,12 +247,28 @@ export class Cluster extends FaultShorthands {
     return checkPlan(provider, home, fullSpec).finally(() => provider.release?.());
   }
 
+  /** The daemon is only called for a change, because an older one does not know the call. */
+  async #addRules(spec: ClusterSpec): Promise<void> {
+    const { plan } = this;
+    const { publish, loadImage } = withAddedRules(plan, spec);
+    if (isDeepStrictEqual([publish, loadImage], [plan.publish, plan.loadImage])) return;
+    await this.#daemon.call('setRules', {
+      ...(publish && { publish }),
+      ...(loadImage && { loadImage }),
+    });
+  }
+
   /** Throws ClusterError if a port in `spec` is in use, unless this cluster holds it. */
   async #checkPorts(spec: ClusterSpec): Promise<void> {
-    if (spec.ports === undefined) return;
-    checkSpec({ ...spec, set: undefined });
-    const ownPorts = this.#state.exists && (await this.isRunning()) ? (this.plan.ports ?? []) : [];
-    await requireLocalPorts(spec.ports.filter((port) => !ownPorts.includes(port)));
+    if (spec.ports === undefined && spec.publish === undefined) return;
+    if (spec.ports !== undefined) checkSpec({ ...spec, set: undefined });
+    const hostPorts = (spec.publish ?? []).flatMap((text) => parsePublishRule(text).hostPort ?? []);
+    const { ports = [], publishedPorts = [] } =
+      this.#state.exists && (await this.isRunning()) ? this.plan : {};
+    const isNew = (port: number): boolean =>
+      !ports.includes(port) && !publishedPorts.some(({ hostPort }) => hostPort === port);
+    await requireLocalPorts(spec.ports?.filter(isNew));
+    await requirePublishedPorts(hostPorts.filter(isNew));
   }
 
   /**
@@ -436,7 +456,14 @@ export class Cluster extends FaultShorthands {
     const membership = readMembership(this.#state.membershipFile);
     const nodes = stopped.nodes.map((node) => withMembership(node, membership));
     const note = explainDaemonExit(this.#state);
-    return { ...stopped, nodes, ...getStoreInfo(plan), ...(note && { notes: [note] }) };
+    const { publishedPorts } = plan;
+    return {
+      ...stopped,
+      nodes,
+      ...getStoreInfo(plan),
+      ...(publishedPorts && { publishedPorts }),
+      ...(note && { notes: [note] }),
+    };
   }
 
   /** Streams the cluster's status changes and events. */

@@ -240,6 +240,10 @@ const handlers: CallHandlers = {
     await controller.set(Object.entries(settings), withRolloutEvent('new settings', context));
     return undefined;
   },
+  async setRules(rules) {
+    await controller.setRules(rules);
+    return undefined;
+  },
   upgrade: (request, context) =>
     controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
   upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),

@@ -1,6 +1,7 @@
 // Manages the nodes of a cluster: boots them, reports their status, adds and removes them, and
 // injects and heals faults. It reaches nodes only through the `NodeRuntime` interface. It runs in
 // the daemon (daemon/main.ts), and commands call it over the control socket.
+import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, errorMessage } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -26,6 +27,7 @@ import { loadValidators } from '../../model/installation/load-validators.js';
 import type { Setting } from '../../model/store-settings/component-options.js';
 import { listInspectorTargets } from '../dev/inspector-targets.js';
 import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';
+import { PortPublisher } from '../publish/port-publisher.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
 import type { RolloutCaller, RolloutEnvironment } from '../rollout/environment.js';
 import type { RecordEvent } from '../../model/events/events.js';
@@ -52,7 +54,7 @@ import type { MembershipView } from './membership.js';
 import { prepareAddedNode } from '../../model/planner/added-node.js';
 import type { NodeFileRequest } from '../../model/planner/added-node.js';
 import { withCurrentMembers } from '../../model/planner/current-members.js';
-import type { ClusterPlan, NodePlan, Role } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan, PublishedPort, Role } from '../../model/plan/cluster-plan.js';
 import type {
   HealTarget,
   NodeAction,
@@ -112,6 +114,7 @@ export class Controller {
   readonly #membership: MembershipTracker;
   readonly #damage: DamageTracker;
   readonly #inspectors: InspectorRelays;
+  readonly #publisher: PortPublisher;
   readonly faults: FaultManager;
   readonly requestFaults: RequestFaultTracker;
   readonly upgrades: UpgradeManager;
@@ -135,6 +138,13 @@ export class Controller {
     this.#membership = new MembershipTracker(clock, this.#store, options.membershipFile);
     this.#damage = new DamageTracker(clock);
     this.#inspectors = new InspectorRelays(clock);
+    this.#publisher = new PortPublisher({
+      runtime,
+      clock,
+      logger,
+      getPorts: () => this.#plan.publishedPorts ?? [],
+      findHandle: (name) => this.#handles.get(name),
+    });
     this.#collector = new StatusCollector({
       runtime,
       clock,
@@ -146,6 +156,7 @@ export class Controller {
       listWarnings: (name) => this.#warnings.get(name) ?? [],
       listFaults: (name) => this.faults.listLabels(name),
       findDiskFault: (name) => this.#findDiskFault(name),
+      findPortProblem: (port) => this.#publisher.findProblem(port),
     });
     runtime.watchPowerActions?.((name) => this.#countAction(name));
     runtime.watchStores?.((node) => this.#recordObservation(node));
@@ -177,6 +188,7 @@ export class Controller {
     const steps: StepTiming[] = [];
     this.#timings = { total: 0, steps };
     await this.#servePorts();
+    await this.#publishPorts();
     await this.upgrades.revertUnverified([...this.#handles.values()]);
     for (const { name } of this.#plan.nodes) {
       await this.#reloadCloudConfig(name);
@@ -186,6 +198,15 @@ export class Controller {
       bootCluster({ ...this.#bootContext(bootSignal), steps, emit }),
     );
     this.#timings = { total, steps };
+    // A port that was taken while the cluster was stopped must not keep the user from its data.
+    for (const port of this.#plan.publishedPorts ?? []) {
+      const problem = this.#publisher.findProblem(port);
+      if (problem !== undefined)
+        emit({
+          kind: 'warning',
+          text: `${problem}. It will forward to ${port.node}:${port.port} once it is free`,
+        });
+    }
     await this.#updateInspectors();
     this.#collector.markDisturbed();
     if (this.#options.hasBooted === true) await this.#reportDamage(emit);
@@ -211,6 +232,23 @@ export class Controller {
     );
   }
 
+  /** Replaces the rules of `--publish` and `--load-image`. Changes nothing if it throws ClusterError E_PORT_TAKEN. */
+  setRules(rules: Pick<ClusterPlan, 'publish' | 'loadImage'>): Promise<void> {
+    return this.#serialize(() => this.#publishPorts(rules));
+  }
+
+  /** Assigns, saves and serves the published ports. Throws ClusterError E_PORT_TAKEN if a new one is in use. */
+  async #publishPorts(rules: Pick<ClusterPlan, 'publish' | 'loadImage'> = {}): Promise<void> {
+    const ports = await this.#publisher.assign({ ...this.#plan, ...rules });
+    const isNew = ({ hostPort }: PublishedPort): boolean =>
+      this.#plan.publishedPorts?.some((earlier) => earlier.hostPort === hostPort) !== true;
+    await this.#publisher.requireAvailable(ports.filter(isNew).map(({ hostPort }) => hostPort));
+    const { publishedPorts: _earlierPorts, ...rest } = this.#plan;
+    const plan = { ...rest, ...rules, ...(ports.length > 0 && { publishedPorts: ports }) };
+    if (!isDeepStrictEqual(plan, this.#plan)) await this.#setPlan(plan);
+    await this.#publisher.refresh();
+  }
+
   #bootContext(signal: AbortSignal): Omit<BootContext, 'steps' | 'emit'> {
     return {
       ...this.#options,
@@ -233,6 +271,7 @@ export class Controller {
       await this.#damage.recordFailedStart(this.#getHandle(name), error);
       throw error;
     });
+    await this.#publisher.refresh();
   }
 
   /** Warns about each damaged node. Throws ClusterError E_NO_QUORUM if there are too many. */
@@ -362,7 +401,7 @@ export class Controller {
     await this.#updateInspectors();
     // Only log the error if another process has taken a port, because the running nodes still need
     // a daemon.
-    await this.#servePorts().catch((error: unknown) => {
+    await Promise.all([this.#servePorts(), this.#publishPorts()]).catch((error: unknown) => {
       this.#options.logger.error('cannot listen on a port', errorFields(error));
     });
   }
@@ -381,7 +420,7 @@ export class Controller {
     const { runtime } = this.#options;
     const runtimeKillsNodes = options.remove && runtime.canRemoveRunningNodes === true;
     if (!runtimeKillsNodes) await Promise.all(handles.map((handle) => handle.kill()));
-    await runtime.close(options.remove);
+    await Promise.all([this.#publisher.close(), runtime.close(options.remove)]);
   }
 
   /**
@@ -457,7 +496,7 @@ export class Controller {
     }
     if ('node' in spec)
       for (const name of getAffectedNodes(spec)) if (takesDown(spec, name)) this.#countAction(name);
-    return this.faults.inject(spec, forMs);
+    return this.faults.inject(spec, forMs).finally(() => this.#publisher.refresh());
   }
 
   #killAsLeader(url: string): Promise<string> {
@@ -515,6 +554,7 @@ export class Controller {
       this.#handles.set(plan.name, runtime.create(plan));
       try {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
+        await this.#publishPorts();
         code.copyTo(this.#getHandle(plan.name));
         await this.#start(plan.name, signal);
         const handle = this.#getHandle(plan.name);
@@ -652,10 +692,11 @@ export class Controller {
     return { status, faults: this.faults.list(), wallTime: clock.wallTime(), user };
   }
 
-  #stopNode(handle: NodeHandle, warn: Warn): Promise<void> {
+  async #stopNode(handle: NodeHandle, warn: Warn): Promise<void> {
     const stop = (): Promise<NodeStopResult> =>
       this.#inspectors.whileDetached(handle.plan.name, () => handle.stop());
-    return stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
+    await stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
+    await this.#publisher.refresh();
   }
 
   /** The boot timeout does not include the time that the node takes to stop. */
@@ -668,6 +709,7 @@ export class Controller {
       booted.finally(() => resolve(cleanStop)).catch(() => undefined);
     });
     await stopWithProgress(handle, () => stopped, { clock, warn });
+    void this.#publisher.refresh();
     await this.#waitForBoot(handle.plan.name, booted, 'reboot');
   }
 
@@ -755,6 +797,7 @@ export class Controller {
     });
     this.#membership.forget(name);
     this.#damage.forget(name);
+    await this.#publishPorts();
   }
 
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */

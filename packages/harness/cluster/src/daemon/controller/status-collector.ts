@@ -2,7 +2,7 @@
 // member, URLs or health gets them from here.
 import type { Clock } from '@corral/kit';
 import { listCode } from '../../model/installation/code-files.js';
-import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan, PublishedPort } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeInfo, NodeRuntime } from '../../model/runtime/runtime.js';
 import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
 import type { MemberView } from '../../model/status/member-poller.js';
@@ -35,6 +35,7 @@ export type StatusCollectorOptions = {
   /** Returns the labels of the faults that affect the node. */
   readonly listFaults: (node: string) => readonly string[];
   readonly findDiskFault: (node: string) => DiskFault | undefined;
+  readonly findPortProblem: (port: PublishedPort) => string | undefined;
 };
 
 type Inspect = (handle: NodeHandle) => Promise<NodeInfo>;
@@ -92,6 +93,10 @@ export class StatusCollector {
     const { token, size } = getPlan();
     const { kind, discovery } = runtime;
     const notes = runtime.notes?.() ?? [];
+    const publishedPorts = getPlan().publishedPorts?.map((port) => {
+      const problem = this.#options.findPortProblem(port);
+      return problem === undefined ? port : { ...port, problem };
+    });
     return withUnstartedMembers({
       schema: 1,
       name: getPlan().name,
@@ -104,6 +109,7 @@ export class StatusCollector {
       ...(alarms.length === 0 ? {} : { alarms }),
       timings: this.#options.getTimings(),
       ...getStoreInfo(getPlan()),
+      ...(publishedPorts && { publishedPorts }),
       ...(notes.length === 0 ? {} : { notes }),
     });
   }

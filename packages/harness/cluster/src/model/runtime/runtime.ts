@@ -1,7 +1,7 @@
 // The interfaces of a node runtime, whose nodes are processes, containers or in-memory fakes. The
 // daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
-import type { Readable, Writable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 import type { DirectedLink } from '@corral/check';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
@@ -229,6 +229,8 @@ export interface NodeRuntime {
   remove(node: NodeHandle): Promise<void>;
   /** Applies a plan whose nodes have changed, so that every pair of nodes has a link. */
   setPlan(plan: ClusterPlan): Promise<void>;
+  /** Connects to a TCP port of a node. Returns undefined if the host can reach the node's address itself. */
+  openTunnel?(node: NodePlan, port: number): Duplex | undefined;
   setLink(link: DirectedLink, rule: LinkRule): Promise<void>;
   /** Resets all connections that use the link. */
   resetLink(link: DirectedLink): Promise<void>;

@@ -3,7 +3,13 @@ import type { Remedy } from '@corral/kit/page';
 import { membersOf, votersOf } from '@corral/check/cluster-view';
 import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
 import { blockingKinds } from '@corral/check/faults';
-import type { ClusterPlan, InitialData, RealEtcd, Role } from '../plan/cluster-plan.js';
+import type {
+  ClusterPlan,
+  InitialData,
+  PublishedPort,
+  RealEtcd,
+  Role,
+} from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
 
 export { currentRole, isCentral, membersOf, votersOf };
@@ -145,6 +151,11 @@ export type Alarm = {
   readonly node: string | null;
 };
 
+export type PublishedPortStatus = PublishedPort & {
+  /** Why the port is not served although its node is up. */
+  readonly problem?: string;
+};
+
 export type StepTiming = { readonly name: string; readonly ms: number };
 
 export type ClusterStatus = {
@@ -176,6 +187,8 @@ export type ClusterStatus = {
   readonly data?: InitialData;
   /** Ports on localhost that forward to a live member (`--port`). Omitted if there are none. */
   readonly ports?: readonly number[];
+  /** The nodes' ports that are offered on localhost (`--publish`). Omitted if there are none. */
+  readonly publishedPorts?: readonly PublishedPortStatus[];
   /** Set if the members serve the v3 API. */
   readonly v3?: true;
   /** Set if the cluster uses quick failover, which hides most of a leader failure from clients. */

@@ -51,9 +51,17 @@ function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): re
     .map((match) => Number(match[1]));
 }
 
-export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
+export function reservedPorts({
+  discoveryPort,
+  nodes,
+  publishedPorts = [],
+}: ClusterPlan): ReadonlySet<number> {
   const portMaps = nodes.flatMap(({ published = {}, proxyPorts = {} }) => [published, proxyPorts]);
-  return new Set([discoveryPort, ...portMaps.flatMap((ports) => Object.values(ports))]);
+  return new Set([
+    discoveryPort,
+    ...portMaps.flatMap((ports) => Object.values(ports)),
+    ...publishedPorts.map(({ hostPort }) => hostPort),
+  ]);
 }
 
 /**

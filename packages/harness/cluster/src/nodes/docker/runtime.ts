@@ -2,12 +2,15 @@
 // read back from the Docker daemon.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import type { Duplex } from 'node:stream';
 import { findNodeImage } from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
+import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
   ClientListeners,
@@ -22,6 +25,7 @@ import { commonImage, destroyCluster } from './engine/cluster-resources.js';
 import { routeScript } from './container/member-routes.js';
 import { DockerDiscovery } from './discovery.js';
 import { watchContainerEvents } from './engine/events.js';
+import { resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
@@ -29,6 +33,9 @@ import { ensureNetwork } from './engine/network.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
 import { containerInspectorAccess } from './exec/inspector-access.js';
+import { PortTunnel } from './exec/port-tunnel.js';
+import { execStreaming } from './exec/streaming-exec.js';
+import { leafWrapper } from './container/node-container.js';
 import { DockerNode } from './node.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
@@ -58,6 +65,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #links: DockerLinks;
   readonly #clientProxies: ClientProxies;
   readonly #nodes = new Map<string, DockerNode>();
+  readonly #tunnels = new Map<string, PortTunnel>();
   readonly #creatableNodes: Set<string>;
   /** By node name, for added nodes. */
   readonly #pinnedImages = new Map<string, string | undefined>();
@@ -154,6 +162,7 @@ export class DockerRuntime implements NodeRuntime {
     await node.stop();
     await this.#nodes.get(name)?.remove();
     this.#nodes.delete(name);
+    this.#tunnels.delete(name);
     // Otherwise a later node with the same name would run the development code that was installed
     // on this one.
     rmSync(join(this.#options.clusterDir, 'nodes', name), { recursive: true, force: true });
@@ -167,6 +176,13 @@ export class DockerRuntime implements NodeRuntime {
     await this.#clientProxies.setPlan(plan);
     if (hasNewRoutes)
       await Promise.all([...this.#nodes.values()].map((node) => node.updateMemberRoutes()));
+  }
+
+  openTunnel({ name, address }: NodePlan, port: number): Duplex | undefined {
+    if (!hasIsolatedNetwork(this.#plan)) return undefined;
+    const tunnel = this.#tunnels.get(name) ?? this.#createTunnel(name);
+    this.#tunnels.set(name, tunnel);
+    return tunnel.connect(address, port);
   }
 
   async setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
@@ -224,6 +240,18 @@ export class DockerRuntime implements NodeRuntime {
 
   #linkController(link: DirectedLink): ClientProxies | DockerLinks {
     return this.#clientProxies.isClientLink(link) ? this.#clientProxies : this.#links;
+  }
+
+  #createTunnel(node: string): PortTunnel {
+    const { engine, key } = this.#options;
+    return new PortTunnel((script, stdin, stdout) =>
+      execStreaming(
+        engine.docker.getContainer(resourceName(key, node)),
+        [leafWrapper, '/usr/bin/node', '--eval', script],
+        { stdin, stdout, stderr: new PassThrough().resume() },
+        { environment: {}, cwd: '/', tty: false },
+      ),
+    );
   }
 
   async #startDiscovery(): Promise<void> {

@@ -9,16 +9,21 @@ import {
   findWildcardConflict,
 } from '@corral/kit';
 import { findListenerOwner } from './socket-owner.js';
+import type { SocketOwner } from './socket-owner.js';
 
 /** Throws ClusterError E_PORT_TAKEN. */
-export async function bindLocalPort(port: number): Promise<Listener> {
-  try {
-    const conflict = await findWildcardConflict(port);
-    if (conflict !== undefined) throw conflict;
-    return await Listener.open(localhostAddresses(port));
-  } catch (error) {
-    throw localPortError(port, error);
-  }
+export function bindLocalPort(port: number): Promise<Listener> {
+  return bind(port, localPortError);
+}
+
+/** Like `bindLocalPort`, for a host port of `--publish`. */
+export function bindPublishedPort(port: number): Promise<Listener> {
+  return bind(port, publishedPortError);
+}
+
+/** Throws ClusterError E_PORT_TAKEN unless all the ports are free. */
+export async function requirePublishedPorts(ports: readonly number[]): Promise<void> {
+  for (const port of ports) (await bindPublishedPort(port)).close();
 }
 
 /** Throws ClusterError E_PORT_TAKEN unless all the ports are free. */
@@ -34,8 +39,7 @@ export function localPortError(port: number, cause: unknown): ClusterError {
       remedies: ['use port 1024 or higher with --port'],
     });
   }
-  const owner = findListenerOwner('127.0.0.1', port) ?? findListenerOwner('::1', port);
-  const ownerText = owner === undefined ? 'another process' : `"${owner.name}", pid ${owner.pid}`;
+  const { owner, ownerText } = findOwner(port);
   return new ClusterError(
     'E_PORT_TAKEN',
     `localhost port ${port} is in use by ${ownerText}. Corral does not connect to it: it may be ` +
@@ -49,4 +53,42 @@ export function localPortError(port: number, cause: unknown): ClusterError {
       ],
     },
   );
+}
+
+function publishedPortError(port: number, cause: unknown): ClusterError {
+  const summary = `cannot publish on localhost port ${port}`;
+  if (systemErrorCode(cause) !== 'EADDRINUSE') {
+    return new ClusterError('E_PORT_TAKEN', `${summary}: ${errorMessage(cause)}`, {
+      cause,
+      remedies: ['use a host port of 1024 or higher with --publish'],
+    });
+  }
+  const { owner, ownerText } = findOwner(port);
+  return new ClusterError('E_PORT_TAKEN', `${summary}: it is in use by ${ownerText}`, {
+    cause,
+    details: { port, pid: owner?.pid },
+    remedies: [
+      owner === undefined ? 'free the port' : `stop pid ${owner.pid}`,
+      'use another host port with corral up --publish NODE=HOST_PORT:PORT',
+    ],
+  });
+}
+
+async function bind(port: number, toError: typeof localPortError): Promise<Listener> {
+  try {
+    const conflict = await findWildcardConflict(port);
+    if (conflict !== undefined) throw conflict;
+    return await Listener.open(localhostAddresses(port));
+  } catch (error) {
+    throw toError(port, error);
+  }
+}
+
+function findOwner(port: number): {
+  readonly owner: SocketOwner | undefined;
+  readonly ownerText: string;
+} {
+  const owner = findListenerOwner('127.0.0.1', port) ?? findListenerOwner('::1', port);
+  const ownerText = owner === undefined ? 'another process' : `"${owner.name}", pid ${owner.pid}`;
+  return { owner, ownerText };
 }

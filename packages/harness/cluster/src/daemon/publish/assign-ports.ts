@@ -1,0 +1,37 @@
+// Turns the `publish` rules of a plan into host ports.
+import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { reservedPorts } from '../../nodes/docker/published-ports.js';
+import { allocatePort } from '../../nodes/host/plan-inputs.js';
+
+/**
+ * A rule without a host port adds nothing if another rule fixes one for the same port of the node.
+ * Otherwise it keeps its earlier host port while `canKeep` allows that, or gets a free one.
+ */
+export async function assignHostPorts(
+  plan: ClusterPlan,
+  canKeep: (hostPort: number) => Promise<boolean>,
+): Promise<readonly PublishedPort[]> {
+  const fixedPorts = [
+    ...(plan.ports ?? []),
+    ...(plan.publish ?? []).flatMap(({ hostPort }) => hostPort ?? []),
+  ];
+  const usedPorts = new Set([...reservedPorts(plan), ...fixedPorts]);
+  const choose = async (node: string, port: number): Promise<number> => {
+    const { hostPort } =
+      plan.publishedPorts?.find((earlier) => earlier.node === node && earlier.port === port) ?? {};
+    return hostPort !== undefined && !fixedPorts.includes(hostPort) && (await canKeep(hostPort))
+      ? hostPort
+      : allocatePort(plan.discoveryPort, usedPorts);
+  };
+  const assigned: PublishedPort[] = [];
+  for (const node of plan.nodes) {
+    const rules = selectRules(plan.publish, node);
+    for (const port of new Set(rules.map((rule) => rule.port))) {
+      const fixed = rules.flatMap((rule) => (rule.port === port ? (rule.hostPort ?? []) : []));
+      const hostPorts = fixed.length > 0 ? new Set(fixed) : [await choose(node.name, port)];
+      for (const hostPort of hostPorts) assigned.push({ node: node.name, port, hostPort });
+    }
+  }
+  return assigned;
+}

@@ -1,0 +1,130 @@
+// Serves the ports of `--publish`. Docker's own published ports cannot do that, because they are
+// fixed when a container is created. A port has a listener only while its node is up, so that the
+// kernel refuses connections while it is down.
+import { connect } from 'node:net';
+import { errorMessage } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
+import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
+import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import { requirePublishedPorts } from '../../nodes/host/local-port.js';
+import { DescriptorReserve } from '../../nodes/relay/descriptor-reserve.js';
+import { assignHostPorts } from './assign-ports.js';
+import { PortForwarder } from './port-forwarder.js';
+
+export type PortPublisherOptions = {
+  readonly runtime: Pick<NodeRuntime, 'openTunnel'>;
+  readonly getPorts: () => readonly PublishedPort[];
+  readonly findHandle: (node: string) => NodeHandle | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+/** Polling notices a node that reboots by itself, and a port that another program has released. */
+const pollIntervalMs = 250;
+/** Finding the program that holds a port is slow. */
+const bindRetryMs = 2_000;
+
+type Entry = {
+  readonly published: PublishedPort;
+  forwarder?: PortForwarder | undefined;
+  failure?: { readonly message: string; readonly retryAt: number } | undefined;
+};
+
+export class PortPublisher {
+  readonly #options: PortPublisherOptions;
+  readonly #entries = new Map<string, Entry>();
+  #reserve: DescriptorReserve | undefined;
+  #lastTask: Promise<unknown> = Promise.resolve();
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(options: PortPublisherOptions) {
+    this.#options = options;
+  }
+
+  /** See `assignHostPorts`. */
+  assign(plan: ClusterPlan): Promise<readonly PublishedPort[]> {
+    return assignHostPorts(plan, (hostPort) =>
+      this.requireAvailable([hostPort]).then(
+        () => true,
+        () => false,
+      ),
+    );
+  }
+
+  /** Throws ClusterError E_PORT_TAKEN if another program holds one of the ports. */
+  requireAvailable(hostPorts: readonly number[]): Promise<void> {
+    const isOpen = (hostPort: number): boolean =>
+      [...this.#entries.values()].some(
+        ({ published, forwarder }) => published.hostPort === hostPort && forwarder !== undefined,
+      );
+    return this.#enqueue(() => requirePublishedPorts(hostPorts.filter((port) => !isOpen(port))));
+  }
+
+  /** Opens and closes listeners to match the ports and the nodes' states. Never rejects. */
+  refresh(): Promise<void> {
+    return this.#enqueue(async () => {
+      this.#timer?.cancel();
+      const ports = this.#isClosed ? [] : this.#options.getPorts();
+      const portsByKey = new Map(ports.map((published) => [toKey(published), published]));
+      for (const [key, { forwarder }] of this.#entries) {
+        if (portsByKey.has(key)) continue;
+        forwarder?.close();
+        this.#entries.delete(key);
+      }
+      for (const [key, published] of portsByKey)
+        if (!this.#entries.has(key)) this.#entries.set(key, { published });
+      await Promise.all([...this.#entries.values()].map((entry) => this.#update(entry)));
+      if (ports.length > 0)
+        this.#timer = this.#options.clock.setTimer(pollIntervalMs, () => void this.refresh());
+    });
+  }
+
+  /** Returns why a port is not served although its node is up. */
+  findProblem(published: PublishedPort): string | undefined {
+    return this.#entries.get(toKey(published))?.failure?.message;
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.refresh();
+  }
+
+  async #update(entry: Entry): Promise<void> {
+    const { runtime, findHandle, clock } = this.#options;
+    const { node, port, hostPort } = entry.published;
+    const handle = findHandle(node);
+    // A node counts as down while its Docker daemon is unreachable.
+    const info = await handle?.inspect({ units: false }).catch(() => undefined);
+    if (handle === undefined || (info?.state !== 'running' && info?.state !== 'paused')) {
+      entry.forwarder?.close();
+      entry.forwarder = entry.failure = undefined;
+      return;
+    }
+    if (entry.forwarder !== undefined || clock.now() < (entry.failure?.retryAt ?? 0)) return;
+    try {
+      this.#reserve ??= new DescriptorReserve(this.#options);
+      entry.forwarder = await PortForwarder.open(
+        hostPort,
+        () =>
+          runtime.openTunnel?.(handle.plan, port) ??
+          connect({ host: handle.plan.address, port, allowHalfOpen: true, noDelay: true }),
+        this.#reserve.admit,
+      );
+      entry.failure = undefined;
+    } catch (error) {
+      entry.failure = { message: errorMessage(error), retryAt: clock.now() + bindRetryMs };
+    }
+  }
+
+  /** Tasks run one at a time, because two attempts to bind a port would make each other fail. */
+  #enqueue(task: () => Promise<void>): Promise<void> {
+    const result = this.#lastTask.then(task);
+    this.#lastTask = result.catch(() => undefined);
+    return result;
+  }
+}
+
+function toKey({ node, port, hostPort }: PublishedPort): string {
+  return `${node}=${hostPort}:${port}`;
+}

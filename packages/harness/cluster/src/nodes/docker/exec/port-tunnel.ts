@@ -1,0 +1,69 @@
+// Connects to the ports of a container to which the host has no route. Starting an exec is slow, so
+// all connections share one. Its standard streams carry an HTTP/2 session, which gives each
+// connection its own flow control, half-close and reset. (RFC 9113, section 8.5)
+import { connect } from 'node:http2';
+import type { ClientHttp2Session } from 'node:http2';
+import { Duplex, PassThrough } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
+
+/** Runs a Node script in the container, and settles when it has exited. */
+export type RunScript = (script: string, stdin: Readable, stdout: Writable) => Promise<unknown>;
+
+/** The default of 10 MB rejects new streams while a few hundred others wait for slow readers. */
+const sessionMemoryMb = 1024;
+const sessionWindowBytes = 16 * 1024 * 1024;
+
+const serverScript = `process.title = 'corral-publish';
+const server = http2.createServer({ maxSessionMemory: ${sessionMemoryMb} });
+server.on('session', (session) => session.setLocalWindowSize(${sessionWindowBytes}));
+server.on('stream', (channel, headers) => {
+  const [host, port] = headers[':authority'].split(':');
+  const socket = net.connect({ host, port: Number(port), allowHalfOpen: true, noDelay: true });
+  socket.on('error', (error) => channel.destroy(error));
+  channel.on('error', () => socket.destroy());
+  if (channel.closed) return socket.destroy();
+  channel.respond();
+  channel.pipe(socket).pipe(channel);
+});
+process.stdin.on('end', () => process.exit());
+server.emit('connection', stream.Duplex.from({ readable: process.stdin, writable: process.stdout }));`;
+
+export class PortTunnel {
+  readonly #runScript: RunScript;
+  #session: ClientHttp2Session | undefined;
+
+  constructor(runScript: RunScript) {
+    this.#runScript = runScript;
+  }
+
+  /** The first connection starts the exec. A failure to connect is an error event of the stream. */
+  connect(host: string, port: number): Duplex {
+    if (this.#session === undefined || this.#session.closed || this.#session.destroyed)
+      this.#session = this.#openSession();
+    return this.#session.request({ ':method': 'CONNECT', ':authority': `${host}:${port}` });
+  }
+
+  #openSession(): ClientHttp2Session {
+    const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+    // A stream of its own, because destroying `stdin` would not end the exec's input.
+    const transport = new Duplex({
+      read: () => void stdout.resume(),
+      write: (chunk: Buffer, _encoding, callback) => void stdin.write(chunk, callback),
+    });
+    stdout.on('data', (chunk: Buffer) => transport.push(chunk));
+    stdin.on('error', () => undefined);
+    const session = connect('http://tunnel', {
+      createConnection: () => transport,
+      maxSessionMemory: sessionMemoryMb,
+    });
+    session.on('connect', () => {
+      if (!session.destroyed) session.setLocalWindowSize(sessionWindowBytes);
+    });
+    // Each stream gets the session's error too.
+    session.on('error', () => undefined);
+    session.on('close', () => stdin.end());
+    const destroy = (): void => session.destroy(new Error('the tunnel has exited'));
+    this.#runScript(serverScript, stdin, stdout).then(destroy, destroy);
+    return session;
+  }
+}

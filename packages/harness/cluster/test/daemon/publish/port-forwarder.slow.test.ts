@@ -1,0 +1,126 @@
+// Tests that a published port behaves like a TCP connection, both directly and through the tunnel,
+// whose script runs on the host here.
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { randomBytes, randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { PortForwarder } from '../../../src/daemon/publish/port-forwarder.js';
+import { PortTunnel } from '../../../src/nodes/docker/exec/port-tunnel.js';
+import { allocatePort } from '../../../src/nodes/host/plan-inputs.js';
+
+const host = '127.0.0.1';
+const echo = (socket: Socket): void => void socket.pipe(socket);
+
+async function publish(route: string, handler: (socket: Socket) => void) {
+  const server = createServer({ allowHalfOpen: true }, (socket) =>
+    handler(socket.on('error', () => undefined)),
+  );
+  await once(server.listen(0, host), 'listening');
+  const { port } = server.address() as AddressInfo;
+  const children: ChildProcess[] = [];
+  const tunnel = new PortTunnel((script, stdin, stdout) => {
+    const child = spawn(process.execPath, ['--eval', script]);
+    children.push(child);
+    stdin.pipe(child.stdin).on('error', () => undefined);
+    child.stdout.pipe(stdout, { end: false });
+    return once(child, 'close');
+  });
+  const hostPort = await allocatePort(randomInt(20_000, 32_000), new Set());
+  const forwarder = await PortForwarder.open(
+    hostPort,
+    () =>
+      route === 'tunneled'
+        ? tunnel.connect(host, port)
+        : connect({ host, port, allowHalfOpen: true }),
+    () => true,
+  );
+  onTestFinished(() => {
+    forwarder.close();
+    server.close();
+    for (const child of children) child.kill();
+  });
+  const dial = (): Socket => connect({ host, port: hostPort, allowHalfOpen: true });
+  return { server, forwarder, children, dial };
+}
+
+async function readAll(socket: Socket): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  await once(
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk)),
+    'end',
+  );
+  return Buffer.concat(chunks);
+}
+
+async function establish(socket: Socket): Promise<Socket> {
+  socket.write('hello');
+  await once(socket, 'data');
+  return socket;
+}
+
+describe.each(['direct', 'tunneled'])('a %s port', (route) => {
+  it('delivers all data of concurrent clients that have closed their side', async () => {
+    const { dial } = await publish(route, echo);
+    const data = randomBytes(2 ** 21);
+
+    const responses = await Promise.all(
+      Array.from({ length: 20 }, () => readAll(dial().end(data))),
+    );
+
+    expect(responses.filter((response) => response.equals(data))).toHaveLength(20);
+  });
+
+  it('delivers data to a server that has closed its side', async () => {
+    const { dial, server } = await publish(route, (socket) => socket.end());
+    const received = once(server, 'connection').then(([socket]) => readAll(socket as Socket));
+    const client = dial();
+    await readAll(client);
+
+    client.end(Buffer.alloc(2 ** 22));
+
+    expect((await received).length).toBe(2 ** 22);
+  });
+
+  it('resets a connection if nothing listens on the node', async () => {
+    const { dial, server } = await publish(route, echo);
+    server.close();
+
+    await expect(readAll(dial())).rejects.toThrow('ECONNRESET');
+  });
+
+  it("closes the server's connection when the client resets its own", async () => {
+    const sockets: Socket[] = [];
+    const { dial } = await publish(route, (socket) => sockets.push(socket.pipe(socket)));
+
+    (await establish(dial())).resetAndDestroy();
+
+    await expect.poll(() => sockets[0]?.destroyed, { timeout: 10_000 }).toBe(true);
+  });
+
+  it('resets its connections and refuses new ones once it is closed', async () => {
+    const { dial, forwarder } = await publish(route, echo);
+    const client = await establish(dial());
+
+    forwarder.close();
+
+    await expect(readAll(client)).rejects.toThrow('ECONNRESET');
+    await expect(readAll(dial())).rejects.toThrow('ECONNREFUSED');
+  });
+});
+
+it('shares one tunnel, and replaces it after it was killed during a transfer', async () => {
+  const { dial, children } = await publish('tunneled', echo);
+  await readAll(dial().end());
+  const client = await establish(dial());
+  client.write(Buffer.alloc(2 ** 24));
+  await once(client, 'data');
+
+  children[0]?.kill('SIGKILL');
+
+  await expect(readAll(client)).rejects.toThrow(/ECONNRESET|EPIPE/);
+  expect(String(await readAll(dial().end('again')))).toBe('again');
+  expect(children).toHaveLength(2);
+});
