@@ -50,6 +50,7 @@ export function addInspectCommands(program: Command, context: Context, exit: Exi
         '--api <version>',
         'set ETCDCTL_API for v2 or v3 (default: v3 if the members are real etcd up to 3.5, otherwise unset)',
       )
+      .option('--container', 'print an env file for your own container, with CORRAL_NETWORK')
       .option('--unset', 'print commands that unset the variables'),
   ).action(async (target: string | undefined, flags: EnvFlags) =>
     (await import('../commands/etcdctl/etcdctl.js')).runEnv(target, flags, context),

@@ -17,3 +17,4 @@ export { buildPrograms } from './client/dev/cluster-code.js';
 export { listOutdatedCode } from './client/dev/outdated-code.js';
 export { findChangedSettings } from './model/store-settings/requested-settings.js';
 export { withAddedRules } from './model/planner/node-rules.js';
+export { describeClientNetwork } from './client/client-network.js';

@@ -23,6 +23,7 @@ import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import { extractClusterName, readChoice, openCluster } from '../../options/options.js';
+import { formatContainerEnv } from './container-env.js';
 import { suggestOtherApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
 import { loadStatusView } from '../../status-view/report.js';
@@ -111,7 +112,11 @@ export async function explainQuorumLoss(cluster: Cluster, context: Context): Pro
   printErr(context, `corral: "${cluster.name}" has no quorum: ${reason}\n`);
 }
 
-export type EnvFlags = CommonOptions & { readonly api?: string; readonly unset?: boolean };
+export type EnvFlags = CommonOptions & {
+  readonly api?: string;
+  readonly unset?: boolean;
+  readonly container?: boolean;
+};
 
 const clientVariables = [
   'ETCDCTL_ENDPOINTS',
@@ -159,6 +164,13 @@ async function printEnv(
     rawFlags,
     context,
   );
+  if (flags.container === true && flags.unset === true) {
+    throw new ClusterError(
+      'E_CONFIG',
+      '--container exports no variables, so --unset has none to remove',
+      { remedies: ['use only one of --container and --unset'] },
+    );
+  }
   const { environment } = context;
   const outerHost = outerDockerHost(environment);
   const oldPortVariables = Object.keys(environment).filter(
@@ -189,6 +201,10 @@ async function printEnv(
   const api = requestedApi ?? (needsApiVariable ? 'v3' : undefined);
   const [directUrl = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
   if (requestedApi !== undefined) await requireApi(cluster.plan, directUrl, requestedApi);
+  if (flags.container === true) {
+    context.streams.stdout(formatContainerEnv(cluster, nodes, api));
+    return;
+  }
   const endpoints = [...new Set(nodes.flatMap(firstClientUrl))];
   const urls = endpoints.join(',');
   const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls];

@@ -52,6 +52,8 @@ export type ClusterNetwork = {
   readonly subnet: string;
   /** The range from which Docker assigns addresses to containers that request none. */
   readonly engineRange: string;
+  /** The blocks of `engineRange` below the gateway. Containers there count as `client` in link faults. */
+  readonly clientBlocks: readonly string[];
   readonly gateway: string;
   readonly discovery: string;
 };
@@ -66,6 +68,9 @@ export function clusterNetwork(cluster: number): ClusterNetwork {
     prefix,
     subnet: `${prefix}.0/23`,
     engineRange: `${upper}.0/24`,
+    clientBlocks: ['0/25', '128/26', '192/27', '224/28', '240/29', '248/30', '252/31'].map(
+      (block) => `${upper}.${block}`,
+    ),
     gateway: `${upper}.254`,
     discovery: `${prefix}.250`,
   };

@@ -29,7 +29,7 @@ import { resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
-import { ensureNetwork } from './engine/network.js';
+import { ensureNetwork, hasClientContainers } from './engine/network.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
 import { containerInspectorAccess } from './exec/inspector-access.js';
@@ -110,6 +110,7 @@ export class DockerRuntime implements NodeRuntime {
         return node !== undefined && (await node.isRunning()) ? node.run(script) : undefined;
       },
       getDelayProgram: readDelayProgram,
+      hasClientContainers: () => hasClientContainers(options.engine, options.key, plan),
     });
   }
 
@@ -187,12 +188,12 @@ export class DockerRuntime implements NodeRuntime {
 
   async setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
     await this.#linkController(link).setRule(link, rule);
-    if (this.#clientProxies.isClientLink(link))
-      await this.#links.setClientLoss(link, rule.lossRatio);
+    if (this.#clientProxies.isClientLink(link)) await this.#links.setClientRule(link, rule);
   }
 
-  resetLink(link: DirectedLink): Promise<void> {
-    return this.#linkController(link).reset(link);
+  async resetLink(link: DirectedLink): Promise<void> {
+    await this.#linkController(link).reset(link);
+    if (this.#clientProxies.isClientLink(link)) await this.#links.resetClients(link);
   }
 
   probeLink(link: DirectedLink): Promise<LinkProbe> {

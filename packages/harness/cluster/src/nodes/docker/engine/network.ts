@@ -47,6 +47,19 @@ export async function ensureNetwork(
   }
 }
 
+/** Whether a container on the network has an address that Docker chose. Corral's own have fixed ones. */
+export async function hasClientContainers(
+  { docker }: Engine,
+  key: ClusterKey,
+  plan: ClusterPlan,
+): Promise<boolean> {
+  const { prefix } = clusterNetwork(plan.number);
+  const info = await docker.getNetwork(resourceName(key, undefined)).inspect();
+  return Object.values(info.Containers ?? {}).some(
+    ({ IPv4Address }) => !IPv4Address.startsWith(`${prefix}.`),
+  );
+}
+
 /** Does nothing if the network does not exist. */
 export async function removeNetwork({ docker }: Engine, name: string): Promise<void> {
   const network = docker.getNetwork(name);

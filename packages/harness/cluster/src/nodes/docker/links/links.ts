@@ -1,5 +1,6 @@
 // Injects faults into the links between containers, with packet rules in each node's network
 // namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
+import { isDeepStrictEqual } from 'node:util';
 import { isLinuxHost } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
@@ -14,6 +15,7 @@ import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../exec/exec.js';
 import { delayScript, delayUnavailableCode, isDelayed } from './packet-delay.js';
+import type { ClientRules } from './packet-delay.js';
 import { filterScript } from './packet-filter.js';
 import type { PeerRules } from './packet-filter.js';
 import { trafficScript } from './traffic-shaping.js';
@@ -25,6 +27,8 @@ export type DockerLinksOptions = {
   readonly run: (node: string, script: string) => Promise<ExecResult | undefined>;
   /** Returns the source of the program that delays packets. */
   readonly getDelayProgram: () => string;
+  /** Whether a container of the user has joined the cluster's network. */
+  readonly hasClientContainers?: () => Promise<boolean>;
 };
 
 const probeTimeoutSeconds = 0.5;
@@ -70,11 +74,14 @@ export class DockerLinks {
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
 
-  /** The client proxy only relays bytes, so the node has to drop the packets. */
-  async setClientLoss(link: DirectedLink, lossRatio: number): Promise<void> {
-    const isUnchanged = lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0);
+  /**
+   * Applies the rule to client containers. For the host it only applies the packet loss, which the
+   * client proxy cannot do. The rest would also cut Corral off from the node.
+   */
+  async setClientRule(link: DirectedLink, rule: LinkRule): Promise<void> {
+    const isUnchanged = isDeepStrictEqual(rule, this.#rules.get(linkKey(link)) ?? healthyLinkRule);
     if (isUnchanged && !this.#staleNodes.has(link.from) && !this.#staleNodes.has(link.to)) return;
-    await this.setRule(link, lossRatio === 0 ? healthyLinkRule : { ...healthyLinkRule, lossRatio });
+    await this.setRule(link, rule);
   }
 
   /** Applies all the rules that involve `node`. Also works for a node that has just started. */
@@ -116,18 +123,31 @@ export class DockerLinks {
    * E_FAULT_UNAVAILABLE if the kernel cannot close them.
    */
   async reset({ from, to }: DirectedLink): Promise<void> {
-    const clusterFlag = nameFlag(this.#plan.name);
     const endpoints = [this.#getNode(from), this.#getNode(to)] as const;
     const { run } = this.#options;
     const subnets = await Promise.all(endpoints.map(({ name }) => run(name, flannelSubnetScript)));
     const results = await Promise.all(
       endpoints.map(({ name }, i) => {
         const peerSubnet = subnets[1 - i]?.stdout.trim() ?? '';
-        return run(name, resetScript(endpoints[i === 0 ? 1 : 0], peerSubnet));
+        return run(name, resetScript(listDestinations(endpoints[i === 0 ? 1 : 0], peerSubnet)));
       }),
     );
-    if (!results.some((result) => result?.code === resetFailedCode)) return;
-    throw new ClusterError(
+    if (results.some((result) => result?.code === resetFailedCode))
+      throw this.#resetUnavailableError({ from, to });
+  }
+
+  /** Like `reset`, for the connections between a node and client containers. */
+  async resetClients(link: DirectedLink): Promise<void> {
+    if ((await this.#options.hasClientContainers?.()) !== true) return;
+    const node = link.from === clientEndpoint ? link.to : link.from;
+    const { clientBlocks } = clusterNetwork(this.#plan.number);
+    const result = await this.#options.run(node, resetScript(clientBlocks));
+    if (result?.code === resetFailedCode) throw this.#resetUnavailableError(link);
+  }
+
+  #resetUnavailableError({ from, to }: DirectedLink): ClusterError {
+    const clusterFlag = nameFlag(this.#plan.name);
+    return new ClusterError(
       'E_FAULT_UNAVAILABLE',
       `reset is not available here, because ${this.#kernelName} cannot close the connections ` +
         'of other processes (it lacks INET_DIAG_DESTROY, as the WSL2 kernel does)',
@@ -169,46 +189,73 @@ export class DockerLinks {
   async #applyNow(name: string): Promise<void> {
     const node = this.#plan.nodes.find((candidate) => candidate.name === name);
     if (node === undefined) return;
-    const rules = this.#rulesForNode(node);
+    const rules = this.#peerRules(node);
+    const clients = this.#clientRules(node);
     // Run all scripts, even if one fails.
     const script = `failed=
-(${filterScript(rules, node.address)}) || failed=yes
+(${filterScript([...rules, ...this.#clientFilters(node, clients)], node.address)}) || failed=yes
 (${trafficScript(rules, clusterNetwork(this.#plan.number).prefix)})
 [ $? = 0 ] || failed=yes
-(${delayScript(rules, this.#options.getDelayProgram)})
+(${delayScript(rules, clients, this.#options.getDelayProgram)})
 code=$?
 [ -z "$failed" ] || exit 1
 exit $code`;
     const result = await this.#options.run(name, script);
     if (result === undefined || result.code === 0) return;
-    if (result.code === delayUnavailableCode)
+    if (result.code === delayUnavailableCode) {
+      // The client proxy delays the host's connections on any kernel.
+      const isNeeded =
+        rules.some((rule) => isDelayed(rule.in)) ||
+        (await this.#options.hasClientContainers?.()) === true;
+      if (!isNeeded) return;
       throw this.#delayUnavailableError(name, result.stderr);
+    }
     throw new ClusterError(
       'E_FAILED',
       `cannot apply the link rules of ${name}: ${result.stderr.trim() || `exit code ${result.code}`}`,
     );
   }
 
-  #rulesForNode(node: NodePlan): PeerRules[] {
-    const { nodes, number } = this.#plan;
-    const { gateway, subnet } = clusterNetwork(number);
-    const host = { name: clientEndpoint, address: gateway };
-    const includesHost = !nodes.some(({ name }) => name === clientEndpoint);
-    return [...nodes, ...(includesHost ? [host] : [])].flatMap((peer): PeerRules[] => {
-      const outgoing = this.#rules.get(linkKey({ from: node.name, to: peer.name }));
-      const incoming = this.#rules.get(linkKey({ from: peer.name, to: node.name }));
-      if (outgoing === undefined && incoming === undefined) return [];
-      const isHost = peer === host;
-      const forwarded =
-        isHost && hasIsolatedNetwork(this.#plan)
-          ? { subnet, ports: currentClientPorts(node) }
-          : undefined;
-      return [{ peer: peer.address, out: outgoing, in: incoming, isHost, forwarded }];
+  #peerRules(node: NodePlan): readonly PeerRules[] {
+    return this.#plan.nodes.flatMap((peer) => {
+      const rules = this.#rulesBetween(node, peer.name);
+      return rules.out === undefined && rules.in === undefined
+        ? []
+        : [{ peer: peer.address, ...rules }];
     });
   }
 
+  #clientRules(node: NodePlan): ClientRules {
+    const { nodes, number } = this.#plan;
+    // If a cloud-config has named a node "client", the name refers to that node.
+    if (nodes.some(({ name }) => name === clientEndpoint))
+      return { blocks: [], in: undefined, out: undefined };
+    return {
+      blocks: clusterNetwork(number).clientBlocks,
+      ...this.#rulesBetween(node, clientEndpoint),
+    };
+  }
+
+  #clientFilters(node: NodePlan, { blocks, ...rules }: ClientRules): readonly PeerRules[] {
+    const { gateway, subnet } = clusterNetwork(this.#plan.number);
+    const forwarded = hasIsolatedNetwork(this.#plan)
+      ? { subnet, ports: currentClientPorts(node) }
+      : undefined;
+    return [
+      { peer: gateway, in: onlyLoss(rules.in), out: onlyLoss(rules.out), isHost: true, forwarded },
+      ...blocks.map((peer) => ({ peer, ...rules, isHost: true })),
+    ];
+  }
+
+  #rulesBetween({ name }: NodePlan, peer: string): Pick<PeerRules, 'in' | 'out'> {
+    return {
+      out: this.#rules.get(linkKey({ from: name, to: peer })),
+      in: this.#rules.get(linkKey({ from: peer, to: name })),
+    };
+  }
+
   #delayUnavailableError(node: string, stderr: string): ClusterError {
-    const { name: from = clientEndpoint } =
+    const { name: from } =
       this.#plan.nodes.find(({ name }) =>
         isDelayed(this.#rules.get(linkKey({ from: name, to: node }))),
       ) ?? {};
@@ -219,7 +266,9 @@ exit $code`;
       {
         details: { fault: 'slow' },
         remedies: [
-          `corral fault slow ${from}:${node} --rate 64kbit${nameFlag(this.#plan.name)}  # limits the rate instead`,
+          from === undefined
+            ? 'stop your containers on the network of the cluster, to slow down only the clients on the host'
+            : `corral fault slow ${from}:${node} --rate 64kbit${nameFlag(this.#plan.name)}  # limits the rate instead`,
           ...onLinuxOnly('corral up OTHER-NAME --runtime process  # supports delays'),
         ],
       },
@@ -237,6 +286,10 @@ exit $code`;
     if (nodePlan !== undefined) return nodePlan;
     throw new ClusterError('E_UNKNOWN_NODE', `no node "${name}"`);
   }
+}
+
+function onlyLoss({ lossRatio }: LinkRule = healthyLinkRule): LinkRule {
+  return { ...healthyLinkRule, lossRatio };
 }
 
 function onLinuxOnly(remedy: Remedy): readonly Remedy[] {
@@ -259,19 +312,23 @@ const resetFailedCode = 3;
 const flannelSubnetScript =
   "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null; true";
 
+function listDestinations(peer: NodePlan, peerSubnet: string): readonly string[] {
+  return [
+    peer.address,
+    // A socket shows the address that was dialed, before its translation. (container/member-routes.ts)
+    ...Object.values(peer.proxyPorts ?? {}).map((port) => `127.0.0.1:${port}`),
+    ...(/^[\d.]+\/\d+$/.test(peerSubnet) ? [peerSubnet] : []),
+  ];
+}
+
 /**
- * Returns a shell script that makes the kernel close a node's connections to `peer` and
- * `peerSubnet`. It also closes those of the node's containers, which have their own network
+ * Returns a shell script that makes the kernel close a node's connections to any of the
+ * `destinations`. It also closes those of the node's containers, which have their own network
  * namespaces. ss(8) reports no error if the kernel lacks this feature, so the script checks that
  * the old connections are gone. New connections use other ports and do not affect that check.
  */
-function resetScript(peer: NodePlan, peerSubnet: string): string {
-  // A socket shows the address that was dialed, before its translation. (container/member-routes.ts)
-  const proxyFilter = Object.values(peer.proxyPorts ?? {})
-    .map((port) => ` or dst 127.0.0.1:${port}`)
-    .join('');
-  const subnetFilter = /^[\d.]+\/\d+$/.test(peerSubnet) ? ` or dst ${peerSubnet}` : '';
-  return `far='( dst ${peer.address}${proxyFilter}${subnetFilter} )'
+function resetScript(destinations: readonly string[]): string {
+  return `far='( dst ${destinations.join(' or dst ')} )'
 code=0
 for pid in $(lsns --raw --noheadings --type net --output PID || echo $$); do
   list() { nsenter --target $pid --net ss -Htn state established "$far" | awk '{ print $3, $4 }'; }

@@ -4,12 +4,13 @@
 //
 // The receiver applies the delay, so that packets in flight outlive a sender that is killed or paused.
 // They wait in the raw table, before connection tracking and the rules of packet-filter.ts see them.
+// Corral cannot set rules in client containers, so the node delays and limits both of their directions.
 import { readFileSync } from 'node:fs';
 import { findInstallation } from '../../../model/installation/installation.js';
 import { macAddress } from '../../../model/plan/addresses.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
-import { firstQueue } from './delay-program/protocol.js';
+import { clientQueues, firstQueue } from './delay-program/protocol.js';
 import type { DelayRequest, QueueDelay } from './delay-program/protocol.js';
 import { restoreScript } from './packet-filter.js';
 import type { PeerRules } from './packet-filter.js';
@@ -17,10 +18,15 @@ import type { PeerRules } from './packet-filter.js';
 /** The exit code of `delayScript` if the node cannot delay packets. The reason is on stderr. */
 export const delayUnavailableCode = 4;
 
+/** The rules between a node and the containers in `blocks`, which share one rate limit. */
+export type ClientRules = Pick<PeerRules, 'in' | 'out'> & { readonly blocks: readonly string[] };
+
 type DelayedPeer = QueueDelay & { readonly peer: string };
 
-/** `restore-rules` in docker/node has the same name. */
+/** `restore-rules` in docker/node has the same names. */
 const chain = 'CORRAL-DELAY';
+/** For the node's own packets. iptables does not let them pass a chain that matches MAC addresses. */
+const outputChain = 'CORRAL-DELAY-OUT';
 const programPath = '/run/corral-delay.cjs';
 const socketPath = '/run/corral-delay.sock';
 const logPath = '/run/corral-delay.log';
@@ -65,21 +71,35 @@ if iptables -w -t raw -F ${chain} 2>/dev/null; then
   iptables -w -t raw -D PREROUTING -j ${chain} 2>/dev/null
   iptables -w -t raw -X ${chain}
 fi
+if iptables -w -t raw -F ${outputChain} 2>/dev/null; then
+  iptables -w -t raw -D OUTPUT -j ${outputChain} 2>/dev/null
+  iptables -w -t raw -X ${outputChain}
+fi
 ${formatRequest('stop')} 2>/dev/null
 rm -f ${programPath} ${socketPath} ${logPath}`;
 
 /**
- * Returns an idempotent shell script that sets all delays of a node's incoming packets. The script
+ * Returns an idempotent shell script that sets all delays that a node applies. The script
  * contains the program, so it also works in the image of an older release.
  */
-export function delayScript(rules: readonly PeerRules[], getProgram: () => string): string {
+export function delayScript(
+  rules: readonly PeerRules[],
+  clients: ClientRules,
+  getProgram: () => string,
+): string {
   const peers = rules.flatMap(({ peer, in: rule }): DelayedPeer[] => {
     if (rule === undefined || !isDelayed(rule)) return [];
     const queue = firstQueue + Number(peer.split('.').at(-1));
     return [{ peer, queue, delayMs: rule.delayMs, jitterMs: rule.jitterMs }];
   });
-  if (peers.length === 0) return removalScript;
-  const byAddress = peers.map(({ peer, queue }) => queueRule(`-s ${peer}/32`, queue));
+  const clientDelays = listClientDelays(clients);
+  if (peers.length === 0 && clientDelays.length === 0) return removalScript;
+  const byAddress = [
+    ...peers.map(({ peer, queue }) => queueRule(`-s ${peer}/32`, queue)),
+    ...clientDelays.flatMap(({ queue }) =>
+      clients.blocks.flatMap((block) => clientQueueRules(block, queue)),
+    ),
+  ];
   const byMacAddress = peers.map(({ peer, queue }) =>
     queueRule(`-m mac --mac-source ${macAddress(peer)}`, queue),
   );
@@ -89,9 +109,10 @@ export function delayScript(rules: readonly PeerRules[], getProgram: () => strin
 ${getProgram()}
 END-OF-PROGRAM
 ${sendFunction}
-${formatRequest(peers)} || { code=$?; cat ${logPath} >&2; exit $code; }
+${formatRequest([...peers, ...clientDelays])} || { code=$?; cat ${logPath} >&2; exit $code; }
 ${restoreScript(formatTable([...byAddress, ...byMacAddress]), formatTable(byAddress))}
 [ $code = 0 ] || exit ${delayUnavailableCode}
+iptables -w -t raw -C OUTPUT -j ${outputChain} 2>/dev/null || iptables -w -t raw -A OUTPUT -j ${outputChain} || exit 1
 iptables -w -t raw -C PREROUTING -j ${chain} 2>/dev/null || iptables -w -t raw -A PREROUTING -j ${chain}`;
 }
 
@@ -104,15 +125,33 @@ export function readDelayProgram(): string {
   return readFileSync(findInstallation().delayProgram, 'utf8');
 }
 
+function listClientDelays(clients: ClientRules): readonly QueueDelay[] {
+  return (['in', 'out'] as const).flatMap((direction) => {
+    const rule = clients[direction] ?? healthyLinkRule;
+    const { delayMs, jitterMs, bytesPerSecond } = rule;
+    if (!isDelayed(rule) && bytesPerSecond === undefined) return [];
+    return [{ queue: clientQueues[direction], delayMs, jitterMs, bytesPerSecond }];
+  });
+}
+
+/** The outgoing packets of containers inside the node pass `chain`, and not `outputChain`. */
+function clientQueueRules(block: string, queue: number): readonly string[] {
+  return queue === clientQueues.in
+    ? [queueRule(`-s ${block}`, queue)]
+    : [chain, outputChain].map((name) => queueRule(`-d ${block}`, queue, name));
+}
+
 function formatRequest(request: DelayRequest): string {
   return `send '${JSON.stringify(request)}'`;
 }
 
 /** With `--queue-bypass`, a rule that outlives the program does not cut the link. */
-function queueRule(match: string, queue: number): string {
-  return `-A ${chain} ${match} -j NFQUEUE --queue-num ${queue} --queue-bypass`;
+function queueRule(match: string, queue: number, chainName = chain): string {
+  return `-A ${chainName} ${match} -j NFQUEUE --queue-num ${queue} --queue-bypass`;
 }
 
 function formatTable(lines: readonly string[]): string {
-  return ['*raw', `:${chain} - [0:0]`, ...lines, 'COMMIT', ''].join('\n');
+  return ['*raw', `:${chain} - [0:0]`, `:${outputChain} - [0:0]`, ...lines, 'COMMIT', ''].join(
+    '\n',
+  );
 }

@@ -8,15 +8,15 @@ import type { LinkRule } from '../../../model/runtime/runtime.js';
 
 /** The rules for both directions between a node and one peer, from the node's point of view. */
 export type PeerRules = {
-  /** The peer's IP address. */
+  /** The peer's IP address. With `isHost`, it may be a CIDR block. */
   readonly peer: string;
   /** The rule for packets sent to the peer, if there is one. */
   readonly out: LinkRule | undefined;
   /** The rule for packets received from the peer, if there is one. */
   readonly in: LinkRule | undefined;
   /**
-   * Whether the peer is the host. Packet loss is normally applied by the sender. The host has no
-   * such rules, so the node drops its packets on arrival.
+   * Whether the peer is the host or a client container. Packet loss is normally applied by the
+   * sender. These have no such rules, so the node drops their packets on arrival.
    */
   readonly isHost?: boolean;
   /**
@@ -48,17 +48,18 @@ function formatTable(lines: readonly string[]): string {
 }
 
 function rulesByAddress(rule: PeerRules): readonly string[] {
+  const block = rule.peer.includes('/') ? rule.peer : `${rule.peer}/32`;
   return [
-    ...(rule.out?.cut === true ? [`-A ${chain} -d ${rule.peer}/32 -j DROP`] : []),
-    ...(rule.in?.cut === true ? [`-A ${chain} -s ${rule.peer}/32 -j DROP`] : []),
+    ...(rule.out?.cut === true ? [`-A ${chain} -d ${block} -j DROP`] : []),
+    ...(rule.in?.cut === true ? [`-A ${chain} -s ${block} -j DROP`] : []),
     ...(rule.in?.refuse === true
-      ? [`-A ${chain} -s ${rule.peer}/32 -p tcp --syn -j REJECT --reject-with tcp-reset`]
+      ? [`-A ${chain} -s ${block} -p tcp --syn -j REJECT --reject-with tcp-reset`]
       : []),
     ...(rule.out !== undefined && rule.out.lossRatio > 0
-      ? [`-A ${chain} -d ${rule.peer}/32 ${lossMatch(rule.out.lossRatio)} -j DROP`]
+      ? [`-A ${chain} -d ${block} ${lossMatch(rule.out.lossRatio)} -j DROP`]
       : []),
     ...(rule.isHost === true && rule.in !== undefined && rule.in.lossRatio > 0
-      ? [`-A ${chain} -s ${rule.peer}/32 ${lossMatch(rule.in.lossRatio)} -j DROP`]
+      ? [`-A ${chain} -s ${block} ${lossMatch(rule.in.lossRatio)} -j DROP`]
       : []),
     ...forwardedLossRules(rule),
   ];

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DockerLinks } from '../../../../src/nodes/docker/links/links.js';
 import type { DockerLinksOptions } from '../../../../src/nodes/docker/links/links.js';
+import { delayUnavailableCode } from '../../../../src/nodes/docker/links/packet-delay.js';
 import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 import { testPlan } from '../../../support/plan.js';
@@ -82,10 +83,12 @@ it("retries the removal of a client's packet loss if it failed", async () => {
     run: () => Promise.resolve({ code: codes.shift() ?? 0, stdout: '', stderr: '' }),
   });
   const link = { from: 'client', to: 'n1' };
-  await links.setClientLoss(link, 0.5);
+  await links.setClientRule(link, { ...healthyLinkRule, lossRatio: 0.5 });
 
-  await expect(links.setClientLoss(link, 0)).rejects.toThrow('cannot apply the link rules');
-  await links.setClientLoss(link, 0);
+  await expect(links.setClientRule(link, healthyLinkRule)).rejects.toThrow(
+    'cannot apply the link rules',
+  );
+  await links.setClientRule(link, healthyLinkRule);
 
   expect(codes).toEqual([]);
 });
@@ -188,9 +191,22 @@ it.each([
     },
   });
 
-  await links.setClientLoss({ from: 'client', to: 'n1' }, 0.25);
-  await links.setClientLoss({ from: 'n1', to: 'client' }, 0.5);
+  await links.setClientRule({ from: 'client', to: 'n1' }, { ...healthyLinkRule, lossRatio: 0.25 });
+  await links.setClientRule({ from: 'n1', to: 'client' }, { ...healthyLinkRule, lossRatio: 0.5 });
 
   expect(scripts.at(-1)).toMatch(/! -s 10.212.14.0\/23 -p tcp --dport 2379 .* 0.250* -j DROP/);
   expect(scripts.at(-1)).toMatch(/! -d 10.212.14.0\/23 -p tcp --sport 2379 .* 0.50* -j DROP/);
+});
+
+it('needs packet queues for a slow client link only if a client container has joined', async () => {
+  const slowDown = (hasContainers: boolean): Promise<void> =>
+    new DockerLinks({
+      plan,
+      getDelayProgram,
+      run: () => Promise.resolve({ code: delayUnavailableCode, stdout: '', stderr: '' }),
+      hasClientContainers: () => Promise.resolve(hasContainers),
+    }).setClientRule({ from: 'client', to: 'n1' }, { ...healthyLinkRule, delayMs: 50 });
+
+  await expect(slowDown(false)).resolves.toBeUndefined();
+  await expect(slowDown(true)).rejects.toMatchObject({ code: 'E_FAULT_UNAVAILABLE' });
 });

@@ -30,7 +30,8 @@ const scheduler = new PacketScheduler({
   release: (queue, lastId) => queues.release(queue, lastId),
 });
 const bindError = queues.bind();
-if (bindError === undefined) void queues.receive((queue, id) => scheduler.add(queue, id));
+if (bindError === undefined)
+  void queues.receive((queue, id, bytes) => scheduler.add(queue, id, bytes));
 
 createServer((socket) => {
   const lines = createInterface(socket);

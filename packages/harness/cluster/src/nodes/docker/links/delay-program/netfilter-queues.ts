@@ -1,5 +1,5 @@
-// A client of the kernel's netfilter queues. The packets stay in the kernel, and only their IDs pass
-// through the netlink socket. (netlink(7), linux/netfilter/nfnetlink_queue.h)
+// A client of the kernel's netfilter queues. The packets stay in the kernel, and only their IDs and
+// lengths pass through the netlink socket. (netlink(7), linux/netfilter/nfnetlink_queue.h)
 import { read, readSync, writeSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { getSystemErrorName, promisify } from 'node:util';
@@ -9,9 +9,12 @@ const messageTypes = { error: 2, packet: 0x300, config: 0x302, batchVerdict: 0x3
 const messageFlags = { request: 1, acknowledge: 4 };
 const configAttributes = { command: 1, params: 2, lengthMax: 3, flagMask: 4, flags: 5 };
 const packetHeaderAttribute = 1;
+const payloadAttribute = 10;
 const verdictAttribute = 2;
 const bindCommand = 1;
-const copyMetadataMode = 1;
+const copyPacketMode = 2;
+/** An IPv4 header has the packet's length in its third and fourth byte. */
+const copiedBytes = 4;
 /** Queues a large TCP segment as one packet, instead of splitting it first. */
 const gsoFlag = 4;
 const acceptVerdict = 1;
@@ -43,7 +46,7 @@ export class NetfilterQueues {
     for (const queue of queues) {
       this.#send(messageTypes.config, messageFlags.acknowledge, queue, [
         encodeAttribute(configAttributes.command, [bindCommand, 0, 0, 0]),
-        encodeAttribute(configAttributes.params, [...toBytes(0), copyMetadataMode]),
+        encodeAttribute(configAttributes.params, [...toBytes(copiedBytes), copyPacketMode]),
         encodeAttribute(configAttributes.lengthMax, toBytes(queueLengthMax)),
         encodeAttribute(configAttributes.flagMask, toBytes(gsoFlag)),
         encodeAttribute(configAttributes.flags, toBytes(gsoFlag)),
@@ -58,7 +61,7 @@ export class NetfilterQueues {
   }
 
   /** Never resolves. Node cannot poll a netlink socket, so each read blocks a thread of its pool. */
-  async receive(onPacket: (queue: number, id: number) => void): Promise<never> {
+  async receive(onPacket: (queue: number, id: number, bytes: number) => void): Promise<never> {
     const readAsync = promisify(read);
     const message = this.#message;
     for (;;) {
@@ -67,7 +70,7 @@ export class NetfilterQueues {
       const queue = message.getUint16(headerBytes - 2);
       const id = message.getUint32(findAttribute(message, packetHeaderAttribute));
       this.#lastIds.set(queue, id);
-      onPacket(queue, id);
+      onPacket(queue, id, message.getUint16(findAttribute(message, payloadAttribute) + 2));
     }
   }
 

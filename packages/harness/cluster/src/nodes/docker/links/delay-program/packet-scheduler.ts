@@ -12,12 +12,18 @@ export type PacketSchedulerOptions = {
 
 type WaitingPacket = {
   readonly id: number;
+  readonly bytes: number;
   readonly arrivedAt: number;
   /** The packet's share of `jitterMs`, from 0 to 1. */
   readonly jitterShare: number;
 };
 
-type Link = { readonly packets: WaitingPacket[]; timer?: Timer };
+type Link = {
+  readonly packets: WaitingPacket[];
+  /** When the last released packet had passed the rate limit. */
+  sentAt: number;
+  timer?: Timer;
+};
 
 export class PacketScheduler {
   readonly #options: PacketSchedulerOptions;
@@ -35,27 +41,35 @@ export class PacketScheduler {
     for (const [queue, link] of this.#links) this.#releaseDue(queue, link);
   }
 
-  add(queue: number, id: number): void {
+  add(queue: number, id: number, bytes = 0): void {
     const { clock, prng } = this.#options;
-    const link = this.#links.get(queue) ?? { packets: [] };
+    const link = this.#links.get(queue) ?? { packets: [], sentAt: -Infinity };
     this.#links.set(queue, link);
-    link.packets.push({ id, arrivedAt: clock.now(), jitterShare: prng.next() });
+    link.packets.push({ id, bytes, arrivedAt: clock.now(), jitterShare: prng.next() });
     if (link.packets.length === 1) this.#releaseDue(queue, link);
   }
 
   #releaseDue(queue: number, link: Link): void {
     const { clock, release } = this.#options;
-    const { delayMs = 0, jitterMs = 0 } = this.#delays.find((delay) => delay.queue === queue) ?? {};
+    const {
+      delayMs = 0,
+      jitterMs = 0,
+      bytesPerSecond = Infinity,
+    } = this.#delays.find((delay) => delay.queue === queue) ?? {};
     const now = clock.now();
-    const remainingMs = ({ arrivedAt, jitterShare }: WaitingPacket): number =>
-      arrivedAt + delayMs + jitterShare * jitterMs - now;
-    const { packets } = link;
-    const firstWaiting = packets.findIndex((packet) => remainingMs(packet) > 0);
-    const lastDue = packets.splice(0, firstWaiting === -1 ? packets.length : firstWaiting).at(-1);
-    if (lastDue !== undefined) release(queue, lastDue.id);
     link.timer?.cancel();
-    const [next] = packets;
-    if (next === undefined) return;
-    link.timer = clock.setTimer(Math.ceil(remainingMs(next)), () => this.#releaseDue(queue, link));
+    let dueCount = 0;
+    for (const { arrivedAt, bytes, jitterShare } of link.packets) {
+      const sentAt = Math.max(arrivedAt, link.sentAt) + (bytes / bytesPerSecond) * 1000;
+      const remainingMs = sentAt + delayMs + jitterShare * jitterMs - now;
+      if (remainingMs > 0) {
+        link.timer = clock.setTimer(Math.ceil(remainingMs), () => this.#releaseDue(queue, link));
+        break;
+      }
+      link.sentAt = sentAt;
+      dueCount += 1;
+    }
+    const lastDue = link.packets.splice(0, dueCount).at(-1);
+    if (lastDue !== undefined) release(queue, lastDue.id);
   }
 }

@@ -6,6 +6,8 @@ export type QueueDelay = {
   readonly queue: number;
   readonly delayMs: number;
   readonly jitterMs: number;
+  /** Undefined means unlimited. */
+  readonly bytesPerSecond?: number | undefined;
 };
 
 /** A list replaces all delays. `stop` releases all packets and ends the program, without a response. */
@@ -14,3 +16,5 @@ export type DelayRequest = readonly QueueDelay[] | 'stop';
 /** A peer's queue is this number plus the last octet of its address. Other programs tend to use low numbers. */
 export const firstQueue = 0xc000;
 export const queueCount = 256;
+/** The queues of the packets from and to client containers. No node's address ends in these numbers. */
+export const clientQueues = { in: firstQueue + 254, out: firstQueue + 255 };

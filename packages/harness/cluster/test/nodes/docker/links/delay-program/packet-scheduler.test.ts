@@ -63,3 +63,14 @@ it('applies new delays to the waiting packets, and releases only those of a heal
     'queue 4 up to 1 at 200',
   ]);
 });
+
+it('spaces packets by the rate limit, and then adds the delay', async () => {
+  const { clock, scheduler, releases } = createScheduler();
+  scheduler.setDelays([{ queue: 1, delayMs: 10, jitterMs: 0, bytesPerSecond: 1_000 }]);
+
+  scheduler.add(1, 1, 100);
+  scheduler.add(1, 2, 200);
+  await clock.advance(1_000);
+
+  expect(releases).toEqual(['queue 1 up to 1 at 110', 'queue 1 up to 2 at 310']);
+});
