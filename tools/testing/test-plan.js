@@ -153,6 +153,7 @@ export const gateTests = [
   'packages/cli/test/commands/dev',
   'packages/cli/test/commands/help',
   'packages/cli/test/commands/run',
+  'packages/cli/test/logs/export',
   'packages/cloudinit/',
   'packages/discovery-service/',
   'packages/kv-raft/',

@@ -1,5 +1,6 @@
 // Defines `corral logs`, `env`, `wait`, `etcdctl`, `fleetctl`, `version` and `help`. The
 // implementations are in commands/.
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { CommonOptions } from '../options/output-format.js';
 import type { LogFlags } from '../commands/logs/logs.js';
@@ -33,9 +34,22 @@ export function addInspectCommands(program: Command, context: Context, exit: Exi
         '--events',
         'also show cluster events: faults, elections, and nodes going up or down (default: on with -f on a terminal)',
       )
-      .option('--no-events', 'do not show cluster events'),
+      .option('--no-events', 'do not show cluster events')
+      .addOption(
+        new Option(
+          '--export <dir>',
+          'save the logs of all units and nodes, the events and the status in a new or empty directory',
+        ).conflicts(['follow', 'unit', 'grep', 'since', 'tail', 'events']),
+      ),
   ).action(async (nodes: readonly string[], flags: LogFlags) =>
-    (await import('../commands/logs/logs.js')).runLogs(nodes, flags, context, exit),
+    flags.export === undefined
+      ? (await import('../commands/logs/logs.js')).runLogs(nodes, flags, context, exit)
+      : (await import('../commands/logs/export.js')).runLogExport(
+          flags.export,
+          nodes,
+          flags,
+          context,
+        ),
   );
   addClientCommands(program, context, exit);
   addClusterOptions(

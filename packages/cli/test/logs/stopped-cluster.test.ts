@@ -1,21 +1,11 @@
 // Tests `corral logs` and cluster selection on stopped clusters, which exist only as files.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
+import { writeStoppedCluster } from '../stopped-cluster.js';
 
 const home = createTempHome(afterAll);
-
-function writeStoppedCluster(home: string, name: string): string {
-  const clusterDir = join(home, 'clusters', name);
-  const cloudConfig = { file: 'own.yaml', text: '#cloud-config\n' };
-  const node = { name: 'n1', role: 'central', number: 1, address: '127.7.0.1', cloudConfig };
-  const nodes = [{ ...node, environment: {}, store: {} }];
-  mkdirSync(join(clusterDir, 'nodes/n1/log'), { recursive: true });
-  const plan = { schema: 1, name, number: 7, size: 1, nodes };
-  writeFileSync(join(clusterDir, 'plan.json'), JSON.stringify(plan));
-  return clusterDir;
-}
 
 beforeAll(() => {
   const clusterDir = writeStoppedCluster(home, 'idle');

@@ -29,6 +29,7 @@ export type LogFlags = CommonOptions & {
   readonly tail?: string;
   /** Interleave cluster events with the log lines. On by default only with `--follow` on a terminal. */
   readonly events?: boolean;
+  readonly export?: string;
 };
 
 type LineContent = Pick<LogLine, 'text' | 'time'>;

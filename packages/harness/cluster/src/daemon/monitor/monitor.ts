@@ -10,6 +10,7 @@ import type { ClusterStatus } from '../../model/status/status.js';
 import { findElections, findOutageStart, parseElectionLog } from './elections.js';
 import { createHostTimeConverter } from '../../model/events/node-time.js';
 import { EventLog, toEventUpdates } from './event-log.js';
+import { logEvent } from './logged-events.js';
 import { eventEndTime, sortByTime } from '../../model/events/event-times.js';
 import type {
   ClusterEvent,
@@ -78,6 +79,7 @@ export class ClusterMonitor {
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.log = new EventLog(options.clock.wallTime());
+    this.log.listen((event) => logEvent(options.logger, event));
     this.#lastElection = { at: options.since, leader: null, term: 0 };
   }
 

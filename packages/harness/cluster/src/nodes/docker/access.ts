@@ -101,6 +101,11 @@ export class DockerAccess implements NodeAccess {
     return this.#journal.open(query);
   }
 
+  /** Returns each unit's log by the unit's name, and the whole journal as `journal`. */
+  readAllLogs(): Promise<ReadonlyMap<string, Buffer>> {
+    return this.#journal.readAll();
+  }
+
   lastLines(unit: string, count: number): Promise<readonly string[]> {
     return this.#journal.lastLines(unit, count);
   }

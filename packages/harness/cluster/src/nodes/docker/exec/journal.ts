@@ -3,7 +3,7 @@
 import { PassThrough, Writable } from 'node:stream';
 import type Docker from 'dockerode';
 import { createContainer, engineErrorMessage, engineStatusCode } from '@corral/images/engine';
-import { ClusterError, LineSplitter, systemClock } from '@corral/kit';
+import { ClusterError, LineSplitter, systemClock, tryOrUndefined } from '@corral/kit';
 import type { TailOptions, LogQuery, LogSource } from '../../access/access.js';
 import { readAllLines } from '../../access/log-lines.js';
 import type { LogLine } from '../../access/log-lines.js';
@@ -100,6 +100,17 @@ export class Journal {
   async units(): Promise<readonly string[]> {
     const text = await this.#read(['-q', '--no-pager', '-F', '_SYSTEMD_UNIT']);
     return text.split('\n').filter((name) => /\.(?!scope$|slice$)[a-z]+$/.test(name));
+  }
+
+  /** Reads the journal only once, because each read of a stopped node needs a container. */
+  async readAll(): Promise<ReadonlyMap<string, Buffer>> {
+    const output = await this.#read([...jsonFlags, '--output-fields=UNIT,_SYSTEMD_UNIT']);
+    const logs = new Map<string, string>();
+    for (const { unit, text } of parseUnitEntries(output)) {
+      for (const name of unit === '' ? ['journal'] : ['journal', unit])
+        logs.set(name, `${logs.get(name) ?? ''}${text}\n`);
+    }
+    return new Map([...logs].map(([name, text]) => [name, Buffer.from(text)]));
   }
 
   async #readEntries(args: readonly string[]): Promise<readonly JournalEntry[]> {
@@ -370,6 +381,7 @@ function sinceArgs(since: string | undefined): readonly string[] {
   return since === undefined ? [] : [`--since=@${Math.floor(Date.parse(since) / 1000)}`];
 }
 
+type JournalFields = Readonly<Record<string, unknown>>;
 type JournalEntry = LogLine & { readonly cursor: string };
 
 /**
@@ -378,17 +390,32 @@ type JournalEntry = LogLine & { readonly cursor: string };
  * systemd.journal-fields(7))
  */
 export function parseEntries(text: string, node: string): readonly JournalEntry[] {
-  return text.split('\n').flatMap((line): JournalEntry[] => {
-    if (line === '') return [];
-    const entry = JSON.parse(line) as Readonly<Record<string, unknown>>;
-    const message = decodeField(entry['MESSAGE']);
-    // The timestamp is in microseconds since the Unix epoch.
-    const time = new Date(Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000)).toISOString();
-    const pid = decodeField(entry['_PID']);
-    const source = `${decodeField(entry['SYSLOG_IDENTIFIER'])}${pid === '' ? '' : `[${pid}]`}`;
-    const formatted = message.startsWith('{"') ? message : `${time} ${source}: ${message}`;
-    return [{ node, text: formatted, time, cursor: decodeField(entry['__CURSOR']) }];
+  const lines = text.split('\n').filter((line) => line !== '');
+  return lines.map((line) => ({ node, ...formatEntry(JSON.parse(line) as JournalFields) }));
+}
+
+/** `unit` is empty for an entry without one, and for journalctl's own warnings about damaged files. */
+function parseUnitEntries(
+  output: string,
+): readonly { readonly unit: string; readonly text: string }[] {
+  const lines = output.split('\n').filter((line) => line !== '');
+  return lines.map((line) => {
+    const entry = tryOrUndefined(() => JSON.parse(line) as JournalFields);
+    if (entry === undefined) return { unit: '', text: line };
+    // systemd's messages about a unit name it in UNIT.
+    const unit = decodeField(entry['UNIT'] ?? entry['_SYSTEMD_UNIT']);
+    return { unit, text: formatEntry(entry).text };
   });
+}
+
+function formatEntry(entry: JournalFields): Omit<JournalEntry, 'node'> {
+  const message = decodeField(entry['MESSAGE']);
+  // The timestamp is in microseconds since the Unix epoch.
+  const time = new Date(Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000)).toISOString();
+  const pid = decodeField(entry['_PID']);
+  const source = `${decodeField(entry['SYSLOG_IDENTIFIER'])}${pid === '' ? '' : `[${pid}]`}`;
+  const formatted = message.startsWith('{"') ? message : `${time} ${source}: ${message}`;
+  return { text: formatted, time, cursor: decodeField(entry['__CURSOR']) };
 }
 
 /** journalctl prints a value that is not valid UTF-8 as an array of bytes. */

@@ -1,0 +1,71 @@
+// Implements `corral logs --export`, which saves a cluster's logs, events and status in a directory.
+import { appendFileSync, mkdirSync, readdirSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { exportLogs } from '@corral/cluster/internal';
+import { ClusterError, errorMessage } from '@corral/kit';
+import { printErr, printOut } from '../../context/context.js';
+import type { Context } from '../../context/context.js';
+import { extractClusterName, selectCluster } from '../../options/options.js';
+import type { CommonOptions } from '../../options/output-format.js';
+import { UsageError } from '../../render/error.js';
+
+const notice = `Corral's tokens, keys and passwords, and the contents of cloud-configs, are omitted.
+Units' logs are copied unchanged, apart from Corral's tokens. They may contain
+secrets or quote a cloud-config, so read them before you share them.
+`;
+
+const readme = `status.json             the cluster's status, without messages that may quote a cloud-config
+events.jsonl            faults, elections and changes of nodes, oldest first
+daemon.log              the log of the cluster daemon, also without such messages
+nodes/NODE/UNIT.log     the log of each unit
+nodes/NODE/journal.log  the whole journal of a container node
+errors.txt              what could not be read, if anything
+
+${notice}`;
+
+export async function runLogExport(
+  path: string,
+  args: readonly string[],
+  rawFlags: CommonOptions,
+  context: Context,
+): Promise<void> {
+  const { rest, options: flags } = extractClusterName(args, rawFlags, context);
+  if (path === '') throw new UsageError('--export requires a new or empty directory');
+  if (rest.length > 0) {
+    throw new UsageError(
+      `--export saves all nodes of one cluster: omit "${rest.join(' ')}", or name a cluster that corral ls lists`,
+    );
+  }
+  // `openCluster` would replace an outdated daemon, and so heal the faults that are being reported.
+  const cluster = await selectCluster(undefined, flags, context);
+  const dir = resolve(context.folder, path);
+  if (withDirectory(dir, () => readdirSync(dir)).length > 0)
+    throw new UsageError(`--export ${path}: ${dir} is not empty; choose a new or empty directory`);
+  const append = (name: string, data: string | Buffer): void => {
+    const file = join(dir, name);
+    withDirectory(dirname(file), () => appendFileSync(file, data));
+  };
+  append('README.txt', readme);
+  const { home, environment, signal } = context;
+  const errors = await exportLogs(cluster, { home, environment, signal, append });
+  printErr(context, notice);
+  if (errors.length > 0) {
+    throw new ClusterError('E_FAILED', `the export in ${dir} lacks ${errors.join('; and ')}`, {
+      remedies: ['use what was saved, or fix the cause and export to another directory'],
+    });
+  }
+  printOut(context, `Saved the logs, events and status of "${cluster.name}" in ${dir}\n`);
+}
+
+/** Creates `dir` for its owner alone, like the cluster's own logs, and explains the errors of `action`. */
+function withDirectory<T>(dir: string, action: () => T): T {
+  try {
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    return action();
+  } catch (error) {
+    throw new ClusterError('E_FAILED', `cannot export logs to ${dir}: ${errorMessage(error)}`, {
+      cause: error,
+      remedies: ['choose a new or empty directory that you can write to'],
+    });
+  }
+}

@@ -1,0 +1,84 @@
+// Collects the files of `corral logs --export`. The cluster may be broken, so a part that cannot be
+// read is reported, and does not prevent the others.
+import { errorMessage, tryOrUndefined } from '@corral/kit';
+import { sortByTime } from '../../model/events/event-times.js';
+import { parseLoggedEvents } from '../../daemon/monitor/logged-events.js';
+import type { Environment } from '../../model/runtime/provider.js';
+import { ClusterState } from '../../model/state/cluster-state.js';
+import { readDashboardAddress } from '../../model/state/dashboard-address.js';
+import { stoppedStatus } from '../../model/status/status.js';
+import type { Cluster } from '../cluster.js';
+import { readNodeLogs } from './node-logs.js';
+import { Redactor } from './redactor.js';
+
+export type LogExportOptions = {
+  readonly home: string;
+  readonly environment: Environment;
+  readonly signal: AbortSignal;
+  /** `path` is relative. Units with nearly the same name may share one. */
+  readonly append: (path: string, data: string | Buffer) => void;
+};
+
+const fileNameLengthMax = 200;
+
+/** Returns a message for each part that is missing. Throws what `append` throws. */
+export async function exportLogs(
+  cluster: Cluster,
+  { home, environment, signal, append }: LogExportOptions,
+): Promise<readonly string[]> {
+  const errors: string[] = [];
+  const tryRead = <T>(part: string, read: Promise<T>): Promise<T | undefined> =>
+    read.catch((error: unknown) => void errors.push(`${part}: ${errorMessage(error)}`));
+  const appendLines = (path: string, lines: readonly string[]): void =>
+    append(path, lines.map((line) => `${line}\n`).join(''));
+
+  const state = new ClusterState(home, cluster.name);
+  const status = await tryRead('the status', cluster.status({ fresh: true }));
+  const history = await tryRead('the latest events', cluster.events());
+  // The calls above may have started a daemon, which has new tokens.
+  const redactor = new Redactor(listTokens(state));
+  const daemonLines = state.lastDaemonLogLines(Infinity);
+  const allEvents = [...parseLoggedEvents(daemonLines), ...(history?.events ?? [])];
+  const events = sortByTime([...new Map(allEvents.map((event) => [event.id, event])).values()]);
+
+  if (status !== undefined) appendLines('status.json', [redactor.formatStatus(status)]);
+  appendLines(
+    'events.jsonl',
+    events.map((event) => redactor.formatRecord({ time: new Date(event.at), ...event })),
+  );
+  appendLines(
+    'daemon.log',
+    daemonLines.map((line) => redactor.redactDaemonLine(line)),
+  );
+  // One node at a time, because all logs of a node are in memory together.
+  for (const node of (status ?? stoppedStatus(cluster.plan)).nodes) {
+    signal.throwIfAborted();
+    const access = cluster.access(node, environment);
+    const logs = await tryRead(
+      `the logs of ${node.name}`,
+      readNodeLogs(access, state.nodeLogs(node.name)),
+    );
+    for (const [name, data] of logs ?? [])
+      append(`nodes/${node.name}/${toFileName(name)}`, redactor.redactUnitLog(data));
+  }
+  if (errors.length > 0)
+    appendLines(
+      'errors.txt',
+      errors.map((text) => redactor.redactText(text)),
+    );
+  return errors;
+}
+
+function listTokens(state: ClusterState): readonly string[] {
+  const { token, publicTokens } = state.readPlan();
+  const daemonTokens = [
+    readDashboardAddress(state.dir)?.token,
+    tryOrUndefined(() => state.secret()),
+  ];
+  return [token, ...publicTokens, ...daemonTokens.filter((value) => value !== undefined)];
+}
+
+/** Unit names may contain `:` and `\`, which CI services reject in artifacts. */
+function toFileName(unit: string): string {
+  return `${unit.replace(/[^\w@.-]/g, '_').slice(0, fileNameLengthMax)}.log`;
+}

@@ -1,0 +1,44 @@
+// Reads all logs of a node, whether or not it runs.
+import { join } from 'node:path';
+import { formatDropNotice } from '@corral/kit/internal';
+import type { NodeAccess } from '../../nodes/access/access.js';
+import { DockerAccess } from '../../nodes/docker/access.js';
+import { openLogFile } from '../../nodes/process/log-file.js';
+
+/** Returns the logs by unit name. `logDir` has those of a process node. */
+export async function readNodeLogs(
+  access: NodeAccess,
+  logDir: string,
+): Promise<ReadonlyMap<string, Buffer>> {
+  if (access instanceof DockerAccess) return access.readAllLogs();
+  const logs = new Map<string, Buffer>();
+  for (const unit of await access.loggedUnits())
+    logs.set(unit, await readLogFile(join(logDir, `${unit}.log`)));
+  return logs;
+}
+
+/** Unlike `NodeAccess.log`, preserves empty lines, long lines and binary data. */
+async function readLogFile(path: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let [offset, end] = [0, Infinity];
+  while (offset < end) {
+    // The daemon may rotate the log between two reads.
+    const file = await openLogFile(path);
+    if (file === undefined)
+      return Buffer.concat([...chunks, Buffer.from('-- this log cannot be opened --\n')]);
+    try {
+      end = Math.min(end, file.end);
+      if (offset < file.start) {
+        chunks.push(Buffer.from(`${formatDropNotice(file.start - offset)}\n`));
+        offset = file.start;
+      }
+      const buffer = Buffer.alloc(Math.max(0, end - offset));
+      const bytesRead = await file.read(buffer, buffer.length, offset);
+      chunks.push(buffer.subarray(0, bytesRead));
+      offset += bytesRead;
+    } finally {
+      file.close();
+    }
+  }
+  return Buffer.concat(chunks);
+}
