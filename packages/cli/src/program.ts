@@ -10,6 +10,7 @@ import type { ErrorStyle } from './render/error.js';
 import { addAccessCommands } from './definitions/access.js';
 import { addCheckCommands } from './definitions/check.js';
 import { addCloudConfigCommands } from './definitions/cloud-config.js';
+import { addCompletionCommand } from './definitions/completion.js';
 import { addDevCommand } from './definitions/dev.js';
 import { addRunCommand } from './definitions/run.js';
 import { addTryCommand } from './definitions/try.js';
@@ -59,7 +60,14 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   addExportCommand(program, context);
   addCheckCommands(program, context, exit);
   addCloudConfigCommands(program, context, exit);
+  addCompletionCommand(program, context);
   addOverview(program);
+  // Not part of the command tree, so that help and suggestions never mention it.
+  if (rawArgs[0] === '__complete') {
+    const { runComplete } = await import('./commands/completion/complete.js');
+    await runComplete(program, rawArgs[1] ?? '', context);
+    return 0;
+  }
   const normalizedArgs = normalizeArgs(program, rawArgs);
   const args = delimitChildArgs(program, wrapSshOptions(normalizedArgs));
   const { command, path } = findCommand(program, args);

@@ -26,7 +26,7 @@ const commandsByHeading = {
   'Commands to change a component:': 'dev upgrade image',
   'Commands to test failover:': 'fault check',
   'Commands to test your application:': 'run try',
-  'Commands for other uses:': 'cloud-config export version help',
+  'Commands for other uses:': 'cloud-config export completion version help',
 };
 
 const footer = `
