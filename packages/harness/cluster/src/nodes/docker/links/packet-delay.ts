@@ -95,6 +95,10 @@ export function delayScript(
   const clientDelays = listClientDelays(clients);
   if (peers.length === 0 && clientDelays.length === 0) return removalScript;
   const byAddress = [
+    // The reset that refuses a connection gets lost if it is queued.
+    ...(clients.in?.refuse === true
+      ? [`-A ${outputChain} -p tcp --tcp-flags RST RST -j RETURN`]
+      : []),
     ...peers.map(({ peer, queue }) => queueRule(`-s ${peer}/32`, queue)),
     ...clientDelays.flatMap(({ queue }) =>
       clients.blocks.flatMap((block) => clientQueueRules(block, queue)),
