@@ -99,6 +99,10 @@ function addUpCommand(program: Command, context: Context): void {
     )
     .argument('[name]', 'cluster name')
     .option(
+      '--config <file>',
+      'read the cluster from a file, whose keys are named after these flags; flags override it (default: ./corral.yaml, unless a cluster is named)',
+    )
+    .option(
       '--runtime <runtime>',
       'how nodes run: process, docker or auto (default: auto, which uses containers if Docker and the node image are available)',
     )

@@ -45,6 +45,10 @@ export function addRunCommand(
         .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
         .addOption(tlsCertOption)
         .addOption(tlsKeyOption)
+        .option(
+          '--config <file>',
+          'boot the cluster that a file such as corral.yaml describes; flags override it',
+        )
         .option('--central <number>', 'number of etcd members (default: 3)')
         .option('--workers <number>', 'number of worker nodes (default: 0)')
         .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")

@@ -20,3 +20,7 @@ export { listOutdatedCode } from './client/dev/outdated-code.js';
 export { findChangedSettings } from './model/store-settings/requested-settings.js';
 export { withAddedRules } from './model/planner/node-rules.js';
 export { describeClientNetwork } from './client/client-network.js';
+export { attributeToFile, listValues, splitEntry } from './model/cluster-file/cluster-file.js';
+export type { ClusterFile } from './model/cluster-file/cluster-file.js';
+export { fileToSpec } from './model/cluster-file/file-spec.js';
+export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';

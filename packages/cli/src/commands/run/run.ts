@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
+import { attributeToFile, readClusterFile } from '@corral/cluster/internal';
 import { eventEndTime, highestEventId } from '@corral/cluster/words';
 import {
   ClusterError,
@@ -31,6 +32,7 @@ import { UsageError } from '../../render/error.js';
 import { createHarnessContext } from '../../options/harness-context.js';
 import { readInteger } from '../../options/options.js';
 import type { CommonOptions } from '../../options/output-format.js';
+import { withFileOptions } from './file-options.js';
 import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
 import { adaptFaultAdvice } from '../../render/remedies.js';
@@ -72,6 +74,21 @@ const namedProcessesMax = 5;
 
 /** Returns the exit code of the first run that failed, or 0 if all passed. */
 export async function runWithCluster(
+  command: readonly string[],
+  flags: RunFlags,
+  context: Context,
+  runCli: RunCli,
+): Promise<number> {
+  if (flags.config === undefined) return bootAndRun(command, flags, context, runCli);
+  const file = await readClusterFile(flags.config, context.folder);
+  return bootAndRun(command, withFileOptions(flags, file), context, runCli).catch(
+    (error: unknown) => {
+      throw attributeToFile(error, file);
+    },
+  );
+}
+
+async function bootAndRun(
   command: readonly string[],
   flags: RunFlags,
   context: Context,

@@ -22,7 +22,9 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import {
+  attributeToFile,
   findChangedSettings,
+  listValues,
   findNamespaceLimits,
   listOutdatedCode,
   summarizeProblems,
@@ -30,6 +32,7 @@ import {
   findProxyVariable,
   withAddedRules,
 } from '@corral/cluster/internal';
+import type { ClusterFile } from '@corral/cluster/internal';
 import type { ChosenRuntime, ClusterPlan, ClusterSpec, ClusterStatus } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
@@ -39,6 +42,7 @@ import { renderStatus } from '../../render/status.js';
 import { pluralize, formatBytes } from '../../render/table.js';
 import { formatServiceProblems, formatUnitProblems } from '../../render/unit-problems.js';
 import { version } from '../../context/version.js';
+import { withFileFlags } from '../../options/cluster-file.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
@@ -54,11 +58,13 @@ import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
 import { readRequestedRuntime } from '../../options/runtime.js';
 import { buildDevCode } from './dev-code.js';
 import { formatMountsAndPorts } from './node-rules.js';
+import { requireCreatedFrom, selectClusterFile } from './select-file.js';
 import { readSpec } from './up-spec.js';
 import type { SpecFlags } from './up-spec.js';
 
 export type UpFlags = CommonOptions &
   SpecFlags & {
+    readonly config?: string;
     readonly runtime?: string;
     readonly keepOnFailure?: boolean;
     readonly dev?: boolean;
@@ -82,6 +88,20 @@ export async function runUp(
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
+  const file = await selectClusterFile(argument ?? flags.name, flags, context);
+  if (file === undefined) return bringUp(argument, flags, context);
+  const name = argument ?? flags.name ?? listValues(file, 'name')?.[0];
+  return bringUp(name, withFileFlags(flags, file), context, file).catch((error: unknown) => {
+    throw attributeToFile(error, file);
+  });
+}
+
+async function bringUp(
+  argument: string | undefined,
+  flags: UpFlags,
+  context: Context,
+  file?: ClusterFile,
+): Promise<void> {
   const format = readOutputFormat(flags);
   const requestedRuntime = readRequestedRuntime(flags.runtime, context);
   const name = resolveClusterName(argument, flags, context);
@@ -90,6 +110,8 @@ export async function runUp(
     await recoverClusters(context.home, context.environment);
   }
   const existing = attachIfExists(context.home, name);
+  if (existing !== undefined && file !== undefined && flags.config === undefined)
+    requireCreatedFrom(file, existing.plan);
   const replaced = flags.recreate === true ? existing : undefined;
   const keptPlan = replaced === undefined ? existing?.plan : undefined;
   const flagWarnings: string[] = [];
@@ -101,20 +123,20 @@ export async function runUp(
     context,
     flags,
   );
-  if (flags.quiet !== true) {
-    const reasonSuffix = reason === '' ? '' : ` (${reason})`;
-    printErr(
-      context,
-      `corral ${version()} · runtime: ${runtime}${reasonSuffix} · cluster "${name}"\n`,
-    );
-  }
+  if (flags.quiet !== true) printErr(context, formatBanner(name, { runtime, why: reason }));
   for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
   using devCode = flags.dev === true ? await buildDevCode(flags, context) : undefined;
   // Repeating the stored settings of a running cluster could undo those of a concurrent command.
   const isRunning =
     existing !== undefined && replaced === undefined && (await existing.isRunning());
   const set = isRunning ? readSettings(flags.set) : requestedSpec.set;
-  const spec = { ...requestedSpec, set, runtime, devCodeDir: devCode?.dir };
+  const spec = {
+    ...requestedSpec,
+    set,
+    runtime,
+    devCodeDir: devCode?.dir,
+    clusterFile: file?.path,
+  };
   if (replaced !== undefined) await checkReplacement(spec, context);
   if (flags.dryRun === true) {
     await printDryRun(spec, existing, replaced, format, context);
@@ -198,6 +220,11 @@ export async function runStart(
     flags.quiet === true ? `started ${cluster.name}\n` : renderStatus(view, context),
   );
   if (flags.verbose === true) printOut(context, formatDetails(cluster, view.status, context));
+}
+
+function formatBanner(name: string, { runtime, why: reason }: ChosenRuntime): string {
+  const reasonSuffix = reason === '' ? '' : ` (${reason})`;
+  return `corral ${version()} · runtime: ${runtime}${reasonSuffix} · cluster "${name}"\n`;
 }
 
 /** A corrected command must replace the cluster too. */

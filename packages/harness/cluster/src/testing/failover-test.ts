@@ -10,7 +10,7 @@ import type { Environment } from '../model/runtime/provider.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { ClusterPool } from './cluster-pool.js';
-import { bootTestCluster, defaultSpec } from './test-cluster.js';
+import { bootTestCluster, defaultSpec, withFileStore } from './test-cluster.js';
 
 export function createFailoverTest(testEnvironment: Environment) {
   // vitest sets up a file's fixtures again for each variant from `test.extend`, but the variants share clusters.
@@ -36,7 +36,7 @@ export function createFailoverTest(testEnvironment: Environment) {
         ) => {
           const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
           const api = readChoice(environment, 'CORRAL_API', apiNames);
-          const spec = store === undefined ? testSpec : { store, ...testSpec };
+          const spec = { ...(store && { store }), ...(await withFileStore(testSpec)) };
           skip(
             store !== undefined && spec.store !== store,
             `this test needs the store "${spec.store}"`,

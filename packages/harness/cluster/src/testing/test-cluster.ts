@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { currentUserId } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
+import { attributeToFile } from '../model/cluster-file/cluster-file.js';
+import { fileToSpec } from '../model/cluster-file/file-spec.js';
+import { readClusterFile } from '../model/cluster-file/read.js';
 import type { ClusterSpec, RuntimeKind } from '../model/plan/cluster-plan.js';
 import { inferNodeCounts } from '../model/plan/node-slots.js';
 import { presetLayouts } from '../model/plan/presets.js';
@@ -16,7 +19,10 @@ import { defaultRuntime } from '../nodes/choose-runtime.js';
  * and no workers. On Linux, nodes run as processes, unless the preset or CORRAL_RUNTIME selects
  * Docker. On macOS, they run as containers.
  */
-export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
+export type TestSpec = Partial<Omit<ClusterSpec, 'name' | 'clusterFile'>> & {
+  /** The path of a cluster file, as for `corral up --config`. The other fields override it. */
+  readonly config?: string;
+};
 
 export const defaultSpec: TestSpec = {};
 
@@ -26,7 +32,25 @@ export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 /** Every test boots a cluster with the same warnings, so each warning is printed only once. */
 const printedWarnings = new Set<string>();
 
-export async function bootTestCluster(spec: TestSpec, environment: Environment): Promise<Cluster> {
+export async function bootTestCluster(
+  { config, ...spec }: TestSpec,
+  environment: Environment,
+): Promise<Cluster> {
+  if (config === undefined) return bootFromSpec(spec, environment);
+  const file = await readClusterFile(config);
+  return bootFromSpec(fileToSpec(file, spec), environment).catch((error: unknown) => {
+    throw attributeToFile(error, file);
+  });
+}
+
+/** Returns `spec` with the store of its cluster file, which decides whether a failover test applies. */
+export async function withFileStore(spec: TestSpec): Promise<TestSpec> {
+  if (spec.config === undefined) return spec;
+  const { store } = fileToSpec(await readClusterFile(spec.config), spec);
+  return { ...spec, ...(store && { store }) };
+}
+
+async function bootFromSpec(spec: TestSpec, environment: Environment): Promise<Cluster> {
   const { central } = presetLayouts[spec.preset ?? 'plain'];
   await removeAbandonedClusters(testHome);
   return Cluster.up({

@@ -2,6 +2,7 @@
 // runs.
 import { randomBytes } from 'node:crypto';
 import { Cluster, homeAllowsPrograms } from '@corral/cluster';
+import type { ClusterSpec } from '@corral/cluster';
 import { isCentral } from '@corral/cluster/internal';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
 import { UsageError, readInteger, readPorts, withUserPath } from '@corral/kit/internal';
@@ -10,6 +11,9 @@ import { readEnvTemplates } from '../options/env-templates.js';
 
 export type BootFlags = {
   readonly quiet?: boolean;
+  /** A cluster file, and the spec that it describes. The other flags override that spec. */
+  readonly config?: string;
+  readonly fileSpec?: Partial<ClusterSpec>;
   readonly central?: string;
   readonly workers?: string;
   readonly runtime?: string;
@@ -37,6 +41,7 @@ export function formatBootFlags(flags: BootFlags): readonly string[] {
   const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
   const presentNames = names.filter((name) => flags[name] !== undefined);
   return [
+    ...(flags.config === undefined ? [] : [`--config ${shellQuote(flags.config)}`]),
     ...presentNames.map((name) => `--${name} ${flags[name]}`),
     ...(flags.from === undefined ? [] : [`--from ${shellQuote(flags.from)}`]),
     ...(flags.set ?? []).map((value) => `--set ${shellQuote(value)}`),
@@ -111,17 +116,20 @@ export async function bootTemporaryCluster(
   const nodeOptions = await context.readNodeOptions();
   const { runtime } = nodeOptions;
   const name = `${commandName}-${randomBytes(3).toString('hex')}`;
+  const { fileSpec } = flags;
+  // A cluster file may have cloud-configs, which need full nodes and choose their own ports.
+  const isPlainProcess = runtime === 'process' && fileSpec === undefined;
   const spec = {
+    cloudConfigs: {},
+    ...fileSpec,
     name,
     ...nodeOptions,
-    isBare: runtime === 'process' && process.platform !== 'linux',
+    isBare: isPlainProcess && process.platform !== 'linux',
     from: flags.from,
-    central: readInteger('--central', flags.central ?? '3'),
-    workers: readInteger('--workers', flags.workers ?? '0'),
+    central: readInteger('--central', flags.central ?? String(fileSpec?.central ?? 3)),
+    workers: readInteger('--workers', flags.workers ?? String(fileSpec?.workers ?? 0)),
     ports,
-    memberPorts:
-      runtime === 'process' && canMoveMembers(commandName, flags) ? sparePorts : undefined,
-    cloudConfigs: {},
+    memberPorts: isPlainProcess && canMoveMembers(commandName, flags) ? sparePorts : undefined,
     ignoreUnknown: false,
   };
   // The cluster's directory holds entries of PATH and KUBECONFIG.

@@ -78,6 +78,8 @@ export type ClusterSpec = {
   readonly mount?: readonly string[] | undefined;
   /** Images to copy from the host's Docker into the nodes' Docker, as `[ROLE|NODE=]IMAGE`. */
   readonly loadImage?: readonly string[] | undefined;
+  /** The absolute path of the cluster file that this spec came from. It is recorded, not read. */
+  readonly clusterFile?: string | undefined;
   /** Replaces etcd's ports 2379 and 2380 in the built-in cloud-configs. */
   readonly memberPorts?: { readonly client: number; readonly peer: number } | undefined;
   /** Reports unknown cloud-config keys as warnings instead of errors. */
@@ -197,6 +199,8 @@ export type ClusterPlan = {
    */
   readonly roleCloudConfigs?: Readonly<Partial<Record<Role, CloudConfigFile>>>;
   readonly createdAt: string;
+  /** The absolute path of the cluster file from which the cluster was created, if any. */
+  readonly clusterFile?: string;
   /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
   /** The imported data that the cluster started with. Absent if it started empty. */

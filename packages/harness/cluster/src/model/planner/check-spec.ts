@@ -123,6 +123,7 @@ export function checkCanAddNode(plan: ClusterPlan, role: Role, ownFile?: CloudCo
     name: 'OTHER-NAME',
     ports: undefined,
     publish: undefined,
+    clusterFile: undefined,
     cloudConfigs: {},
     preset: largerPreset,
     central,

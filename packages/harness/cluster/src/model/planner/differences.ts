@@ -342,7 +342,7 @@ export function clusterExistsError(
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
         `${formatUpCommand(newSpec, '--recreate')}  # deletes its data`,
-        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined })}  # boots a second cluster`,
+        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined, clusterFile: undefined })}  # boots a second cluster`,
       ],
     },
   );

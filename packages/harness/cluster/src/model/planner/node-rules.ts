@@ -2,7 +2,7 @@
 // the cluster's nodes. Its only I/O is to resolve the sources of mounts.
 import { realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, systemErrorCode } from '@corral/kit';
 import type {
   ClusterPlan,
   ClusterSpec,
@@ -75,6 +75,9 @@ function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishR
         const owner = conflict === undefined ? '--port' : `--publish ${formatRule(conflict)}`;
         throw ruleError('publish', text, `host port ${hostPort} is already used by ${owner}`, [
           'use another host port, or omit it to get a free one',
+          ...(existing === undefined
+            ? []
+            : (['pass --recreate to replace all ports, which deletes the data'] as const)),
         ]);
       }
     }
@@ -146,9 +149,7 @@ function resolveSource(source: string, text: string): string {
     return realpathSync(path);
   } catch (error) {
     const reason =
-      (error as NodeJS.ErrnoException).code === 'ENOENT'
-        ? `${path} does not exist`
-        : errorMessage(error);
+      systemErrorCode(error) === 'ENOENT' ? `${path} does not exist` : errorMessage(error);
     throw ruleError('mount', text, reason, ['correct the path, or create it first']);
   }
 }

@@ -109,6 +109,7 @@ export function makePlan(
     ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
     ...(spec.ports === undefined ? {} : { ports: spec.ports }),
     ...planNodeRules(spec),
+    ...(spec.clusterFile === undefined ? {} : { clusterFile: spec.clusterFile }),
   };
   for (const node of plan.nodes)
     warnings.push(...outsideEtcdWarnings(plan, node).map((text) => ({ text })));

@@ -57,10 +57,12 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
     ];
   });
   const preset = inferPreset(spec);
-  const defaults = presetLayouts[preset];
+  // A cluster file may have other counts than the preset.
+  const defaults = spec.clusterFile === undefined ? presetLayouts[preset] : undefined;
   const args = [
     shellQuote(name),
     ...(extraArgs === '' ? [] : [extraArgs]),
+    ...(spec.clusterFile === undefined ? [] : [`--config ${shellQuote(spec.clusterFile)}`]),
     ...(spec.devCodeDir === undefined ? [] : ['--dev']),
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
     ...(store === 'etcd' ? ['--store etcd'] : []),
@@ -70,8 +72,8 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
     ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
     ...formatPortOptions(spec.ports),
     ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
-    ...(central === defaults.central ? [] : [`--central ${central}`]),
-    ...(workers === defaults.workers ? [] : [`--workers ${workers}`]),
+    ...(central === defaults?.central ? [] : [`--central ${central}`]),
+    ...(workers === defaults?.workers ? [] : [`--workers ${workers}`]),
     ...files,
     ...formatRuleOptions(spec),
     ...(ignoreUnknown ? ['--ignore-unknown'] : []),
@@ -107,6 +109,7 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
     ...(data === undefined ? {} : { from: data.path }),
     ...(ports === undefined ? {} : { ports }),
     ...(outsideEtcd === 'keep' ? { outsideEtcd } : {}),
+    ...(plan.clusterFile === undefined ? {} : { clusterFile: plan.clusterFile }),
     set: requestedSettings(plan),
     ignoreUnknown: nodes.some((node) => hasUnknownKeys(node)),
   };

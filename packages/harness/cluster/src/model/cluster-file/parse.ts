@@ -1,0 +1,157 @@
+// Parses the YAML of a cluster file, and checks its keys and the types of their values. Does no I/O.
+import { isAlias, isMap, isNode, isScalar, isSeq, parseAllDocuments } from 'yaml';
+import type { Document } from 'yaml';
+import { nearestName } from '@corral/kit';
+import type { ClusterError } from '@corral/kit';
+import { fileError } from './cluster-file.js';
+import type { FileSource, FileValue, FileValues } from './cluster-file.js';
+import { fileKeys, keyDefinitions } from './keys.js';
+import type { FileKey } from './keys.js';
+
+const commandLineOnlyFlags = [
+  'recreate',
+  'from',
+  'outside-etcd',
+  'ignore-unknown',
+  'strict',
+  'dev',
+];
+/** Keys that another tool's file is unlikely to have. */
+const distinctiveKeys = ['central', 'cloud-config', 'load-image'];
+/** The names that Compose and k3d use. */
+const synonyms = new Map([
+  ['ports', 'publish'],
+  ['volumes', 'mount'],
+  ['images', 'load-image'],
+  ['servers', 'central'],
+  ['agents', 'workers'],
+]);
+
+/** Throws ClusterError E_CONFIG. */
+export function parseClusterFile(source: FileSource): FileValues {
+  // Text that was copied from a web page often has no-break spaces, which YAML's errors do not name.
+  const match = /^[ \w.-]*:?(?=\u00A0)/m.exec(source.text);
+  if (match !== null) {
+    throw fileError(
+      source,
+      match.index + match[0].length,
+      'YAML does not accept a no-break space here',
+      ['replace it with a normal space'],
+    );
+  }
+  const [document, second] = parseDocuments(source.text);
+  if (document === undefined) return {};
+  const [problem] = document.errors;
+  if (problem !== undefined)
+    throw fileError(source, problem.pos[0], `invalid YAML: ${problem.message}`);
+  if (second !== undefined) {
+    throw fileError(source, second.range[0], 'a cluster file has only one YAML document', [
+      'put each cluster in a file of its own',
+    ]);
+  }
+  const { contents } = document;
+  if (!isMap(contents)) {
+    throw fileError(source, offsetOf(contents), 'expected keys with values', [
+      'write one key on each line, as in workers: 2',
+    ]);
+  }
+  const values: Partial<Record<FileKey, readonly FileValue[]>> = {};
+  for (const pair of contents.items) {
+    const key = fileKeys.find((name) => name === String(pair.key));
+    if (key === undefined) throw unknownKeyError(source, String(pair.key), offsetOf(pair.key));
+    if (!isEmpty(pair.value)) values[key] = readValues(source, document, key, pair.value);
+  }
+  return values;
+}
+
+/** A file that has mostly Corral's keys, even misspelled ones, is Corral's file with a mistake. */
+export function belongsToAnotherTool(text: string): boolean {
+  const [document] = parseDocuments(text);
+  if (document === undefined) return false;
+  const { contents, errors } = document;
+  const names =
+    isMap(contents) && errors.length === 0
+      ? contents.items.map(({ key }) => String(key))
+      : (text.match(/^\w[\w-]*/gm) ?? []);
+  if (names.length === 0) return isSeq(contents);
+  if (names.some((name) => distinctiveKeys.includes(name))) return false;
+  const evidence = names.filter((name) => name !== 'name');
+  const unrelated = evidence.filter(
+    (name) =>
+      !commandLineOnlyFlags.includes(name) &&
+      nearestName(name.toLowerCase(), fileKeys) === undefined,
+  );
+  return unrelated.length > evidence.length / 2;
+}
+
+/** The failsafe schema keeps each scalar as it is written, so that 3.10 does not become 3.1. */
+function parseDocuments(text: string): readonly Document.Parsed[] {
+  return parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false }).filter(
+    ({ contents, errors }) => errors.length > 0 || !isEmpty(contents),
+  );
+}
+
+function unknownKeyError(source: FileSource, name: string, offset: number): ClusterError {
+  if (commandLineOnlyFlags.includes(name)) {
+    return fileError(source, offset, `"${name}" is not allowed in a cluster file`, [
+      `pass --${name} on the command line`,
+    ]);
+  }
+  const nearest = synonyms.get(name) ?? nearestName(name.toLowerCase(), fileKeys);
+  return fileError(source, offset, `unknown key "${name}"${formatSuggestion(nearest)}`, [
+    `use one of these keys: ${fileKeys.join(', ')}`,
+  ]);
+}
+
+function readValues(
+  source: FileSource,
+  document: Document,
+  key: FileKey,
+  value: unknown,
+): readonly FileValue[] {
+  const { shape, example } = keyDefinitions[key];
+  const resolveAlias = (node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
+  const valueError = (node: unknown, reason: string): ClusterError =>
+    fileError(source, offsetOf(node ?? value), `${key}: ${reason}`, [
+      `write it as in ${key}: ${example}`,
+    ]);
+  const readScalar = (node: unknown): FileValue => {
+    const scalar = resolveAlias(node);
+    if (isEmpty(scalar)) throw valueError(node, 'a value is missing');
+    if (!isScalar(scalar)) throw valueError(node, 'expected a single value');
+    const text = String(scalar.value).trim();
+    const problem = findTypeProblem(key, text);
+    if (problem !== undefined) throw valueError(node, problem);
+    return { text, offset: offsetOf(node) };
+  };
+  const node = resolveAlias(value);
+  if (shape === 'list' && isSeq(node)) return node.items.map(readScalar);
+  if (shape !== 'map') return [readScalar(value)];
+  if (!isMap(node)) throw valueError(value, 'expected names with values');
+  return node.items.map((pair) => {
+    const { text: name, offset } = readScalar(pair.key);
+    return { text: `${name}=${readScalar(pair.value).text}`, offset };
+  });
+}
+
+function findTypeProblem(key: FileKey, text: string): string | undefined {
+  const { types, choices } = keyDefinitions[key];
+  if (!types.includes('string') && !/^(0|[1-9]\d*)$/.test(text))
+    return `expected a whole number, not "${text}"`;
+  if (choices === undefined || choices.includes(text)) return undefined;
+  const suggestion = formatSuggestion(nearestName(text.toLowerCase(), choices));
+  return `"${text}" is not one of ${choices.join(', ')}${suggestion}`;
+}
+
+function formatSuggestion(nearest: string | undefined): string {
+  return nearest === undefined ? '' : `; did you mean ${nearest}?`;
+}
+
+function isEmpty(node: unknown): boolean {
+  if (!isScalar(node)) return !isNode(node);
+  return node.type === 'PLAIN' && /^(|~|null)$/i.test(String(node.value));
+}
+
+function offsetOf(node: unknown): number {
+  return isNode(node) ? (node.range?.[0] ?? 0) : 0;
+}

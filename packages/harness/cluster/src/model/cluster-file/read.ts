@@ -1,0 +1,146 @@
+// Reads a cluster file and resolves its paths. A file that was found, not named, may have come with
+// a repository that the user has not read, so it is confined to its directory.
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import {
+  ClusterError,
+  decodeText,
+  errorMessage,
+  readLimitedSync,
+  systemErrorCode,
+} from '@corral/kit';
+import { isCloudConfigTarget } from '../plan/node-slots.js';
+import { formatRule, parseMountRule } from '../plan/rule-syntax.js';
+import { namePattern } from '../planner/check-spec.js';
+import { toFlagEntries } from '../store-settings/requested-settings.js';
+import { fileError, splitEntry } from './cluster-file.js';
+import type { ClusterFile, FileSource, FileValue } from './cluster-file.js';
+import { fileKeys } from './keys.js';
+import type { FileKey } from './keys.js';
+
+const clusterFileName = 'corral.yaml';
+
+const fileBytesMax = 1024 * 1024;
+/** Matches NAME=VALUE if it may name a file or a server. On process nodes, those are the host's. */
+const locationSettingPattern =
+  /^[^=]*(file|dir|directory|path|socket|addr|address|urls?|endpoints?)=.|\/|(priv|pub)-key=/;
+
+type Origin = { readonly dir: string; readonly isConfined: boolean };
+
+/** Reads a file that the user named. Throws ClusterError E_CONFIG. */
+export async function readClusterFile(file: string, cwd = '.'): Promise<ClusterFile> {
+  const path = resolve(cwd, file);
+  const source = readSource(file, path);
+  return loadFile(source, { dir: realpathSync(dirname(path)), isConfined: false });
+}
+
+/** Returns undefined if `cwd` has no corral.yaml, or another tool's. Throws ClusterError E_CONFIG. */
+export async function findClusterFile(
+  cwd: string,
+  warn: (text: string) => void,
+): Promise<ClusterFile | undefined> {
+  const path = join(cwd, clusterFileName);
+  if (!existsSync(path) || !statSync(path).isFile()) return undefined;
+  const origin = { dir: realpathSync(cwd), isConfined: true };
+  const source = readSource(clusterFileName, path);
+  const { belongsToAnotherTool } = await import('./parse.js');
+  if (belongsToAnotherTool(source.text)) {
+    warn(
+      `ignoring ${clusterFileName}, which seems to belong to another tool. If it is Corral's, pass --config ${clusterFileName}`,
+    );
+    return undefined;
+  }
+  // The file itself may be a symlink that leaves the directory.
+  resolvePath(clusterFileName, origin);
+  return loadFile(source, origin);
+}
+
+function readSource(file: string, path: string): FileSource {
+  try {
+    return { file, text: decodeText(readLimitedSync(path, fileBytesMax)) };
+  } catch (error) {
+    throw new ClusterError('E_CONFIG', `cannot read ${file}: ${errorMessage(error)}`, {
+      cause: error,
+    });
+  }
+}
+
+async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile> {
+  // Commands without a cluster file do not need to load the YAML library.
+  const { parseClusterFile } = await import('./parse.js');
+  const values = { ...parseClusterFile(source) };
+  for (const key of fileKeys) {
+    const resolved = values[key]?.map(({ text, offset }): FileValue => {
+      try {
+        return { text: resolveValue(key, text, origin), offset };
+      } catch (error) {
+        if (!(error instanceof ClusterError)) throw error;
+        throw fileError(source, offset, error.message.replace(/^--/, ''), error.remedies);
+      }
+    });
+    if (resolved !== undefined) values[key] = resolved;
+  }
+  return { ...source, path: join(origin.dir, basename(source.file)), values };
+}
+
+/** Checks only what the planner cannot. `attributeToFile` locates the planner's errors. */
+function resolveValue(key: FileKey, text: string, origin: Origin): string {
+  if (key === 'mount') return resolveMount(text, origin);
+  if (key === 'cloud-config') return resolveCloudConfig(text, origin);
+  if (key === 'set') return resolveSetting(text, origin);
+  if (key !== 'name' || namePattern.test(text)) return text;
+  throw new ClusterError('E_CONFIG', `"${text}" is not a valid cluster name`, {
+    remedies: ['use at most 39 characters from a-z, 0-9, - and _'],
+  });
+}
+
+function resolveMount(text: string, origin: Origin): string {
+  const rule = parseMountRule(text);
+  if (rule.isWritable && origin.isConfined)
+    throw confinementError(`the mount of ${rule.source} is writable`);
+  return formatRule({ ...rule, source: resolvePath(rule.source, origin) });
+}
+
+function resolveCloudConfig(text: string, origin: Origin): string {
+  const [target, path] = splitEntry(text);
+  if (isCloudConfigTarget(target)) return `${target}=${resolvePath(path, origin)}`;
+  throw new ClusterError('E_CONFIG', `cloud-config: "${target}" is not a role or a node`, {
+    remedies: ['use central, worker, or the position of a node, such as n1 or w2'],
+  });
+}
+
+function resolveSetting(text: string, { isConfined }: Origin): string {
+  const [name, value] = splitEntry(text);
+  const setting = toFlagEntries({ [name]: value })
+    .flat()
+    .join('=');
+  if (isConfined && locationSettingPattern.test(setting))
+    throw confinementError(`the setting ${name} may name a file or an address`);
+  return setting;
+}
+
+function resolvePath(text: string, { dir, isConfined }: Origin): string {
+  let path = resolve(dir, text);
+  try {
+    path = realpathSync(path);
+  } catch (error) {
+    const reason =
+      systemErrorCode(error) === 'ENOENT' ? `${path} does not exist` : errorMessage(error);
+    throw new ClusterError('E_CONFIG', reason, {
+      remedies: ["correct the path, which is relative to the file's directory"],
+    });
+  }
+  if (isConfined && relative(dir, path).split(sep)[0] === '..')
+    throw confinementError(`${text} resolves to ${path}, outside the file's directory`);
+  return path;
+}
+
+function confinementError(reason: string): ClusterError {
+  return new ClusterError(
+    'E_CONFIG',
+    `${reason}; only a file that is named with --config may do that`,
+    {
+      remedies: [`corral up --config ${clusterFileName}  # if you have read the file and trust it`],
+    },
+  );
+}
