@@ -15,12 +15,14 @@ import { readFileWithLimit } from '../files/size-limit.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
+import type { BindMount } from '../files/root-paths.js';
 
 type CheckInput = {
   /** Where `subject` is located on the host. Only meaningful for checks whose subject is a path. */
   readonly hostPath: string;
   readonly subject: string;
   readonly root: string;
+  readonly mounts?: readonly BindMount[] | undefined;
   readonly hostname: string;
 };
 type ConditionCheck = {
@@ -34,7 +36,7 @@ export const supportedConditions: ReadonlyMap<string, ConditionCheck> = new Map<
   ConditionCheck
 >([
   ['PathExists', pathCheck('there', pathExists)],
-  ['PathExistsGlob', pathCheck('there', (_, { root, subject }) => matchesGlob(root, subject))],
+  ['PathExistsGlob', pathCheck('there', (_, input) => matchesGlob(input))],
   ['PathIsDirectory', pathCheck('a directory', (hostPath) => statSync(hostPath).isDirectory())],
   ['PathIsSymbolicLink', pathCheck('a symbolic link', (_, input) => isSymlink(input))],
   ['PathIsMountPoint', pathCheck('a mount point', isMountPoint)],
@@ -149,20 +151,21 @@ export function isHostSystemPath(path: string): boolean {
   return /^\/(usr|bin|sbin|lib\w*)\//.test(path);
 }
 
-function matchesGlob(root: string, pattern: string): boolean {
+function matchesGlob({ root, mounts, subject: pattern }: CheckInput): boolean {
   return (
-    globMatchesInRoot(root, pattern) ||
+    globMatchesInRoot(root, pattern, mounts) ||
     (isHostSystemPath(pattern) && globMatchesInRoot('/', pattern))
   );
 }
 
-function isSymlink({ root, subject }: CheckInput): boolean {
-  const nodePath = resolveInRoot(root, subject, { followLast: false });
+function isSymlink({ root, mounts, subject }: CheckInput): boolean {
+  const nodePath = resolveInRoot(root, subject, { followLast: false, mounts });
   const hostPath = pathExists(nodePath) || !isHostSystemPath(subject) ? nodePath : subject;
   return lstatSync(hostPath).isSymbolicLink();
 }
 
-function isMountPoint(hostPath: string, { subject }: CheckInput): boolean {
+function isMountPoint(hostPath: string, { subject, mounts = [] }: CheckInput): boolean {
+  if (mounts.some(({ source }) => source === hostPath)) return true;
   if (/^\/+(|proc|sys|dev)\/*$/.test(subject)) return true;
   return statSync(hostPath).dev !== statSync(`${hostPath}/..`).dev;
 }

@@ -7,9 +7,11 @@ import type { SpecifierValues } from '../files/specifiers.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
 import { supportedConditions, isHostSystemPath, unsupportedConditions } from './checks.js';
+import type { BindMount } from '../files/root-paths.js';
 
 export type ConditionContext = {
   readonly root: string;
+  readonly mounts?: readonly BindMount[] | undefined;
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
 };
 
@@ -54,7 +56,7 @@ function evaluateAssignment(
   { key, value, file, line }: Assignment,
   unit: string,
   name: string,
-  { root, specifiers }: ConditionContext,
+  { root, mounts, specifiers }: ConditionContext,
 ): string | UnitError | undefined {
   const check = supportedConditions.get(name);
   if (check === undefined) {
@@ -67,10 +69,10 @@ function evaluateAssignment(
   const isFromVendorUnit = file.startsWith(vendorUnitDir);
   const hostPath = isFromVendorUnit
     ? resolveInRoot(root, subject)
-    : resolveWithHostFallback(subject, root);
+    : resolveWithHostFallback(subject, root, mounts);
   const { hostname } = specifiers;
   const isMet =
-    tryUnlessExhausted(() => check.isMet({ hostPath, subject, root, hostname })) ?? false;
+    tryUnlessExhausted(() => check.isMet({ hostPath, subject, root, mounts, hostname })) ?? false;
   if (isMet !== isNegated) return undefined;
   const description = check.describe(subject, isNegated ? 'is' : 'is not');
   return isFromVendorUnit
@@ -87,7 +89,11 @@ export function isVendorUnit({ assignments }: Unit): boolean {
  * Resolves `path` under `root`. A system path that the node lacks falls back to the host, which
  * provides the node's programs.
  */
-export function resolveWithHostFallback(path: string, root: string): string {
-  const nodePath = resolveInRoot(root, path);
+export function resolveWithHostFallback(
+  path: string,
+  root: string,
+  mounts?: readonly BindMount[],
+): string {
+  const nodePath = resolveInRoot(root, path, { mounts });
   return pathExists(nodePath) || !isHostSystemPath(path) ? nodePath : path;
 }

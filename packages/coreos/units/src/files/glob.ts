@@ -2,20 +2,31 @@
 import { readdirSync } from 'node:fs';
 import { tryUnlessExhausted } from '@corral/kit/internal';
 import { pathExists, resolveInRoot } from './root-paths.js';
+import type { BindMount } from './root-paths.js';
 
-export function globMatchesInRoot(root: string, pattern: string): boolean {
+export function globMatchesInRoot(
+  root: string,
+  pattern: string,
+  mounts?: readonly BindMount[],
+): boolean {
   const segments = pattern.split('/').filter((segment) => segment !== '');
   const search = (dir: string, [segment, ...rest]: readonly string[]): boolean => {
-    if (segment === undefined) return pathExists(resolveInRoot(root, dir, { followLast: false }));
-    return matchingNames(root, dir, segment).some((name) => search(`${dir}/${name}`, rest));
+    if (segment === undefined)
+      return pathExists(resolveInRoot(root, dir, { followLast: false, mounts }));
+    return matchingNames(root, dir, segment, mounts).some((name) => search(`${dir}/${name}`, rest));
   };
   return search('', segments);
 }
 
-function matchingNames(root: string, dir: string, segment: string): readonly string[] {
+function matchingNames(
+  root: string,
+  dir: string,
+  segment: string,
+  mounts: readonly BindMount[] | undefined,
+): readonly string[] {
   if (!/[*?[\\]/.test(segment)) return [segment];
   const regExp = globToRegExp(segment);
-  const names = tryUnlessExhausted(() => readdirSync(resolveInRoot(root, dir))) ?? [];
+  const names = tryUnlessExhausted(() => readdirSync(resolveInRoot(root, dir, { mounts }))) ?? [];
   return names.filter(
     (name) => regExp.test(name) && name.startsWith('.') === segment.startsWith('.'),
   );

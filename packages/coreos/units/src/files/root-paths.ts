@@ -3,6 +3,19 @@
 import { lstatSync, readlinkSync } from 'node:fs';
 import { join, posix, resolve } from 'node:path';
 
+/** The programs in a root see the host's `source` at `path`. The host sees an empty mount point. */
+export type BindMount = {
+  readonly source: string;
+  readonly path: string;
+  readonly isWritable: boolean;
+};
+
+type ResolveOptions = {
+  readonly followLast?: boolean;
+  /** A path in one of these mounts resolves to its source, outside the root. Never delete such a path. */
+  readonly mounts?: readonly BindMount[] | undefined;
+};
+
 const linksMax = 40;
 
 /**
@@ -14,9 +27,16 @@ const linksMax = 40;
 export function resolveInRoot(
   root: string,
   path: string,
-  options: { readonly followLast: boolean } = { followLast: true },
+  { followLast = true, mounts = [] }: ResolveOptions = {},
 ): string {
   const base = resolve(root);
+  const toHostPath = (parts: readonly string[]): string => {
+    const inside = `/${parts.join('/')}`;
+    const mount = mounts.find((candidate) => `${inside}/`.startsWith(`${candidate.path}/`));
+    return mount === undefined
+      ? join(base, ...parts)
+      : mount.source + inside.slice(mount.path.length);
+  };
   const pending = splitPath(posix.normalize(`/${path}`));
   let resolved: string[] = [];
   let linkCount = 0;
@@ -26,8 +46,8 @@ export function resolveInRoot(
       resolved.pop();
       continue;
     }
-    const hostPath = join(base, ...resolved, part);
-    const link = pending.length > 0 || options.followLast ? readLinkTarget(hostPath) : undefined;
+    const hostPath = toHostPath([...resolved, part]);
+    const link = pending.length > 0 || followLast ? readLinkTarget(hostPath) : undefined;
     if (link === undefined) {
       resolved.push(part);
       continue;
@@ -37,7 +57,7 @@ export function resolveInRoot(
     if (link.startsWith('/')) resolved = [];
     pending.unshift(...splitPath(link));
   }
-  return join(base, ...resolved);
+  return toHostPath(resolved);
 }
 
 /** Whether anything exists at `path`, even a dangling symbolic link. */

@@ -6,6 +6,7 @@ import type { InheritedSocket } from '../services/command-builder.js';
 import { ServiceState } from '../services/service-state.js';
 import type { OnServiceChange } from '../services/service-state.js';
 import type { RunningUnit } from './running-unit.js';
+import type { BindMount } from '../files/root-paths.js';
 
 /**
  * When a unit last started and stopped, on the monotonic clock. Timer units are scheduled relative
@@ -38,6 +39,7 @@ export type TriggerWatcherContext = {
   readonly state: ServiceState;
   readonly triggered: TriggeredUnit;
   readonly root: string;
+  readonly mounts?: readonly BindMount[] | undefined;
   readonly clock: Clock;
   /** The boot time on `clock`. */
   readonly bootedAt: number;

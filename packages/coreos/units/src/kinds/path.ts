@@ -13,6 +13,7 @@ import type { UnitParseContext } from './kind-options.js';
 import type { PassiveUnitConfig } from './passive-unit.js';
 import { PollingWatcher } from './polling-watcher.js';
 import type { PolledEventSource } from './polling-watcher.js';
+import type { BindMount } from '../files/root-paths.js';
 
 type WatchedPath = {
   /**
@@ -49,7 +50,10 @@ export function readPathUnit(options: UnitParseContext): PassiveUnitConfig {
   return {
     triggeredUnitName: readTriggeredUnitName(options, 'Path'),
     createWatcher: (context) =>
-      new PollingWatcher(new PathEventSource(paths, dirMode, context.root), context),
+      new PollingWatcher(
+        new PathEventSource(paths, dirMode, context.root, context.mounts),
+        context,
+      ),
   };
 }
 
@@ -66,12 +70,19 @@ class PathEventSource implements PolledEventSource {
   /** The mode for creating watched directories. Undefined unless MakeDirectory= is set. */
   readonly #dirMode: number | undefined;
   readonly #root: string;
+  readonly #mounts: readonly BindMount[];
   readonly #fingerprints = new Map<WatchedPath, Fingerprints>();
 
-  constructor(paths: readonly WatchedPath[], dirMode: number | undefined, root: string) {
+  constructor(
+    paths: readonly WatchedPath[],
+    dirMode: number | undefined,
+    root: string,
+    mounts: readonly BindMount[] = [],
+  ) {
     this.#paths = paths;
     this.#dirMode = dirMode;
     this.#root = root;
+    this.#mounts = mounts;
   }
 
   open(): void {
@@ -118,11 +129,11 @@ class PathEventSource implements PolledEventSource {
     const { event, path } = watched;
     switch (event) {
       case 'exists':
-        return pathExists(resolveWithHostFallback(path, this.#root));
+        return pathExists(resolveWithHostFallback(path, this.#root, this.#mounts));
       case 'exists-glob':
-        return globMatchesInRoot(this.#root, path);
+        return globMatchesInRoot(this.#root, path, this.#mounts);
       case 'not-empty':
-        return listDirOrEmpty(resolveWithHostFallback(path, this.#root)).length > 0;
+        return listDirOrEmpty(resolveWithHostFallback(path, this.#root, this.#mounts)).length > 0;
       case 'modified':
       case 'changed':
         return this.#hasChanged(watched);
@@ -150,7 +161,7 @@ class PathEventSource implements PolledEventSource {
   #fingerprint(watched: WatchedPath): string {
     if (isLevelTriggered(watched)) return '';
     const fingerprint = tryUnlessExhausted(() => {
-      const hostPath = resolveWithHostFallback(watched.path, this.#root);
+      const hostPath = resolveWithHostFallback(watched.path, this.#root, this.#mounts);
       return [hostPath, ...listDirOrEmpty(hostPath).map((name) => join(hostPath, name))]
         .map(fileFingerprint)
         .join('\n');

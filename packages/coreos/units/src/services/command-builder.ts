@@ -25,12 +25,15 @@ import { accountEnvironment, findAccount } from '../processes/accounts.js';
 import type { Account } from '../processes/accounts.js';
 import { ExecError } from '../processes/exec-error.js';
 import type { ProcessRequest } from '../processes/processes.js';
+import type { BindMount } from '../files/root-paths.js';
 
 /** Translates the paths, arguments and environment in a unit file to their equivalents on the host. */
 export type HostMapping = {
   /** The IP address on which the node's socket units listen. Without it, only Unix sockets work. */
   readonly address?: string;
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
+  /** The supervisor runs on the host, so it looks up a unit's files in the sources of these mounts. */
+  readonly mounts?: readonly BindMount[];
   /** Set for every process of the node. The unit's own variables override it. */
   readonly baseEnvironment: Readonly<Record<string, string>>;
   /** Translates a program's environment for the host. `workingDir` is the program's working directory. */
@@ -224,11 +227,15 @@ export class CommandBuilder {
   }
 
   #commonFields(): Pick<ProcessRequest, 'logFile' | 'umask' | 'stdio' | 'setup'> {
-    const { service, root, logFile } = this.#options;
+    const { service, root, logFile, mapping } = this.#options;
+    // The host opens these files, which would bypass a read-only mount.
+    const mounts = mapping.mounts?.filter(({ isWritable }) => isWritable);
     return {
       logFile,
       umask: service.umask,
-      stdio: stdioFiles(service.stdio, (path) => resolveInRoot(root, this.expand(path))),
+      stdio: stdioFiles(service.stdio, (path) =>
+        resolveInRoot(root, this.expand(path), { mounts }),
+      ),
       ...(service.setup === undefined ? {} : { setup: service.setup }),
     };
   }
@@ -276,7 +283,7 @@ export class CommandBuilder {
     for (const file of service.environmentFiles) {
       const isOptional = file.startsWith('-');
       const path = this.expand(isOptional ? file.slice(1) : file);
-      const hostPath = resolveInRoot(root, path);
+      const hostPath = this.resolveForReading(path);
       if (!pathExists(hostPath) && isOptional) continue;
       if (!pathExists(hostPath)) {
         const message = `${this.#options.name}: EnvironmentFile=${path} does not exist`;
@@ -306,11 +313,17 @@ export class CommandBuilder {
     if (text === undefined) return root;
     const isOptional = text.startsWith('-');
     const path = this.expand(isOptional ? text.slice(1) : text);
-    const hostPath = resolveInRoot(root, path === '~' ? home : path);
-    if (pathExists(hostPath)) return hostPath;
+    const dir = path === '~' ? home : path;
+    if (pathExists(this.resolveForReading(dir))) return resolveInRoot(root, dir);
     if (isOptional || path === '~') return root;
     const message = `WorkingDirectory=${path} does not exist`;
     throw new ExecError('CHDIR', `${message}. Create it, or write -${path} if it is optional`);
+  }
+
+  /** Returns the host path of a node's file, which may be in a read-only mount. */
+  resolveForReading(path: string): string {
+    const { root, mapping } = this.#options;
+    return resolveInRoot(root, path, { mounts: mapping.mounts });
   }
 
   expand(text: string): string {

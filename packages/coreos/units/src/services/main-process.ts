@@ -155,12 +155,12 @@ export class MainProcess {
   }
 
   async #readPidFile(signal: AbortSignal): Promise<ProcessInfo | undefined> {
-    const { service, root, processes, builder, clock } = this.#options;
+    const { service, processes, builder, clock } = this.#options;
     const path = builder.expand(service.pidFile ?? '');
     // Give up only after two consecutive polls find no processes. A single poll can miss a parent
     // that exits just as it forks.
     for (let wasEmpty = false; ;) {
-      const pid = readPid(resolveInRoot(root, path));
+      const pid = readPid(builder.resolveForReading(path));
       const mainProcess = pid === undefined ? undefined : processes.find(pid);
       if (mainProcess !== undefined) return mainProcess;
       const { isEmpty } = processes;

@@ -11,7 +11,7 @@ import type { UnitLoadInfo, InspectContext, UnitInspection, StartableUnit } from
 
 export type NodeUnitSource = {
   readonly root: string;
-  readonly mapping: Pick<HostMapping, 'specifiers' | 'isOwnServer'>;
+  readonly mapping: Pick<HostMapping, 'mounts' | 'specifiers' | 'isOwnServer'>;
 };
 
 /** The units that start together, each with its dependencies. */
@@ -86,7 +86,12 @@ export function getNodeUnitLoadInfo(node: NodeUnitSource, name: string): UnitLoa
 
 function toInspectContext({ root, mapping }: NodeUnitSource): InspectContext {
   const isOwnServer = (path: string): boolean => mapping.isOwnServer(path);
-  return { root, specifiers: mapping.specifiers, isCorralServer: isOwnServer };
+  return {
+    root,
+    mounts: mapping.mounts,
+    specifiers: mapping.specifiers,
+    isCorralServer: isOwnServer,
+  };
 }
 
 export function requiredUnits({ Requires, BindsTo }: UnitDependencies): readonly string[] {

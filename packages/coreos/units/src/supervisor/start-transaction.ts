@@ -132,7 +132,15 @@ export class StartTransaction {
     const { machineId } = mapping.specifiers;
     const journal = createUnitJournal(join(logDir, `${name}.log`), clock);
     const { bootedAt } = units.runHistory;
-    const context = { name, root, clock, bootedAt, machineId, address: mapping.address };
+    const context = {
+      name,
+      root,
+      clock,
+      bootedAt,
+      machineId,
+      address: mapping.address,
+      mounts: mapping.mounts,
+    };
     const triggered = createTriggeredUnit(config.triggeredUnitName ?? '', units, start);
     const createWatcher = (state: ServiceState): TriggerWatcher =>
       config.createWatcher({ ...context, state, triggered });
