@@ -11,6 +11,7 @@ import { newToken } from '../host/plan-inputs.js';
 import { isPortFree } from '../host/preflight.js';
 import { findEtcd } from '../host/real-etcd.js';
 import { ProcessProvider } from '../process/provider.js';
+import { linuxRemedies } from '../../model/plan/bare-limits.js';
 
 /** The fault proxies reserve their blocks in the same range. */
 const firstPort = 10_000;
@@ -26,6 +27,11 @@ export class BareProvider extends ProcessProvider {
 
   override async choose(home: string, spec: ClusterSpec): Promise<ChosenPlan> {
     checkSpec(spec);
+    if ((spec.mount ?? []).length > 0) {
+      const message =
+        'mounts need Linux or container nodes: on this system, the members of a temporary cluster are plain processes';
+      throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, { remedies: linuxRemedies });
+    }
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.environment) : undefined;
     const state = new ClusterState(home, spec.name);
     const portBlock = await claimPortBlock(() => !this.#isReleased || state.exists);

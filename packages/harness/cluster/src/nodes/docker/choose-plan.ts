@@ -11,6 +11,8 @@ import { checkCgroups } from './engine/cgroups.js';
 import { findUsedClusterNumbers } from './engine/network.js';
 import { choosePlanInputs, firstContainerPort } from '../host/plan-inputs.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
+import { checkNewMounts } from '../../model/mounts/check-mounts.js';
+import { requireSharedSources } from './container/shared-sources.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
@@ -48,7 +50,8 @@ export async function chooseDockerPlan(
     ...(isRootless(info) && { isEngineRootless: true }),
   };
   const nodes = await publishPorts(plan.nodes, usedPorts, { ...location, number });
-  return { plan: { ...plan, nodes, ...engineFields(engine), ...location }, warnings };
+  const fullPlan = { ...plan, nodes, ...engineFields(engine), ...location };
+  return { plan: fullPlan, warnings: [...warnings, ...checkNewMounts(fullPlan, home)] };
 }
 
 export function engineFields({
@@ -60,12 +63,14 @@ export function engineFields({
 
 /**
  * Checks that the cluster can run on this engine, and returns a one-line summary for the user.
- * Throws ClusterError E_UNSUPPORTED_SYSTEM, E_DISK_LOW or E_CLOUD_CONFIG.
+ * Throws ClusterError E_UNSUPPORTED_SYSTEM, E_DISK_LOW, E_CONFIG or E_CLOUD_CONFIG.
  */
 export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promise<string> {
   checkCentralNodes(plan);
   const info = await readEngineInfo(engine);
   checkCgroups(engine.address, info);
+  if (plan.isEngineInVm === true && plan.mount !== undefined)
+    await requireSharedSources(engine, plan.mount);
   const { DockerRootDir: root, CgroupVersion: cgroupVersion = '1' } = info;
   const availableBytes =
     engine.isLocal && plan.isEngineInVm !== true ? readFreeBytes(root) : undefined;

@@ -44,6 +44,10 @@ import type { UserContext } from './sandbox/session-sandbox.js';
 import { nodeDevDir } from './environment/mapping.js';
 import { powerPrograms, writePrograms } from './sandbox/shims.js';
 import { linuxRemedies } from '../../model/plan/bare-limits.js';
+import { requireSource } from '../../model/mounts/check-mounts.js';
+import type { MountRule } from '../../model/plan/cluster-plan.js';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { rejectCopyInMount } from './host-mounts.js';
 
 type SessionOptions = RunOptions & { readonly isShell?: boolean; readonly extraEnv?: Environment };
 
@@ -54,6 +58,7 @@ export class ProcessAccess implements NodeAccess {
   readonly #options: AccessOptions;
   readonly #root: string;
   readonly #logDir: string;
+  readonly #mounts: readonly MountRule[];
 
   constructor(options: AccessOptions) {
     const { state, node } = options;
@@ -61,10 +66,13 @@ export class ProcessAccess implements NodeAccess {
     this.node = node.name;
     this.#root = node.root ?? state.nodeRoot(node.name);
     this.#logDir = state.nodeLogs(node.name);
+    const nodePlan = options.plan.nodes.find(({ name }) => name === node.name);
+    this.#mounts = nodePlan === undefined ? [] : selectRules(options.plan.mount, nodePlan);
     const files = createFileAccess(this.#root, `${node.name}:`);
     this.files = {
       ...files,
       kindOf: (path, kindOptions) => {
+        rejectCopyInMount(this.#root, path, this.#mounts);
         // A node that has only run Corral's own programs has not needed directories such as /tmp yet.
         if (options.plan.portBlock === undefined && existsSync(this.#root))
           ensureNodeDirs(this.#root);
@@ -188,7 +196,9 @@ export class ProcessAccess implements NodeAccess {
   ): Promise<NamespaceProcess | { readonly reason: string }> {
     const { node, plan, state } = this.#options;
     const nodeDir = dirname(this.#root);
-    if (!isVisibleInSession(program, nodeDir, user)) {
+    // Otherwise the sandbox would fail, and the command would run with the host's files.
+    for (const mount of this.#mounts) requireSource(mount);
+    if (!isVisibleInSession(program, nodeDir, user, this.#mounts)) {
       return { reason: `${program} exists only on the host` };
     }
     const rootPlan = {
@@ -200,6 +210,7 @@ export class ProcessAccess implements NodeAccess {
       programs: findInstallation().programs,
       nodeBinary: process.execPath,
       caCertFile: caCertPath(state.dir),
+      hostMounts: this.#mounts,
     };
     return createSessionSandbox(rootPlan, user).catch((error: unknown) => ({
       reason: errorMessage(error),

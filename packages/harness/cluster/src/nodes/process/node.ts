@@ -21,7 +21,7 @@ import {
 } from '../../model/status/boot-errors.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { clientProxyAddress } from '../../model/plan/client-proxy-addresses.js';
-import type { NodePlan, NodeSettings } from '../../model/plan/cluster-plan.js';
+import type { MountRule, NodePlan, NodeSettings } from '../../model/plan/cluster-plan.js';
 import type {
   InspectOptions,
   InspectorAccess,
@@ -68,6 +68,9 @@ import {
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
 import type { StoreProcess } from '../../model/store-settings/observed-store.js';
 import { StoreObserver, readStoreProcess } from './store-observer.js';
+import { requireMounts } from '../../model/mounts/check-mounts.js';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { requireMountNamespaces } from './host-mounts.js';
 
 export class ProcessNode implements NodeHandle {
   readonly cluster: string;
@@ -136,6 +139,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   async #boot(throwIfCanceled: () => void): Promise<void> {
+    requireMounts(this.#options.plan, [this.plan]);
+    await requireMountNamespaces(this.#mounts);
     // Check the ports first, so that the error can name the process that holds one. A unit that
     // fails to listen would only report the port.
     await requirePorts(this.plan);
@@ -298,6 +303,7 @@ export class ProcessNode implements NodeHandle {
           },
         },
         baseEnvironment,
+        mounts: this.#mounts,
         mapEnvironment: (environment, cwd) =>
           advertiseClientProxy(
             { ...mapEnvironment(environment, location, cwd), ...this.#selectPlanned(environment) },
@@ -460,8 +466,13 @@ export class ProcessNode implements NodeHandle {
         programs,
         nodeBinary,
         caCertFile: caCertPath(clusterDir),
+        hostMounts: this.#mounts,
       }),
     });
+  }
+
+  get #mounts(): readonly MountRule[] {
+    return selectRules(this.#options.plan.mount, this.plan);
   }
 
   get #markerEnvironment(): Record<string, string> {

@@ -17,6 +17,8 @@ import { nodeAddress } from '../../model/plan/addresses.js';
 import { choosePlanInputs, firstProcessPort } from '../host/plan-inputs.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
+import { checkNewMounts } from '../../model/mounts/check-mounts.js';
+import { requireMountNamespaces, sessionMountWarnings } from './host-mounts.js';
 
 export class ProcessProvider implements ClusterProvider {
   protected readonly environment: Environment;
@@ -45,7 +47,12 @@ export class ProcessProvider implements ClusterProvider {
       const loopbackTexts = new Set(
         candidate.plan.nodes.flatMap((node) => loopbackWarnings(candidate.plan, node)),
       );
-      const warnings = [...candidate.warnings, ...[...loopbackTexts].map((text) => ({ text }))];
+      const warnings = [
+        ...candidate.warnings,
+        ...[...loopbackTexts].map((text) => ({ text })),
+        ...checkNewMounts(candidate.plan, home),
+        ...sessionMountWarnings(candidate.plan),
+      ];
       return { ...candidate, warnings };
     }
     throw new ClusterError('E_FAILED', 'all 249 cluster numbers are in use');
@@ -81,6 +88,7 @@ export class ProcessProvider implements ClusterProvider {
   async preflight(plan: ClusterPlan, home: string): Promise<string> {
     requirePrograms();
     const summary = await preflight(plan, home);
+    await requireMountNamespaces(plan.mount);
     if (plan.etcd === undefined) return summary;
     if (plan.portBlock === undefined) await requireNamespaces(plan);
     return `${summary} · ${describeEtcd(plan.etcd)}`;

@@ -9,12 +9,13 @@ import { terminateArchive } from './tar.js';
 
 /**
  * If reading `entries` fails, the request is aborted explicitly, because dockerode does not notice
- * a failed body stream.
+ * a failed body stream. With `keepsDirectories`, an entry that would replace a directory is an error.
  */
 export async function uploadEntries(
   container: Docker.Container,
   path: string,
   entries: AsyncIterable<Buffer>,
+  { keepsDirectories = false } = {},
 ): Promise<void> {
   const abortController = new AbortController();
   let cause: unknown;
@@ -26,7 +27,11 @@ export async function uploadEntries(
     },
   );
   try {
-    await container.putArchive(body, { path, abortSignal: abortController.signal });
+    await container.putArchive(body, {
+      path,
+      ...(keepsDirectories && { noOverwriteDirNonDir: true }),
+      abortSignal: abortController.signal,
+    });
   } catch (error) {
     throw cause ?? error;
   } finally {

@@ -14,6 +14,7 @@ import type { ClusterKey } from '../engine/labels.js';
 import { removeContainer } from '../engine/removal.js';
 import { readSingleFile, pickEntries, createTar } from '../archive/tar.js';
 import { uploadEntries } from '../archive/upload.js';
+import { isWithin, pathsOverlap } from '../../../model/mounts/path-overlap.js';
 
 export type ContainerRef = {
   readonly engine: Engine;
@@ -124,9 +125,12 @@ async function migrateFiles(
   const { Mounts: mounts } = await oldContainer.inspect();
   // Docker returns null if there are no changes.
   const changes = ((await oldContainer.changes()) ?? []) as readonly FileChange[];
+  // Archives are split only around volumes, because Docker rejects a relative symlink that leaves the
+  // directory of its archive. A bind mount may be beside such a link, as in /etc.
+  const binds = mounts.filter(({ Type }) => Type === 'bind');
   const migration = planMigration(
-    changes,
-    mounts.map(({ Destination }) => Destination),
+    changes.filter(({ Path }) => !binds.some(({ Destination }) => isWithin(Path, Destination))),
+    mounts.filter((mount) => !binds.includes(mount)).map(({ Destination }) => Destination),
   );
   if (migration.shadowed.size > 0) {
     const entryNames = new Set([...migration.shadowed].map((path) => path.slice(1)));
@@ -140,9 +144,18 @@ async function migrateFiles(
     ...(await readDeletedList(oldContainer, changes)),
     ...migration.deleted,
   ]);
-  await deletePaths(newContainer, [...deleted]);
+  // The node may have deleted or replaced a parent directory of a mount. Doing the same in the new
+  // container, where the mount is in place, would delete the user's files.
+  const overlapsUserFiles = (path: string): boolean =>
+    binds.some(({ RW, Destination }) => RW && pathsOverlap(path, Destination));
+  await deletePaths(
+    newContainer,
+    [...deleted].filter((path) => !overlapsUserFiles(path)),
+  );
   for (const [dir, archives] of migration.directories) {
-    await uploadEntries(newContainer, dir, readEntries(oldContainer, dir, archives));
+    await uploadEntries(newContainer, dir, readEntries(oldContainer, dir, archives), {
+      keepsDirectories: [...archives.keys()].some(overlapsUserFiles),
+    });
   }
 }
 

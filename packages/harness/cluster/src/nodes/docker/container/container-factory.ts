@@ -26,6 +26,7 @@ import { replaceDirectory } from '../archive/upload.js';
 import { listCode } from '../../../model/installation/code-files.js';
 import type { NodeSettings } from '../../../model/plan/cluster-plan.js';
 import { listOptionDropIns } from '../../../model/store-settings/component-options.js';
+import { requireMounts } from '../../../model/mounts/check-mounts.js';
 
 /** Where a container has its scripts and its rule for disk, power and clock faults. docker/ has the same paths. */
 export const machineDir = '/usr/lib/corral/machine';
@@ -59,6 +60,7 @@ export class NodeContainerFactory {
   /** Without `pinnedImage`, uses the node image of this Corral build. */
   async create(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
     const { engine, key, ensureNetwork, node, plan, clusterDir } = this.#options;
+    requireMounts(plan, [node]);
     const configFiles = await this.#configFiles();
     const image = pinnedImage ?? (await this.#options.image());
     // Development code may write other unit files than the installed coreos-cloudinit.
@@ -96,6 +98,7 @@ export class NodeContainerFactory {
 
   /** The cloud-config is applied at each boot, and may have changed since the last one. */
   async renderRestartFiles(): Promise<readonly ArchiveFile[]> {
+    requireMounts(this.#options.plan, [this.#options.node]);
     return [...(await this.#configFiles()), this.#storeDropIn];
   }
 

@@ -153,7 +153,7 @@ function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
   ];
 }
 
-export function toBindMount({ source, path, isWritable }: MountRule): Docker.MountSettings {
+function toBindMount({ source, path, isWritable }: MountRule): Docker.MountSettings {
   return { Type: 'bind', Source: source, Target: path, ReadOnly: !isWritable };
 }
 

@@ -63,7 +63,11 @@ export class NodeDisk {
 
   constructor(location: DiskLocation, getRule: () => MachineRule, now: () => number) {
     this.#root = location.root;
-    this.#excludedDirs = [location.undoDir, ...excludedDirs.map((dir) => join(location.root, dir))];
+    this.#excludedDirs = [
+      location.undoDir,
+      ...(location.mountPaths ?? []),
+      ...excludedDirs.map((dir) => join(location.root, dir)),
+    ];
     this.#getRule = getRule;
     this.#now = now;
     this.#log = new UndoLog(location.undoDir);

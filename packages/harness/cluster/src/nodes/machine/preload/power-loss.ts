@@ -21,8 +21,13 @@ import type { PowerLossResult } from '../../../model/runtime/machine-faults.js';
 import { UndoLog, isWithin, statEntry, suspensionFileName } from './undo-log.js';
 import type { DataChange, EntryChange, UndoRecord } from './undo-log.js';
 
-/** Both paths are free of symlinks. */
-export type DiskLocation = { readonly root: string; readonly undoDir: string };
+/** All paths are free of symlinks. */
+export type DiskLocation = {
+  readonly root: string;
+  readonly undoDir: string;
+  /** Where the user's files are mounted. They are not on the node's disk, so its faults spare them. */
+  readonly mountPaths?: readonly string[];
+};
 
 type Outcome = keyof PowerLossResult;
 type DataUndo = DataChange & { readonly before: Buffer };

@@ -19,8 +19,16 @@ import { nodeDevDir } from '../environment/mapping.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
 import type { HostsEntry } from '../../../model/store-settings/etcd-plan.js';
 import type { Mount } from '../../../model/state/mounts.js';
-import { ensureSymlink, ensureDirInRoot, runtimeDir, bindReadOnly, touch } from './mount-points.js';
+import {
+  ensureSymlink,
+  ensureDirInRoot,
+  runtimeDir,
+  bindReadOnly,
+  bindReadWrite,
+  touch,
+} from './mount-points.js';
 import { sandboxPrograms, writeIfChanged, writePrograms } from './shims.js';
+import type { MountRule } from '../../../model/plan/cluster-plan.js';
 
 export type RootPlan = {
   /**
@@ -36,6 +44,8 @@ export type RootPlan = {
   readonly programs: ProgramPaths;
   readonly nodeBinary: string;
   readonly caCertFile: string;
+  /** The rules of `--mount` that apply to this node. */
+  readonly hostMounts?: readonly MountRule[];
 };
 
 export type RootMounts = {
@@ -83,6 +93,9 @@ export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
   const runtimeMount = bindReadOnly(join(sandboxDir, 'own'), ensureDir(runtimeDir));
   const devDir = nodeDevDir(root);
   mkdirSync(devDir, { recursive: true });
+  const hostMounts = (plan.hostMounts ?? []).map((mount) => prepareHostMount(root, mount));
+  const isUnmounted = (name: string): boolean =>
+    !(plan.hostMounts ?? []).some(({ path }) => path === `/etc/${name}`);
   return {
     required: [
       runtimeMount,
@@ -94,8 +107,9 @@ export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
       ...codeMounts,
       ...prepareNodeLibraryMounts(plan, sandboxDir, root),
       ...prepareEtcdMount(plan, sandboxDir, root),
+      ...hostMounts,
     ],
-    optional: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
+    optional: hostEtcFiles.filter(isUnmounted).flatMap((path) => mountHostEtcFile(root, path)),
   };
 }
 
@@ -126,6 +140,13 @@ export function writeManagedFile(root: string, path: string, text: string): void
   mkdirSync(dirname(hostPath), { recursive: true });
   if (existsSync(hostPath) && !readFileSync(hostPath, 'utf8').startsWith(generatedHeader)) return;
   writeIfChanged(hostPath, generatedHeader + text);
+}
+
+function prepareHostMount(root: string, { source, path, isWritable }: MountRule): Mount {
+  const to = resolveInRoot(root, path);
+  if (statSync(source).isDirectory()) mkdirSync(to, { recursive: true });
+  else touch(to);
+  return isWritable ? bindReadWrite(source, to) : bindReadOnly(source, to, true);
 }
 
 /** Returns a mount for a file or directory of the host's /etc, unless the node has its own. */

@@ -14,6 +14,8 @@ import type { NamespaceProcess } from './namespaces.js';
 import { prepareRoot } from './node-root.js';
 import { ensureDirInRoot, bindReadWrite } from './mount-points.js';
 import type { RootPlan } from './node-root.js';
+import { isWithin } from '../../../model/mounts/path-overlap.js';
+import type { MountRule } from '../../../model/plan/cluster-plan.js';
 
 /**
  * The directories in which a user's command sees the node's files instead of the host's. The
@@ -52,14 +54,22 @@ export type UserContext = {
  * Whether `program` would be found inside the sandbox for user commands. Other programs are run
  * without the sandbox (see host-fallback.ts).
  */
-export function isVisibleInSession(program: string, nodeDir: string, user: UserContext): boolean {
+export function isVisibleInSession(
+  program: string,
+  nodeDir: string,
+  user: UserContext,
+  mounts: readonly MountRule[] = [],
+): boolean {
   const root = join(nodeDir, 'root');
   const userDirs = findUserDirs(user);
   const isAvailable = (path: string): boolean =>
-    isExecutableFile(resolveInRoot(root, path)) ||
+    isExecutableFile(resolveInRoot(root, path, { mounts })) ||
     (!isHidden(path, userDirs) && isExecutableFile(path));
   if (isAbsolute(program)) return isAvailable(program);
-  if (program.includes('/')) return isExecutableFile(resolve(root, program));
+  if (program.includes('/'))
+    return [resolve(root, program), resolveInRoot(root, program, { mounts })].some(
+      isExecutableFile,
+    );
   const searchPath = (user.environment['PATH'] ?? '').split(':').filter(isAbsolute);
   return searchPath.some((dir) => isAvailable(join(dir, program)));
 }
@@ -151,12 +161,8 @@ function isHidden(path: string, userDirs: readonly string[]): boolean {
   return replacedDirs.some(containsPath) && !userDirs.some(containsPath);
 }
 
-function isInsideReplacedDir(path: string): boolean {
+export function isInsideReplacedDir(path: string): boolean {
   return replacedDirs.some((dir) => path !== dir && isWithin(path, dir));
-}
-
-function isWithin(path: string, dir: string): boolean {
-  return path === dir || path.startsWith(`${dir}/`);
 }
 
 function isFile(path: string): boolean {

@@ -1,0 +1,183 @@
+// Tests `corral up --mount`: what the nodes see, and that Corral leaves the sources alone.
+import { execFileSync } from 'node:child_process';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { Cluster } from '@corral/cluster';
+import { nodeImageReference } from '@corral/images';
+import { DefaultCluster } from '../../support/default-cluster.js';
+import { describeEachRuntime } from '../../support/each-runtime.js';
+
+const eventually = { timeout: 60_000, interval: 100 };
+
+const files = {
+  'my app/bin/run':
+    '#!/bin/sh\ntouch new 2>/dev/null\necho "$GREETING" $(cat ../page /etc/app.conf) $(ls)\n',
+  'my app/env': 'GREETING=hello\n',
+  'my app/page': 'first\n',
+  'app.conf': 'conf\n',
+  'data/precious': 'precious\n',
+  'central.yaml': `#cloud-config
+coreos:
+  etcd2:
+    listen-client-urls: http://0.0.0.0:2379
+    advertise-client-urls: http://$private_ipv4:2379
+  units:
+    - name: app.path
+      command: start
+      content: |
+        [Path]
+        PathChanged=/opt/app/page
+    - name: app.service
+      command: start
+      content: |
+        [Unit]
+        ConditionPathExists=/opt/app/page
+        ConditionPathExistsGlob=/opt/app/bin/*
+        [Service]
+        Type=oneshot
+        EnvironmentFile=/opt/app/env
+        WorkingDirectory=/opt/app/bin
+        ExecStart=/opt/app/bin/run
+        StandardOutput=append:/srv/out/log
+`,
+  'out/log': '',
+};
+
+describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
+  let cluster: DefaultCluster;
+  let dir: string;
+  const images: string[] = [];
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'corral-mounts-'));
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(dir, name)), { recursive: true });
+      writeFileSync(join(dir, name), text, { mode: 0o755 });
+    }
+    cluster = await DefaultCluster.up(
+      runtime,
+      '--central=1',
+      '--workers=0',
+      `--cloud-config=central=${dir}/central.yaml`,
+      `--mount=${dir}/my app:/opt/app`,
+      `--mount=n1=${dir}/app.conf:/etc/app.conf`,
+      `--mount=central=${dir}/out:/srv/out:rw`,
+      `--mount=${dir}/data:/var/local/data:rw`,
+    );
+  }, 600_000);
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]();
+    for (const image of images) execFileSync('docker', ['rmi', image]);
+    rmSync(dir, { recursive: true });
+  }, 180_000);
+
+  const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
+  const exec = (node: string, script: string): Promise<string> =>
+    cluster.corral('exec', node, '--', 'sh', '-ec', script);
+  /** A file's ctime covers its content, mode and owner. */
+  const snapshotData = (): unknown =>
+    ['.', ...readdirSync(join(dir, 'data'))].map((name) => [
+      name,
+      statSync(join(dir, 'data', name)).ctimeMs,
+    ]);
+
+  it('runs a unit from a read-only mount at boot', async () => {
+    await expect.poll(() => read('out/log'), eventually).toBe('hello first conf run\n');
+  });
+
+  it('shows edits to units, also a file that is replaced in a directory', async () => {
+    writeFileSync(join(dir, 'app.conf'), 'edited\n');
+    writeFileSync(join(dir, 'page.new'), 'second\n');
+    renameSync(join(dir, 'page.new'), join(dir, 'my app/page'));
+
+    await expect.poll(() => read('out/log'), eventually).toContain('hello second edited run\n');
+  });
+
+  it('lets commands write only to a :rw mount', async () => {
+    await exec('n1', 'cp /opt/app/env /srv/out/copy');
+
+    expect(read('out/copy')).toBe(files['my app/env']);
+    await expect(exec('n1', 'rm /opt/app/env')).rejects.toThrow('Read-only file system');
+    await expect(exec('n1', ': >/etc/app.conf')).rejects.toThrow('Read-only file system');
+  });
+
+  it.runIf(runtime === 'process')('points `corral cp` to the source', async () => {
+    await expect(cluster.corral('cp', 'n1:/opt/app/env', 'copy')).rejects.toThrow(
+      'my app/env directly',
+    );
+  });
+
+  it.runIf(runtime === 'process')('rejects a mount on a host without namespaces', async () => {
+    // The limit applies only inside the new user namespace.
+    const script =
+      'echo 0 >/proc/sys/user/max_user_namespaces; corral up other --mount "$0:/opt/a"';
+    const { stderr } = await cluster.run(['unshare', '--map-root-user', 'sh', '-ec', script, dir]);
+
+    expect(stderr).toContain('at /opt/a: this machine does not allow namespaces');
+  });
+
+  it.runIf(runtime === 'docker')('shows a mount to Docker inside the node', async () => {
+    const script = `tar -ch /bin/cat $(ldd /bin/cat | grep -o '/[^ ]*') | docker import - cat >&2
+      docker run --rm --network none -v /opt/app:/app cat /bin/cat /app/env`;
+
+    expect(await exec('n1', script)).toBe(files['my app/env']);
+  });
+
+  it('gives an added node its mounts, and keeps the sources when it is removed', async () => {
+    const before = snapshotData();
+    await cluster.corral('node', 'add');
+
+    expect(await exec('w1', 'test ! -e /srv/out; cat /var/local/data/*')).toBe('precious\n');
+    await cluster.corral('node', 'rm', 'w1');
+    expect(snapshotData()).toEqual(before);
+  });
+
+  it.runIf(runtime === 'docker')(
+    'keeps a source in an upgrade, even if the node deleted its parent directory',
+    async () => {
+      const before = snapshotData();
+      const image = `corral-mounts-test:${process.pid}`;
+      const input = `FROM ${nodeImageReference()}\nLABEL test=mounts\n`;
+      execFileSync('docker', ['build', '--tag', image, '-'], { input, stdio: 'pipe' });
+      images.push(image);
+      await exec('n1', 'umount /var/local/data; rmdir /var/local/data /var/local');
+
+      await cluster.corral('upgrade', '--to', image);
+
+      expect(snapshotData()).toEqual(before);
+      expect(await exec('n1', 'cat /var/local/data/*')).toBe('precious\n');
+    },
+  );
+
+  it('does not start a node whose source is gone', async () => {
+    await cluster.corral('node', 'stop', 'n1');
+    renameSync(join(dir, 'my app'), join(dir, 'moved'));
+    onTestFinished(() => renameSync(join(dir, 'moved'), join(dir, 'my app')));
+
+    await expect(cluster.corral('node', 'start', 'n1')).rejects.toThrow('no longer exists');
+  });
+
+  it('keeps the sources through a power loss, a reset and `down`', async () => {
+    await cluster.corral('node', 'start', 'n1');
+    await exec('n1', 'echo unsynced >/var/local/data/new');
+    const before = snapshotData();
+    const attached = Cluster.attach(cluster.home, 'default');
+
+    await attached.powerLoss('n1');
+    await attached.reset();
+    await cluster.corral('down');
+
+    expect(snapshotData()).toEqual(before);
+  });
+});

@@ -1,0 +1,10 @@
+// Compares absolute, normalized paths. Does no I/O.
+
+/** Also true if both are the same. */
+export function isWithin(path: string, dir: string): boolean {
+  return path === dir || dir === '/' || path.startsWith(`${dir}/`);
+}
+
+export function pathsOverlap(a: string, b: string): boolean {
+  return isWithin(a, b) || isWithin(b, a);
+}
