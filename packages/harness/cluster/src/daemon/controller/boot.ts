@@ -1,11 +1,13 @@
 // Boots a cluster in steps: the discovery service, the central nodes, the workers, and a test write
 // that verifies the result.
+import { once } from 'node:events';
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { explainTimeout } from '../../model/status/boot-errors.js';
 import { findMemberOfNode } from '../../model/status/membership.js';
 import { isProxy } from '../../model/store-settings/store-urls.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import { selectRules } from '../../model/plan/node-rules.js';
 import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import type { TestWriteResult, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { isCentral, leaderOf, withExternalVoters } from '../../model/status/status.js';
@@ -61,12 +63,15 @@ export async function bootCluster(context: BootContext): Promise<number> {
     return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
   });
   startAll();
+  await waitForImages(context, roster, [...central, ...earlyWorkers]);
   await runStep(context, 'central nodes', async () => {
     await roster.waitForStarts(central, 'the central nodes to start');
     const leader = await waitForLeader(context, roster);
     return `${joinRemaining(central)} · leader ${leader}`;
   });
   if (workers.length > 0) {
+    const lateWorkers = workers.filter((node) => !earlyWorkers.includes(node));
+    await waitForImages(context, roster, lateWorkers);
     await runStep(context, 'worker nodes', async () => {
       await roster.waitForStarts(workers, 'the workers to start');
       return joinRemaining(workers);
@@ -90,6 +95,29 @@ async function runStep(
   const ms = Math.round(clock.now() - startedAt);
   steps.push({ name, ms });
   emit({ kind: 'step', name, state: 'done', ms, text });
+}
+
+/** Starts the nodes that get images. The boot timeout does not apply, because images can have any size. */
+async function waitForImages(
+  context: BootContext,
+  roster: BootRoster,
+  nodes: readonly NodePlan[],
+): Promise<void> {
+  const { plan, getHandle, signal } = context;
+  const listImages = (node: NodePlan): readonly string[] =>
+    selectRules(plan.loadImage, node).map(({ image }) => image);
+  const receivers = nodes.filter((node) => listImages(node).length > 0);
+  if (receivers.length === 0) return;
+  await runStep(context, 'load images', async () => {
+    const loads = receivers.map((node) => {
+      const started = roster.start(node);
+      return Promise.race([started, getHandle(node.name).imagesLoaded ?? started]);
+    });
+    await Promise.race([Promise.all(loads), once(signal, 'abort')]);
+    signal.throwIfAborted();
+    const images = new Set(receivers.flatMap(listImages));
+    return `${[...images].join(' ')} · ${joinNames(receivers)}`;
+  });
 }
 
 /** Rethrows a ClusterError. Any other error is the timeout of a poll. */

@@ -110,6 +110,8 @@ export interface NodeHandle {
   readonly machine?: MachineFaultControl;
   /** Absent if the node has no loopback address of its own. */
   readonly inspectorAccess?: InspectorAccess;
+  /** Resolves once a start has loaded the images of `plan.loadImage`. Absent if nodes have no Docker. */
+  readonly imagesLoaded?: Promise<void>;
   /** Makes a change in `devDir` visible to the node. Absent if the node always reads that directory itself. */
   syncDevDir?(): Promise<void>;
   /**

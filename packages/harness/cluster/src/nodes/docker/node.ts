@@ -14,6 +14,7 @@ import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { NodePlan, NodeSettings, ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { selectRules } from '../../model/plan/node-rules.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
   InspectOptions,
@@ -40,6 +41,7 @@ import type { DockerNodeOptions } from './container/node-options.js';
 import { RunningStateCache } from './container/state-cache.js';
 import type { ContainerState } from './container/state-cache.js';
 import { waitForForwardedPorts, waitForFreePorts } from './forwarded-ports.js';
+import { imageReceiverFiles, loadBootImages } from './images/boot-images.js';
 import { ContainerMachine } from './machine.js';
 import { publishedUrls } from './published-ports.js';
 import { toNodeError, removeContainer, removeVolume } from './engine/removal.js';
@@ -67,7 +69,9 @@ export class DockerNode implements NodeHandle {
   readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafWrapper]);
   readonly machine: ContainerMachine;
   readonly stateCache: RunningStateCache;
+  readonly imagesLoaded: Promise<void>;
   plan: NodePlan;
+  #onImagesLoaded = (): void => undefined;
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
   readonly #unitCache: UnitCache;
@@ -84,6 +88,7 @@ export class DockerNode implements NodeHandle {
     this.stateCache = new RunningStateCache(options.clock, () => this.#readState());
     this.cluster = options.key.name;
     this.plan = options.node;
+    this.imagesLoaded = new Promise((resolve) => (this.#onImagesLoaded = resolve));
     this.#factory = new NodeContainerFactory(options);
     this.containerName = this.#factory.name;
     this.devDir = this.#factory.mountedDirs.dev;
@@ -346,11 +351,19 @@ export class DockerNode implements NodeHandle {
     }
     throwIfCanceled();
     if (info?.State.Running !== true) this.#unitCache.clear();
-    const containerStart = this.#startContainer(info, throwIfCanceled);
+    const imageRules = info?.State.Running === true ? [] : this.#options.imageRules();
+    const images = selectRules(imageRules, this.plan).map(({ image }) => image);
+    const containerStart = this.#startContainer(info, images.length > 0, throwIfCanceled);
     this.#containerOperation = containerStart;
     const bootReport = await containerStart;
     throwIfCanceled();
     await this.#options.onStarted(this.plan);
+    if (images.length > 0) {
+      const { engine } = this.#options;
+      const destination = { engine, node: this.plan.name, container: this.containerName };
+      await loadBootImages(destination, images).finally(throwIfCanceled);
+    }
+    this.#onImagesLoaded();
     // There is no boot report if the node was already running, or if it rebooted itself. In that
     // case, run `wait-ready` on the node.
     const readiness =
@@ -365,6 +378,7 @@ export class DockerNode implements NodeHandle {
 
   async #startContainer(
     info: Docker.ContainerInspectInfo | undefined,
+    hasImages: boolean,
     throwIfCanceled: () => void,
   ): Promise<BootReport | undefined> {
     if (info?.State.Running === true) return undefined;
@@ -385,6 +399,11 @@ export class DockerNode implements NodeHandle {
         throw this.#wrapError('given its cloud-config', error);
       });
       await this.syncDevDir();
+    }
+    if (hasImages) {
+      const archive = await createTar(imageReceiverFiles);
+      const action = 'prepared for its images';
+      await this.#runIfPresent(action, () => this.#container.putArchive(archive, { path: '/' }));
     }
     // Creating the container is slow and starting it is slower, so check for cancellation in between.
     throwIfCanceled();

@@ -18,6 +18,7 @@ import { checkSpec } from '../../model/planner/check-spec.js';
 import { formatUpCommand } from '../../model/planner/up-command.js';
 import { describeEtcd, findEtcd } from '../host/real-etcd.js';
 import { clusterFilter, toClusterKey } from './engine/labels.js';
+import { requireHostImages } from './images/host-images.js';
 
 export class DockerProvider implements ClusterProvider {
   readonly #environment: Environment;
@@ -53,7 +54,9 @@ export class DockerProvider implements ClusterProvider {
         },
       );
     }
-    return chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
+    const chosen = await chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
+    await requireHostImages(engine, chosen.plan.loadImage ?? []);
+    return chosen;
   }
 
   async prepare(

@@ -139,6 +139,7 @@ export class DockerRuntime implements NodeRuntime {
       ...this.#options,
       node,
       nodes: () => this.#plan.nodes,
+      imageRules: () => this.#plan.loadImage,
       image: () => this.#findImage(),
       pinnedImage: this.#pinnedImages.get(node.name),
       ensureNetwork: () => this.#ensureNetwork(),

@@ -1,7 +1,7 @@
 // The dependencies and callbacks of a container node.
 import type { Engine } from '@corral/images/engine';
 import type { Clock, Logger } from '@corral/kit';
-import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
+import type { ClusterPlan, ImageRule, NodePlan } from '../../../model/plan/cluster-plan.js';
 import type { ClusterKey } from '../engine/labels.js';
 
 export type DockerNodeOptions = {
@@ -10,6 +10,8 @@ export type DockerNodeOptions = {
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
   readonly nodes: () => readonly NodePlan[];
+  /** Unlike `plan`, includes the rules that were added to the running cluster. */
+  readonly imageRules: () => readonly ImageRule[] | undefined;
   readonly clusterDir: string;
   readonly image: () => Promise<string>;
   /** If set, this image is used instead of `image`. */

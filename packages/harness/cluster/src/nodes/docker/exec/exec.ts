@@ -1,6 +1,7 @@
 // Runs one of Corral's internal commands in a container, and collects its output and exit code. The
 // user's commands need a terminal and streaming, and go through access.ts.
-import { PassThrough } from 'node:stream';
+import { PassThrough, addAbortSignal, finished } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
@@ -21,7 +22,8 @@ export async function execInContainer(
   { docker }: Engine,
   container: string,
   args: readonly string[],
-  input?: string,
+  input?: string | Readable,
+  signal?: AbortSignal,
 ): Promise<ExecResult> {
   try {
     const exec = await docker.getContainer(container).exec({
@@ -37,7 +39,15 @@ export async function execInContainer(
       stream.once('end', resolve);
       stream.once('close', resolve);
       stream.once('error', reject);
-      if (input !== undefined) stream.end(input);
+      if (signal !== undefined) addAbortSignal(signal, stream);
+      if (typeof input === 'string') stream.end(input);
+      else if (input !== undefined) {
+        // Unlike `pipeline`, this keeps the output of a command that exits before the input ends.
+        input.pipe(stream);
+        finished(input, (error) => {
+          if (error) stream.destroy(error);
+        });
+      }
     });
     const { ExitCode: code } = await exec.inspect();
     return { code: code ?? -1, stdout: stdout.text(), stderr: stderr.text() };

@@ -1,0 +1,67 @@
+// Streams an image from the host's Docker into a node's Docker, unless the node already has it.
+import type { Readable } from 'node:stream';
+import { engineErrorMessage } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
+import { ClusterError } from '@corral/kit';
+import { leafWrapper } from '../container/node-container.js';
+import { execInContainer } from '../exec/exec.js';
+import { findHostImageId, missingImageError } from './host-images.js';
+
+export type ImageDestination = {
+  readonly engine: Engine;
+  readonly node: string;
+  readonly container: string;
+  /** The socket of a Docker daemon in the node. Defaults to that of docker.service. */
+  readonly socket?: string;
+};
+
+/**
+ * Maps the host's image IDs to the node's. They differ if the host uses containerd's image store,
+ * as Docker Desktop does.
+ */
+const idMapDir = '/var/lib/docker/corral-image-ids';
+
+/** Both scripts take the image's name and its ID on the host. */
+const compareScript = `
+timeout 60 docker version >/dev/null || { echo 'docker.service does not respond' >&2; exit 1; }
+id=$(docker image inspect --format '{{.Id}}' -- "$1") || { echo absent; exit; }
+if [ "$id" = "$2" ] || grep -qsxF "$id" "${idMapDir}/$2"; then echo same; else echo different; fi`;
+
+const loadScript = `set -e
+output=$(docker load --quiet)
+docker tag -- "\${output##* }" "$1"
+mkdir -p ${idMapDir}
+docker image inspect --format '{{.Id}}' -- "$1" >"${idMapDir}/$2"`;
+
+/** Returns false if there was nothing to copy. Throws ClusterError. */
+export async function copyImage(
+  { engine, node, container, socket = '/run/docker.sock' }: ImageDestination,
+  image: string,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const id = await findHostImageId(engine, image);
+  const fail = (error: unknown): never => {
+    signal?.throwIfAborted();
+    const message = `cannot load ${image} into ${node}: ${engineErrorMessage(error)}`;
+    throw new ClusterError('E_FAILED', message, {
+      cause: error,
+      remedies: [`check that Docker can run on ${node}, and that its disk is not full`],
+    });
+  };
+  const run = async (script: string, input?: Readable): Promise<string> => {
+    const shell = [leafWrapper, 'env', `DOCKER_HOST=unix://${socket}`, 'sh', '-c', script, 'sh'];
+    const args = [...shell, image, id ?? ''];
+    const result = await execInContainer(engine, container, args, input, signal).catch(fail);
+    if (result.code !== 0) fail(new Error(result.stderr.trim() || `exit code ${result.code}`));
+    return result.stdout.trim();
+  };
+
+  const comparison = await run(compareScript);
+  if (id === undefined && comparison === 'absent') throw missingImageError(engine, image);
+  // A node must still be able to restart after the image was removed from the host.
+  if (id === undefined || comparison === 'same') return false;
+  // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
+  const archive = (await engine.docker.getImage(id).get().catch(fail)) as Readable;
+  await run(loadScript, archive).finally(() => archive.destroy());
+  return true;
+}
