@@ -36,7 +36,7 @@ export function addImageCommands(program: Command, context: Context): void {
     addOutputOption(
       image
         .command('load')
-        .description('load images from an archive created by docker save')
+        .description("load an archive from docker save into this machine's Docker; for nodes, see corral node load-image")
         .argument('<file>', 'the archive, or - for stdin'),
     ),
   ).action(async (file: string, flags: CommonOptions) =>

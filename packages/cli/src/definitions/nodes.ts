@@ -1,4 +1,4 @@
-// Defines `corral node`. The implementation is in commands/node.ts.
+// Defines `corral node`. The implementation is in commands/node.ts and commands/load-image.ts.
 import type { Command } from 'commander';
 import type { AddFlags, RemoveFlags } from '../commands/node.js';
 import type { CommonOptions } from '../options/output-format.js';
@@ -65,6 +65,16 @@ export function addNodeCommands(program: Command, context: Context): void {
     ),
   ).action(async (target: string, flags: RemoveFlags) =>
     (await load()).runRemove(target, flags, context),
+  );
+  addOutputOption(
+    addClusterOptions(
+      node
+        .command('load-image')
+        .description("copy images from this machine's Docker into the running nodes that lack them")
+        .argument('<images...>', 'each as [ROLE|NODE=]IMAGE, by default for all nodes'),
+    ),
+  ).action(async (images: readonly string[], flags: CommonOptions) =>
+    (await import('../commands/load-image.js')).runLoadImage(images, flags, context),
   );
   for (const action of ['start', 'stop', 'restart', 'reboot', 'kill'] as const) {
     addOutputOption(

@@ -167,7 +167,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_IMAGE_MISSING: {
     exitCode: 5,
-    meaning: 'The node image is not on this machine.',
+    meaning: 'The node image, or an image to load into nodes, is not on this machine.',
     causes: [
       'You started a cluster with container nodes after its image was removed.',
       'An image that you named does not exist.',

@@ -41,6 +41,7 @@ function createNodeOptions(
     getCaCert: resolveText,
     publicKey: resolveText,
     nodes: () => plan.nodes,
+    imageRules: () => undefined,
     machineFiles: () => ({}),
     isNew: () => false,
     ensureNetwork: noop,

@@ -1,0 +1,78 @@
+// Copies images from the host's Docker into the nodes of a running cluster. A node that starts gets
+// its images from the daemon instead: see nodes/docker/images/boot-images.ts.
+import { connectEngine } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
+import { systemClock } from '@corral/kit';
+import { engineVariables } from '../model/plan/cluster-plan.js';
+import type { ClusterPlan, ImageRule } from '../model/plan/cluster-plan.js';
+import { selectRules } from '../model/plan/node-rules.js';
+import { withAddedRules } from '../model/planner/node-rules.js';
+import { planToSpec } from '../model/planner/up-command.js';
+import type { UpOptions } from '../model/planner/up-options.js';
+import type { ClusterStatus } from '../model/status/status.js';
+import { copyImage } from '../nodes/docker/images/copy-image.js';
+import { requireHostImages } from '../nodes/docker/images/host-images.js';
+
+export type ImageLoad = {
+  readonly image: string;
+  readonly node: string;
+  readonly result: 'loaded' | 'up-to-date' | 'not-running';
+};
+
+type RunningCluster = {
+  readonly plan: ClusterPlan;
+  status(options: { readonly units: false }): Promise<ClusterStatus>;
+};
+
+/** Each request is `[ROLE|NODE=]IMAGE`. Throws ClusterError if one is invalid, or the host lacks its image. */
+export async function checkImages(plan: ClusterPlan, requests: readonly string[]): Promise<void> {
+  if (requests.length === 0) return;
+  const rules = parseRequests(plan, requests);
+  await requireHostImages(await connect(plan), rules);
+}
+
+/** Checks all requests first, as `checkImages` does. Does not change the cluster's plan. */
+export async function loadImages(
+  cluster: RunningCluster,
+  requests: readonly string[],
+  { onProgress, signal }: Pick<UpOptions, 'onProgress' | 'signal'> = {},
+): Promise<readonly ImageLoad[]> {
+  if (requests.length === 0) return [];
+  const { plan } = cluster;
+  const rules = parseRequests(plan, requests);
+  const engine = await connect(plan);
+  await requireHostImages(engine, rules);
+  const { nodes } = await cluster.status({ units: false });
+  const load = async (image: string, node: string): Promise<ImageLoad> => {
+    const { state = 'stopped', container } = nodes.find(({ name }) => name === node) ?? {};
+    if (state !== 'running' || typeof container !== 'string') {
+      onProgress?.({ kind: 'warning', text: `${node} is ${state}, so it did not get ${image}` });
+      return { image, node, result: 'not-running' };
+    }
+    const isCopied = await copyImage({ engine, node, container }, image, signal);
+    return { image, node, result: isCopied ? 'loaded' : 'up-to-date' };
+  };
+
+  const allLoads: ImageLoad[] = [];
+  for (const rule of rules) {
+    const step = { kind: 'step', name: 'load image' } as const;
+    const startedAt = systemClock.now();
+    onProgress?.({ ...step, state: 'started' });
+    const receivers = plan.nodes.filter((node) => selectRules([rule], node).length > 0);
+    const loads = await Promise.all(receivers.map(({ name }) => load(rule.image, name)));
+    const ms = Math.round(systemClock.now() - startedAt);
+    const summary = loads.map(({ node, result }) => `${node} ${result}`).join(', ') || 'no nodes';
+    onProgress?.({ ...step, state: 'done', ms, text: `${rule.image} · ${summary}` });
+    allLoads.push(...loads);
+  }
+  return allLoads;
+}
+
+function parseRequests(plan: ClusterPlan, loadImage: readonly string[]): readonly ImageRule[] {
+  const spec = { ...planToSpec(plan), publish: [], loadImage };
+  return withAddedRules({ ...plan, loadImage: [] }, spec).loadImage ?? [];
+}
+
+function connect(plan: ClusterPlan): Promise<Engine> {
+  return connectEngine(engineVariables(plan) ?? {});
+}
