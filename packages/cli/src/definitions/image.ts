@@ -36,7 +36,9 @@ export function addImageCommands(program: Command, context: Context): void {
     addOutputOption(
       image
         .command('load')
-        .description("load an archive from docker save into this machine's Docker; for nodes, see corral node load-image")
+        .description(
+          "load an archive from docker save into this machine's Docker; for nodes, see corral node load-image",
+        )
         .argument('<file>', 'the archive, or - for stdin'),
     ),
   ).action(async (file: string, flags: CommonOptions) =>

@@ -42,7 +42,7 @@ function removeImages(): void {
 }
 
 describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_000 }, () => {
-  const up = ['up', '--central', '1', '--workers', '0', '--load-image', image];
+  const up = ['up', '--runtime=docker', '--central=1', '--workers=0', '--load-image', image];
   afterAll(async () => {
     for (const name of Cluster.list(home)) await Cluster.attach(home, name).down();
     removeImages();

@@ -1,7 +1,6 @@
 // Runs one of Corral's internal commands in a container, and collects its output and exit code. The
 // user's commands need a terminal and streaming, and go through access.ts.
 import { PassThrough, addAbortSignal, finished } from 'node:stream';
-import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
@@ -22,7 +21,7 @@ export async function execInContainer(
   { docker }: Engine,
   container: string,
   args: readonly string[],
-  input?: string | Readable,
+  input?: string | NodeJS.ReadableStream,
   signal?: AbortSignal,
 ): Promise<ExecResult> {
   try {

@@ -1,11 +1,13 @@
 // Streams an image from the host's Docker into a node's Docker, unless the node already has it.
-import type { Readable } from 'node:stream';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import { leafWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
 import { findHostImageId, missingImageError } from './host-images.js';
+
+/** Adds the `destroy` method, which dockerode's types omit. */
+type ArchiveStream = NodeJS.ReadableStream & { destroy(): void };
 
 export type ImageDestination = {
   readonly engine: Engine;
@@ -48,7 +50,7 @@ export async function copyImage(
       remedies: [`check that Docker can run on ${node}, and that its disk is not full`],
     });
   };
-  const run = async (script: string, input?: Readable): Promise<string> => {
+  const run = async (script: string, input?: ArchiveStream): Promise<string> => {
     const shell = [leafWrapper, 'env', `DOCKER_HOST=unix://${socket}`, 'sh', '-c', script, 'sh'];
     const args = [...shell, image, id ?? ''];
     const result = await execInContainer(engine, container, args, input, signal).catch(fail);
@@ -61,7 +63,7 @@ export async function copyImage(
   // A node must still be able to restart after the image was removed from the host.
   if (id === undefined || comparison === 'same') return false;
   // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
-  const archive = (await engine.docker.getImage(id).get().catch(fail)) as Readable;
+  const archive = (await engine.docker.getImage(id).get().catch(fail)) as ArchiveStream;
   await run(loadScript, archive).finally(() => archive.destroy());
   return true;
 }
