@@ -25,7 +25,7 @@ const linuxOnlyTests = [
     reason: "most slow tests use process nodes or Linux's tools",
     globs: [
       '{packages/!(kit),bench,tools}/**/*.slow.test.ts',
-      'examples/**',
+      'examples/!(app)/**',
       'e2e/tests/try/kubernetes/**',
       'e2e/tests/{install/newcomer,harness/docker-restart}.test.ts',
     ],
