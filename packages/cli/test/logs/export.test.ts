@@ -55,6 +55,7 @@ it("omits secrets from the daemon's log and the events, and Corral's tokens from
     { level: 'info', msg: 'ready', tokens: ['hunter2'] },
     { level: 'warn', msg: 'cannot decode hunter2', node: 'n1' },
     { level: 'info', msg: 'skipped unit', node: 'n1', unit: 'a.service', reason: 'hunter2' },
+    { level: 'error', msg: 'the cluster daemon exits', reason: 'the boot failed: hunter2' },
     { level: 'error', msg: 'a call failed', error: 'GET http://root:hunter2@n1' },
   ];
   const { run, read } = createFixture({

@@ -5,6 +5,7 @@ export {
   noProxyWithoutNodes,
   withNoProxy,
 } from './client/no-proxy.js';
+export { listPublishedVariables, publishedPortPrefix } from './client/published-variables.js';
 export type { Environment } from './model/runtime/provider.js';
 export { findRoleCloudConfig, inferNodeCounts } from './model/plan/node-slots.js';
 export { currentRole, isCentral } from './model/status/status.js';

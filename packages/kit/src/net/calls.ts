@@ -414,16 +414,6 @@ export class CallParams {
       : this.#reject(name, 'an object');
   }
 
-  /** Returns the parameters in each object of a list. */
-  optionalObjects(name: string): readonly CallParams[] | undefined {
-    if (this.#isAbsent(name)) return undefined;
-    const value = this.#params[name];
-    if (!Array.isArray(value)) return this.#reject(name, 'a list of objects');
-    return value.map((item: unknown) =>
-      new CallParams(this.#method, { [name]: item }, this.#createError).inner(name),
-    );
-  }
-
   #isAbsent(name: string): boolean {
     const value = this.#params[name];
     return value === undefined || value === null;

@@ -15,7 +15,12 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
-import { noProxyWithoutNodes, noProxyChanges } from '@corral/cluster/internal';
+import {
+  listPublishedVariables,
+  publishedPortPrefix,
+  noProxyWithoutNodes,
+  noProxyChanges,
+} from '@corral/cluster/internal';
 import { etcdctlCommandVariable, unprotectedKeyWarnings } from '@corral/etcd-client/open-keys';
 import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
@@ -128,7 +133,6 @@ const clientVariables = [
   'CORRAL_DIRECT_ENDPOINTS',
   'CORRAL_ETCDCTL_ENDPOINTS',
 ] as const;
-const publishedPortPrefix = 'CORRAL_PUBLISHED_';
 /** Docker's default TCP port. */
 const dockerPort = 2375;
 const dockerVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable] as const;
@@ -216,7 +220,7 @@ async function printEnv(
   });
   lines.push(
     ...oldPortVariables.map((name) => `unset ${name}\n`),
-    ...formatPublishedPorts(cluster),
+    ...listPublishedVariables(cluster.plan).map(([name, value]) => formatExport(name, value)),
   );
   const noProxyUpdates = noProxyChanges(environment, cluster.plan, endpoints);
   lines.push(...noProxyUpdates.map(([name, value]) => formatExport(name, value)));
@@ -228,14 +232,6 @@ async function printEnv(
     else lines.push(...dockerVariables.map((name, i) => formatExport(name, dockerValues[i] ?? '')));
   }
   context.streams.stdout(lines.join(''));
-}
-
-/** For example `CORRAL_PUBLISHED_W1_8000=127.0.0.1:8080`. */
-function formatPublishedPorts({ plan: { publishedPorts = [] } }: Cluster): readonly string[] {
-  return publishedPorts.map(({ node, port, hostPort }) => {
-    const name = `${publishedPortPrefix}${node.toUpperCase().replaceAll(/\W/g, '_')}_${port}`;
-    return formatExport(name, `127.0.0.1:${hostPort}`);
-  });
 }
 
 /** Saves the user from naming the node of a single-node cluster that runs Docker. */

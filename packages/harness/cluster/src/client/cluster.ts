@@ -247,15 +247,11 @@ export class Cluster extends FaultShorthands {
     return checkPlan(provider, home, fullSpec).finally(() => provider.release?.());
   }
 
-  /** The daemon is only called for a change, because an older one does not know the call. */
+  /** The daemon is only called for a change, because the call waits for any rollout in progress. */
   async #addRules(spec: ClusterSpec): Promise<void> {
     const { plan } = this;
-    const { publish, loadImage } = withAddedRules(plan, spec);
-    if (isDeepStrictEqual([publish, loadImage], [plan.publish, plan.loadImage])) return;
-    await this.#daemon.call('setRules', {
-      ...(publish && { publish }),
-      ...(loadImage && { loadImage }),
-    });
+    if (isDeepStrictEqual(withAddedRules(plan, spec), plan)) return;
+    await this.#daemon.call('addRules', { publish: spec.publish, loadImage: spec.loadImage });
   }
 
   /** Throws ClusterError if a port in `spec` is in use, unless this cluster holds it. */

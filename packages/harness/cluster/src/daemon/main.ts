@@ -240,8 +240,8 @@ const handlers: CallHandlers = {
     await controller.set(Object.entries(settings), withRolloutEvent('new settings', context));
     return undefined;
   },
-  async setRules(rules) {
-    await controller.setRules(rules);
+  async addRules(rules) {
+    await controller.addRules(rules);
     return undefined;
   },
   upgrade: (request, context) =>

@@ -1,7 +1,7 @@
 // Builds the environment variables through which the test command finds its temporary cluster.
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import { withNoProxy } from '@corral/cluster/internal';
+import { listPublishedVariables, withNoProxy } from '@corral/cluster/internal';
 import type { Environment } from '@corral/cluster/internal';
 import { withMarkerVariables } from '@corral/kit';
 import { installEtcdctlWrapper } from './etcdctl-wrapper.js';
@@ -38,6 +38,7 @@ export async function buildCommandEnv(
     CORRAL_NAME: cluster.name,
     GOFLAGS: uncachedGoFlags(base),
     ...(dashboardUrl === undefined ? {} : { CORRAL_API_URL: `${dashboardUrl}api/v1` }),
+    ...Object.fromEntries(listPublishedVariables(cluster.plan)),
     ...variables,
   });
 }

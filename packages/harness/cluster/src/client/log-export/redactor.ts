@@ -5,8 +5,8 @@ import { tryOrUndefined } from '@corral/kit';
 const placeholder = '(not shown)';
 /** A shorter token was made up for a cloud-config, such as `test`, and would match ordinary words. */
 const tokenLengthMin = 8;
-/** These fields of a node's status may quote any part of a cloud-config, so no pattern makes them safe. */
-const quotingFields = ['warnings', 'reason', 'cause'];
+/** These fields of the status and the daemon's log may quote any part of a cloud-config, so no pattern makes them safe. */
+const quotingFields = ['warnings', 'reason', 'cause', 'notes'];
 
 type LogEntry = Readonly<Record<string, unknown>>;
 
@@ -22,8 +22,8 @@ export class Redactor {
     return Buffer.from(this.#redactTokens(data.toString('latin1')), 'latin1');
   }
 
-  formatStatus(status: unknown): string {
-    return JSON.stringify(status, this.#createReplacer(quotingFields), 2);
+  formatStatus(status: unknown, indent = 2): string {
+    return JSON.stringify(status, this.#createReplacer(quotingFields), indent);
   }
 
   formatRecord(record: unknown): string {
@@ -34,7 +34,7 @@ export class Redactor {
     const entry = tryOrUndefined(() => JSON.parse(line) as LogEntry | null);
     if (entry === undefined || entry === null) return this.redactText(line);
     const { time, level, node, msg, ...details } = entry;
-    if (node === undefined) return this.formatRecord(entry);
+    if (node === undefined) return this.formatStatus(entry, 0);
     // The details of a node's entry may quote its cloud-config. A warning without details has them
     // in its message.
     const hasFixedMessage = level !== 'warn' || Object.keys(details).length > 0;

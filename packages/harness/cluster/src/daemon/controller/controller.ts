@@ -53,8 +53,16 @@ import { findUnstartedMember, registerMember, unregisterMember } from './members
 import type { MembershipView } from './membership.js';
 import { prepareAddedNode } from '../../model/planner/added-node.js';
 import type { NodeFileRequest } from '../../model/planner/added-node.js';
+import { planAddableRules } from '../../model/planner/node-rules.js';
+import { planToSpec } from '../../model/planner/up-command.js';
 import { withCurrentMembers } from '../../model/planner/current-members.js';
-import type { ClusterPlan, NodePlan, PublishedPort, Role } from '../../model/plan/cluster-plan.js';
+import type {
+  ClusterPlan,
+  ClusterSpec,
+  NodePlan,
+  PublishedPort,
+  Role,
+} from '../../model/plan/cluster-plan.js';
 import type {
   HealTarget,
   NodeAction,
@@ -232,9 +240,16 @@ export class Controller {
     );
   }
 
-  /** Replaces the rules of `--publish` and `--load-image`. Changes nothing if it throws ClusterError E_PORT_TAKEN. */
-  setRules(rules: Pick<ClusterPlan, 'publish' | 'loadImage'>): Promise<void> {
-    return this.#serialize(() => this.#publishPorts(rules));
+  /** Adds values of `--publish` and `--load-image`. Changes nothing if it throws ClusterError. */
+  addRules(rules: Pick<ClusterSpec, 'publish' | 'loadImage'>): Promise<void> {
+    return this.#serialize(() => {
+      const spec = {
+        ...planToSpec(this.#plan),
+        publish: rules.publish,
+        loadImage: rules.loadImage,
+      };
+      return this.#publishPorts(planAddableRules(spec, this.#plan));
+    });
   }
 
   /** Assigns, saves and serves the published ports. Throws ClusterError E_PORT_TAKEN if a new one is in use. */

@@ -1,5 +1,4 @@
 // Turns the `publish` rules of a plan into host ports.
-import { ClusterError } from '@corral/kit';
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { reservedPorts } from '../../nodes/docker/published-ports.js';
@@ -13,14 +12,6 @@ export async function assignHostPorts(
   plan: ClusterPlan,
   canKeep: (hostPort: number) => Promise<boolean>,
 ): Promise<readonly PublishedPort[]> {
-  // A bare node's address is localhost, so a port could forward to itself.
-  if (plan.portBlock !== undefined && plan.publish !== undefined) {
-    throw new ClusterError(
-      'E_CONFIG',
-      'cannot publish ports: process nodes on this system run only etcd, and no units',
-      { remedies: ['use --runtime docker'] },
-    );
-  }
   const fixedPorts = [
     ...(plan.ports ?? []),
     ...(plan.publish ?? []).flatMap(({ hostPort }) => hostPort ?? []),

@@ -10,13 +10,7 @@ import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';
 import type { ComponentName } from '../dev/components.js';
 import type { CodeRolloutReport } from '../dev/code-rollout.js';
 import type { ClusterUpdate, EventHistory } from '../../model/events/events.js';
-import type {
-  CloudConfigFile,
-  CloudConfigTarget,
-  ClusterPlan,
-  NodeRule,
-  Role,
-} from '../../model/plan/cluster-plan.js';
+import type { CloudConfigFile, ClusterSpec, Role } from '../../model/plan/cluster-plan.js';
 import type { NodeFileRequest } from '../../model/planner/added-node.js';
 import type { Progress } from '../../model/planner/up-options.js';
 import type { ClusterStatus } from '../../model/status/status.js';
@@ -119,8 +113,8 @@ export type DaemonCalls = {
     undefined,
     Progress
   >;
-  /** Replaces the lists of rules that are present, and opens the new ports. Loads no image. */
-  readonly setRules: CallSignature<Pick<ClusterPlan, 'publish' | 'loadImage'>, undefined>;
+  /** Adds the rules to the plan, and opens the new ports. Loads no image. */
+  readonly addRules: CallSignature<Pick<ClusterSpec, 'publish' | 'loadImage'>, undefined>;
   readonly upgrade: CallSignature<
     // `isNamed` is true if the user chose the system with `--to` or `--from`.
     { readonly system: NewSystem; readonly isNamed: boolean },
@@ -216,20 +210,10 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       const names = Object.keys(params.any('settings') as object);
       return { settings: Object.fromEntries(names.map((name) => [name, values.text(name)])) };
     },
-    setRules(params) {
-      const publish = params.optionalObjects('publish')?.map((rule) => {
-        const hostPort = rule.optionalNumber('hostPort');
-        return {
-          ...parseTarget(rule),
-          port: rule.wholeNumber('port'),
-          ...(hostPort !== undefined && { hostPort }),
-        };
-      });
-      const loadImage = params
-        .optionalObjects('loadImage')
-        ?.map((rule) => ({ ...parseTarget(rule), image: rule.text('image') }));
-      return { ...(publish && { publish }), ...(loadImage && { loadImage }) };
-    },
+    addRules: (params) => ({
+      publish: params.optionalTexts('publish'),
+      loadImage: params.optionalTexts('loadImage'),
+    }),
     upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
     upgradePlan: (params) => ({ system: parseSystem(params) }),
     upgradeProgress: noParams,
@@ -240,12 +224,6 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
 function parseCloudConfigFile(params: CallParams): CloudConfigFile {
   const path = params.optionalText('path');
   return { file: params.text('file'), text: params.text('text'), ...(path && { path }) };
-}
-
-/** An unknown target is harmless, because it selects no node. */
-function parseTarget(rule: CallParams): NodeRule {
-  const target = rule.optionalText('target');
-  return target === undefined ? {} : { target: target as CloudConfigTarget };
 }
 
 function parseSystem(params: CallParams): NewSystem {

@@ -60,6 +60,7 @@ export function attributeToFile(error: unknown, file: ClusterFile): unknown {
 function withoutFileOptions(remedy: Remedy, file: ClusterFile): Remedy {
   if (!remedy.includes(' --config ')) return remedy;
   let command = `${remedy} `;
+  if (file.values.store === undefined) command = command.replace(' --store corral ', ' ');
   for (const key of fileKeys) {
     const options = (listValues(file, key) ?? []).map((text) => ` --${key} ${shellQuote(text)} `);
     const shortened = options.reduce((rest, option) => rest.replace(option, ' '), command);

@@ -51,7 +51,7 @@ export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly 
   return rules;
 }
 
-function planAddableRules(
+export function planAddableRules(
   spec: ClusterSpec,
   existing?: ClusterPlan,
 ): Pick<ClusterPlan, 'publish' | 'loadImage'> {
@@ -63,27 +63,33 @@ function planAddableRules(
   };
 }
 
+/** A requested rule replaces a stored one with the same host port. */
 function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishRule[] {
-  const rules = [...(existing?.publish ?? [])];
+  const toKey = (rule: PublishRule): number | string => rule.hostPort ?? formatRule(rule);
+  const rejectHostPort = (text: string, { hostPort }: PublishRule, owner: string): never => {
+    throw ruleError('publish', text, `host port ${hostPort} is already used by ${owner}`, [
+      'use another host port, or omit it to get a free one',
+    ]);
+  };
+  const requested = new Map<number | string, PublishRule>();
   for (const { text, slots } of listRequests('publish', spec, existing)) {
+    // A bare node's address is localhost, so a port could forward to itself.
+    if (spec.isBare === true || existing?.portBlock !== undefined)
+      throw ruleError('publish', text, 'process nodes on this system run no units', [
+        'use --runtime docker',
+      ]);
     const rule = pinToNode(parsePublishRule(text), slots, text);
-    if (rules.some((other) => formatRule(other) === formatRule(rule))) continue;
-    const { hostPort } = rule;
-    if (hostPort !== undefined) {
-      const conflict = rules.find((other) => other.hostPort === hostPort);
-      if (conflict !== undefined || (spec.ports ?? existing?.ports ?? []).includes(hostPort)) {
-        const owner = conflict === undefined ? '--port' : `--publish ${formatRule(conflict)}`;
-        throw ruleError('publish', text, `host port ${hostPort} is already used by ${owner}`, [
-          'use another host port, or omit it to get a free one',
-          ...(existing === undefined
-            ? []
-            : (['pass --recreate to replace all ports, which deletes the data'] as const)),
-        ]);
-      }
-    }
-    rules.push(rule);
+    const conflict = rule.hostPort === undefined ? undefined : requested.get(rule.hostPort);
+    if (conflict !== undefined) rejectHostPort(text, rule, `--publish ${formatRule(conflict)}`);
+    requested.set(toKey(rule), rule);
   }
-  return rules;
+  const stored = (existing?.publish ?? []).map((rule) => [toKey(rule), rule] as const);
+  const rules = new Map([...stored, ...requested]);
+  for (const port of spec.ports ?? existing?.ports ?? []) {
+    const rule = rules.get(port);
+    if (rule !== undefined) rejectHostPort(formatRule(rule), rule, '--port');
+  }
+  return [...rules.values()];
 }
 
 /** A fixed host port stays with its node when more nodes of that role are added. */

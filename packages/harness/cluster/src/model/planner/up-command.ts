@@ -65,7 +65,7 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
     ...(spec.clusterFile === undefined ? [] : [`--config ${shellQuote(spec.clusterFile)}`]),
     ...(spec.devCodeDir === undefined ? [] : ['--dev']),
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
-    ...(store === 'etcd' ? ['--store etcd'] : []),
+    ...(store === 'etcd' || spec.clusterFile !== undefined ? [`--store ${store ?? 'corral'}`] : []),
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
     ...(spec.outsideEtcd === 'keep' ? [keepOutsideEtcdOption] : []),
     ...formatSetOptions(spec.set ?? {}),

@@ -43,9 +43,3 @@ it('moves a chosen host port that a new rule fixes for another node', async () =
     { node: 'w2' },
   ]);
 });
-
-it('rejects the ports of bare nodes', async () => {
-  await expect(assign({ portBlock: 10_000, publish: [{ port: 80 }] })).rejects.toThrow(
-    'cannot publish ports',
-  );
-});

@@ -37,6 +37,7 @@ describe('the ports, mounts and images of a new cluster', () => {
     [{ publish: ['80', '80'] }, 'specified twice'],
     [{ publish: ['w1=8080:80', 'w2=8080:80'] }, 'already used by --publish w1=8080:80'],
     [{ publish: ['w1=8080:80'], ports: [8080] }, 'already used by --port'],
+    [{ publish: ['80'], isBare: true, workers: 0 }, 'run no units'],
     [{ mount: ['missing:/app'] }, 'does not exist'],
     [{ mount: ['.:app'] }, 'expected'],
     [{ mount: ['.:/app/..'] }, 'root directory'],
@@ -58,6 +59,16 @@ describe('an existing cluster', () => {
 
   it('gains ports at its next start', () => {
     expect(withCloudConfigs(plan, { ...spec, publish: ['82'] }).plan.publish).toHaveLength(3);
+  });
+
+  it('moves a host port to another node, but not to etcd', () => {
+    const moved = withAddedRules(plan, { ...spec, publish: ['w2=8080:90'] });
+
+    expect(moved.publish).toEqual([
+      { target: 'w2', hostPort: 8080, port: 90 },
+      { target: 'w2', port: 81 },
+    ]);
+    expect(() => withAddedRules(plan, { ...spec, ports: [8080] })).toThrow('used by --port');
   });
 
   it('differs if other mounts are requested, but not if none are', () => {

@@ -49,6 +49,8 @@ export class DockerLinks {
    * when it starts.
    */
   readonly #queuedUpdates = new Map<string, Promise<void>>();
+  /** The error output of each node whose last update could not delay client containers. */
+  readonly #clientDelayFailures = new Map<string, string>();
   #plan: ClusterPlan;
 
   constructor(options: DockerLinksOptions) {
@@ -82,6 +84,15 @@ export class DockerLinks {
     const isUnchanged = isDeepStrictEqual(rule, this.#rules.get(linkKey(link)) ?? healthyLinkRule);
     if (isUnchanged && !this.#staleNodes.has(link.from) && !this.#staleNodes.has(link.to)) return;
     await this.setRule(link, rule);
+    const node = link.from === clientEndpoint ? link.to : link.from;
+    const stderr = this.#clientDelayFailures.get(node);
+    // The client proxy delays the host's connections on any kernel.
+    if (
+      stderr !== undefined &&
+      isDelayed(rule) &&
+      (await this.#options.hasClientContainers?.()) === true
+    )
+      throw this.#delayUnavailableError(node, stderr);
   }
 
   /** Applies all the rules that involve `node`. Also works for a node that has just started. */
@@ -201,14 +212,13 @@ code=$?
 [ -z "$failed" ] || exit 1
 exit $code`;
     const result = await this.#options.run(name, script);
+    this.#clientDelayFailures.delete(name);
     if (result === undefined || result.code === 0) return;
     if (result.code === delayUnavailableCode) {
-      // The client proxy delays the host's connections on any kernel.
-      const isNeeded =
-        rules.some((rule) => isDelayed(rule.in)) ||
-        (await this.#options.hasClientContainers?.()) === true;
-      if (!isNeeded) return;
-      throw this.#delayUnavailableError(name, result.stderr);
+      if (rules.some((rule) => isDelayed(rule.in)))
+        throw this.#delayUnavailableError(name, result.stderr);
+      this.#clientDelayFailures.set(name, result.stderr);
+      return;
     }
     throw new ClusterError(
       'E_FAILED',
