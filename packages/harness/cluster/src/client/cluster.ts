@@ -91,6 +91,7 @@ import { formatUpCommand } from '../model/planner/up-command.js';
 import type { AddNodeOptions, Progress, UpOptions } from '../model/planner/up-options.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { findChangedSettings } from '../model/store-settings/requested-settings.js';
+import { requireMounts } from '../model/mounts/check-mounts.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -391,6 +392,7 @@ export class Cluster extends FaultShorthands {
       }
     }
     requireEtcd(this.plan);
+    requireMounts(this.plan);
     await this.#provider.sweep(this.#state, { remove: false });
     await requireLocalPorts(this.plan.ports);
     await startDaemon(this.#state, 'start');

@@ -94,6 +94,7 @@ import type { Warn } from '../../model/runtime/stop-node.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import { requireRelayedLinks } from '../../model/plan/bare-limits.js';
+import { requireMounts } from '../../model/mounts/check-mounts.js';
 
 export type ControllerOptions = {
   readonly plan: ClusterPlan;
@@ -557,6 +558,7 @@ export class Controller {
         role,
       );
       const { node, warnings } = prepareAddedNode(this.#plan, role, ownFile, code);
+      requireMounts(this.#plan, [node]);
       requirePossibleQuorum(status);
       if (role === 'worker') checkNewWorker(node, this.#plan, status);
       for (const text of warnings) warn?.(text);

@@ -36,6 +36,7 @@ import { servesV3 } from '../store-settings/v3-setting.js';
 import { planToSpec, formatUpCommand } from './up-command.js';
 import { validateSettings } from '../store-settings/check-settings.js';
 import type { WithValidators } from '../plan/validators.js';
+import { checkMountPaths } from '../mounts/mount-paths.js';
 
 export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonly string[] };
 
@@ -88,6 +89,7 @@ export function withCloudConfig(
   );
   if (node.role === 'central') checkCentralNodes({ nodes: [configured.node] });
   checkPortsPublished(configured.node, plan);
+  checkMountPaths(plan, configured.node);
   const preserved = node.role === 'central' ? findPreservedSettings(node, configured.node) : {};
   return {
     node: { ...configured.node, store: { ...configured.node.store, ...preserved } },

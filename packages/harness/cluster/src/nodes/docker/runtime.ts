@@ -39,6 +39,7 @@ import { leafWrapper } from './container/node-container.js';
 import { DockerNode } from './node.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
+import { selectRules } from '../../model/plan/node-rules.js';
 
 export type DockerRuntimeOptions = {
   readonly engine: Engine;
@@ -135,6 +136,7 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   create(node: NodePlan): DockerNode {
+    const mountPaths = selectRules(this.#plan.mount, node).map(({ path }) => path);
     const dockerNode = new DockerNode({
       ...this.#options,
       node,
@@ -145,7 +147,7 @@ export class DockerRuntime implements NodeRuntime {
       ensureNetwork: () => this.#ensureNetwork(),
       getCaCert: () => this.#discovery.getCaCert(),
       publicKey: () => Promise.resolve(ensureSshKey(this.#options.clusterDir).publicKey),
-      machineFiles: () => renderMachineFiles(containerDisk),
+      machineFiles: () => renderMachineFiles({ ...containerDisk, mountPaths }),
       isNew: () => this.#creatableNodes.has(node.name),
       onStarted: async ({ name }) => {
         this.#creatableNodes.delete(name);
