@@ -15,6 +15,7 @@ import { checkRemovable } from '@corral/kit/internal';
 import { RecordingClient } from '@corral/check/internal';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
+import { checkImages, loadImages } from './load-images.js';
 import { Fleet } from './fleet/fleet.js';
 import { adjustRemediesAfterRollback } from '../model/status/boot-errors.js';
 import type { HealTarget, NodeAction, InspectOptions } from '../model/runtime/runtime.js';
@@ -214,6 +215,7 @@ export class Cluster extends FaultShorthands {
       ? { plan: undefined, warnings: listChangedFileWarnings(spec, cluster.plan) }
       : withCloudConfigs(cluster.plan, spec);
     await cluster.#checkPorts(spec);
+    await checkImages(cluster.plan, spec.loadImage ?? []);
     // `start` prints the warnings about kept addresses.
     const startWarnings = keptAddressWarnings(plan ?? cluster.plan);
     for (const text of warnings)
@@ -224,8 +226,11 @@ export class Cluster extends FaultShorthands {
       throw explainFullDisk(error, cluster.folder);
     }
     await cluster.start(onProgress, signal);
-    if (running) await cluster.#addRules(spec);
-    if (running) await deploySettings(cluster.#state, cluster.#daemon, { ...options, spec });
+    if (running) {
+      await cluster.#addRules(spec);
+      await loadImages(cluster, spec.loadImage ?? [], options);
+      await deploySettings(cluster.#state, cluster.#daemon, { ...options, spec });
+    }
     return { cluster, was: running ? 'running' : 'stopped' };
   }
 
