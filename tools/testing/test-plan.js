@@ -165,6 +165,7 @@ export const gateTests = [
   'e2e/tests/coreos/cloud-configs',
   'e2e/tests/coreos/fleet',
   'e2e/tests/harness/client-faults',
+  'e2e/tests/harness/mounts',
   'e2e/tests/harness/new-options',
   'e2e/tests/harness/own-application',
   'examples/app/',
