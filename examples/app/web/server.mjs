@@ -1,7 +1,7 @@
 // Serves index.html, and counts its visits in etcd, so that the count survives the loss of this machine.
 // An edit of the page shows at once. After an edit of this file, run:
 //
-//     corral exec w1 -- systemctl restart app
+//     corral exec w1 -n app -- systemctl restart app
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';

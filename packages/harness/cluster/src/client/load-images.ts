@@ -6,7 +6,7 @@ import { systemClock } from '@corral/kit';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { ClusterPlan, ImageRule } from '../model/plan/cluster-plan.js';
 import { selectRules } from '../model/plan/node-rules.js';
-import { withAddedRules } from '../model/planner/node-rules.js';
+import { planImages } from '../model/planner/node-rules.js';
 import { planToSpec } from '../model/planner/up-command.js';
 import type { UpOptions } from '../model/planner/up-options.js';
 import type { ClusterStatus } from '../model/status/status.js';
@@ -69,8 +69,7 @@ export async function loadImages(
 }
 
 function parseRequests(plan: ClusterPlan, loadImage: readonly string[]): readonly ImageRule[] {
-  const spec = { ...planToSpec(plan), publish: [], loadImage };
-  return withAddedRules({ ...plan, loadImage: [] }, spec).loadImage ?? [];
+  return planImages({ ...planToSpec(plan), loadImage }, { ...plan, loadImage: [] });
 }
 
 function connect(plan: ClusterPlan): Promise<Engine> {

@@ -105,7 +105,7 @@ function pinToNode(rule: PublishRule, slots: readonly NodeSlot[], text: string):
   ]);
 }
 
-function planImages(spec: ClusterSpec, existing?: ClusterPlan): readonly ImageRule[] {
+export function planImages(spec: ClusterSpec, existing?: ClusterPlan): readonly ImageRule[] {
   const rules = [...(existing?.loadImage ?? [])];
   for (const { text } of listRequests('loadImage', spec, existing)) {
     const rule = parseImageRule(text);
