@@ -10,7 +10,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '@corral/cluster';
@@ -57,10 +57,14 @@ coreos:
 describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
   let cluster: DefaultCluster;
   let dir: string;
+  /** A directory of the user that is also a valid path on a node. */
+  let workDir: string;
   const images: string[] = [];
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'corral-mounts-'));
+    workDir = mkdtempSync(join(homedir(), 'corral-mounts-'));
+    mkdirSync(join(workDir, 'app'));
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(dirname(join(dir, name)), { recursive: true });
       writeFileSync(join(dir, name), text, { mode: 0o755 });
@@ -71,6 +75,7 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
       '--workers=0',
       `--cloud-config=central=${dir}/central.yaml`,
       `--mount=${dir}/my app:/opt/app`,
+      `--mount=${dir}/my app:${workDir}/app`,
       `--mount=n1=${dir}/app.conf:/etc/app.conf`,
       `--mount=central=${dir}/out:/srv/out:rw`,
       `--mount=${dir}/data:/var/local/data:rw`,
@@ -79,7 +84,7 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]();
     for (const image of images) execFileSync('docker', ['rmi', image]);
-    rmSync(dir, { recursive: true });
+    for (const path of [dir, workDir]) rmSync(path, { recursive: true });
   }, 180_000);
 
   const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
@@ -110,6 +115,13 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
     expect(read('out/copy')).toBe(files['my app/env']);
     await expect(exec('n1', 'rm /opt/app/env')).rejects.toThrow('Read-only file system');
     await expect(exec('n1', ': >/etc/app.conf')).rejects.toThrow('Read-only file system');
+  });
+
+  it.for(['', '/app'])("is not covered by the user's working directory %s", async (subdir) => {
+    const script = 'cd "$0$1" && corral exec n1 -- rm "$0/app/env"';
+    const { stderr } = await cluster.run(['sh', '-c', script, workDir, subdir]);
+
+    expect(stderr).toContain('Read-only file system');
   });
 
   it.runIf(runtime === 'process')('points `corral cp` to the source', async () => {
@@ -170,7 +182,13 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
 
   it('keeps the sources through a power loss, a reset and `down`', async () => {
     await cluster.corral('node', 'start', 'n1');
-    await exec('n1', 'echo unsynced >/var/local/data/new');
+    // In a container, the store's hooks could record a write to a mount, for the power loss to undo.
+    const hooks =
+      runtime === 'docker' ? '--require /usr/lib/corral/machine/disk-and-clock.cjs' : '';
+    await exec(
+      'n1',
+      `node ${hooks} -e "fs.writeFileSync('/var/local/data/new', 'unsynced'); process.exit()"`,
+    );
     const before = snapshotData();
     const attached = Cluster.attach(cluster.home, 'default');
 

@@ -71,7 +71,7 @@ describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_00
   it('copies a rebuilt tag to the selected nodes, and skips those that have it', async () => {
     buildImage('2');
     expect(await corral('node', 'load-image', `worker=${image}`)).toContain('1 loaded, 0 skipped');
-    expect(await corral('node', 'load-image', image)).toContain('n1 loaded, w1 up-to-date');
+    expect(await corral('up', '--load-image', image)).toContain('n1 loaded, w1 up-to-date');
   });
 
   it('rejects an image ID', async () => {
@@ -96,5 +96,11 @@ describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_00
     removeImages();
     await corral('node', 'reboot', 'w1');
     expect(await readVersions('w1')).toBe('1233');
+  });
+
+  it('restarts a node with a warning if neither it nor the host has the image', async () => {
+    await corral('exec', 'w1', '--', 'docker', 'rmi', '--force', image);
+    await corral('node', 'reboot', 'w1');
+    expect(await corral('status')).toMatch(/w1 .*has no such image/);
   });
 });

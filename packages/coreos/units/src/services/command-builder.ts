@@ -228,14 +228,22 @@ export class CommandBuilder {
 
   #commonFields(): Pick<ProcessRequest, 'logFile' | 'umask' | 'stdio' | 'setup'> {
     const { service, root, logFile, mapping } = this.#options;
+    const { mounts } = mapping;
     // The host opens these files, which would bypass a read-only mount.
-    const mounts = mapping.mounts?.filter(({ isWritable }) => isWritable);
+    const toHostPath = (path: string): string => {
+      const hostPath = resolveInRoot(root, path, {
+        mounts: mounts?.filter(({ isWritable }) => isWritable),
+      });
+      if (hostPath === resolveInRoot(root, path, { mounts })) return hostPath;
+      throw new UnitError(
+        'E_UNIT_START',
+        `cannot open ${path} as a standard stream: it is in a read-only mount`,
+      );
+    };
     return {
       logFile,
       umask: service.umask,
-      stdio: stdioFiles(service.stdio, (path) =>
-        resolveInRoot(root, this.expand(path), { mounts }),
-      ),
+      stdio: stdioFiles(service.stdio, (path) => toHostPath(this.expand(path))),
       ...(service.setup === undefined ? {} : { setup: service.setup }),
     };
   }

@@ -1,6 +1,6 @@
 // A node that runs as a container with systemd as PID 1. The node's state is always read from
 // Docker, so that a new Corral daemon can take over from a previous one.
-import { ClusterError } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import type Docker from 'dockerode';
 import { engineStatusCode, processRuntimeRemedy } from '@corral/images/engine';
 import { shortenImageReference } from '@corral/images/internal';
@@ -71,6 +71,7 @@ export class DockerNode implements NodeHandle {
   readonly stateCache: RunningStateCache;
   readonly imagesLoaded: Promise<void>;
   plan: NodePlan;
+  #imageWarnings: readonly string[] = [];
   #onImagesLoaded = (): void => undefined;
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
@@ -278,6 +279,7 @@ export class DockerNode implements NodeHandle {
     const pid = parseMainPid(text, options?.pidOf ?? storeUnit);
     const { file } = this.plan.cloudConfig;
     const warnings = parseConfigFailures(text).map((failure) => prefixWithFile(file, failure));
+    warnings.push(...this.#imageWarnings);
     return { state, ...info, pid, root: null, units: parseUnits(text), warnings };
   }
 
@@ -361,7 +363,14 @@ export class DockerNode implements NodeHandle {
     if (images.length > 0) {
       const { engine } = this.#options;
       const destination = { engine, node: this.plan.name, container: this.containerName };
-      await loadBootImages(destination, images).finally(throwIfCanceled);
+      this.#imageWarnings = [];
+      await loadBootImages(destination, images)
+        .catch((error: unknown) => {
+          if (info === undefined) throw error;
+          // A missing image must not keep the user from the node's data.
+          this.#imageWarnings = [errorMessage(error)];
+        })
+        .finally(throwIfCanceled);
     }
     this.#onImagesLoaded();
     // There is no boot report if the node was already running, or if it rebooted itself. In that

@@ -12,7 +12,7 @@ import type { Mount } from '../../../model/state/mounts.js';
 import { createNamespaces } from './namespaces.js';
 import type { NamespaceProcess } from './namespaces.js';
 import { prepareRoot } from './node-root.js';
-import { ensureDirInRoot, bindReadWrite } from './mount-points.js';
+import { ensureDirInRoot, bindReadOnly, bindReadWrite } from './mount-points.js';
 import type { RootPlan } from './node-root.js';
 import { isWithin } from '../../../model/mounts/path-overlap.js';
 import type { MountRule } from '../../../model/plan/cluster-plan.js';
@@ -97,9 +97,20 @@ export async function createSessionSandbox(
   const rootMounts = prepareRoot(plan, programsSubdir);
   const devices = sessionDeviceMounts(plan.nodeDir);
   const mounts: Mount[] = [...rootMounts.required, ...devices.required];
-  const userDirs = findUserDirs(user);
+  // The user's directories are writable, so they must not cover a `--mount`.
+  const { hostMounts = [] } = plan;
+  const userDirs = findUserDirs(user).filter(
+    (dir) => !hostMounts.some(({ path }) => isWithin(dir, path)),
+  );
   for (const dir of userDirs.filter((candidate) => !replacedDirs.includes(candidate))) {
     mounts.push(bindReadWrite(dir, ensureDirInRoot(root, dir)));
+  }
+  for (const { source, path, isWritable } of hostMounts) {
+    const parent = userDirs.find((dir) => isWithin(path, dir));
+    // A missing mount point is not created, because it would be in the user's directory.
+    if (parent === undefined || !existsSync(path)) continue;
+    const target = replacedDirs.includes(parent) ? path : resolveInRoot(root, path);
+    mounts.push((isWritable ? bindReadWrite : bindReadOnly)(source, target));
   }
   // Mount the directory that contains the node's root last, because it hides the sources of the
   // other mounts.
