@@ -71,7 +71,9 @@ describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_00
   it('copies a rebuilt tag to the selected nodes, and skips those that have it', async () => {
     buildImage('2');
     expect(await corral('node', 'load-image', `worker=${image}`)).toContain('1 loaded, 0 skipped');
-    expect(await corral('up', '--load-image', image)).toContain('n1 loaded, w1 up-to-date');
+    expect(await corral('up', '--runtime=docker', '--load-image', image)).toContain(
+      'n1 loaded, w1 up-to-date',
+    );
   });
 
   it('rejects an image ID', async () => {
