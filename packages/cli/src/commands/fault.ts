@@ -174,7 +174,7 @@ function warnOfUnaffectedAddresses(
   const example = node?.address ?? '';
   printErr(
     context,
-    `this fault affects connections to the addresses from "corral env", but not to those that members advertise (such as ${example})\n`,
+    `this fault affects connections to the addresses from "corral env", but not the host's connections to those that members advertise (such as ${example})\n`,
   );
 }
 

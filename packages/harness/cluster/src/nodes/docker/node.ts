@@ -203,14 +203,8 @@ export class DockerNode implements NodeHandle {
     ]);
     const action = 'given the routes to the members';
     await this.#runIfPresent(action, () => this.#container.putArchive(archive, { path: '/' }));
-    if (!(await this.isRunning())) return;
-    try {
-      const { code, stderr } = await this.exec([routeScriptPath]);
-      if (code !== 0) throw this.#wrapError(action, new Error(stderr.trim()));
-    } catch (error) {
-      // The node may have been killed or paused in the meantime.
-      if (await this.isRunning()) throw error;
-    }
+    const { code = 0, stderr = '' } = (await this.runIfUp(routeScriptPath)) ?? {};
+    if (code !== 0) throw this.#wrapError(action, new Error(stderr.trim()));
   }
 
   async restartUnit(unit: string, mode: 'stop' | 'kill' = 'stop'): Promise<void> {
@@ -254,8 +248,7 @@ export class DockerNode implements NodeHandle {
     const archive = await createTar(this.#factory.applySettings(settings));
     const action = 'given its settings';
     await this.#runIfPresent(action, () => this.#container.putArchive(archive, { path: '/' }));
-    if (!(await this.isRunning())) return;
-    const { code, stderr } = await this.exec(['systemctl', 'daemon-reload']);
+    const { code = 0, stderr = '' } = (await this.runIfUp('systemctl daemon-reload')) ?? {};
     if (code !== 0) throw this.#wrapError(action, new Error(stderr.trim()));
   }
 
@@ -304,6 +297,23 @@ export class DockerNode implements NodeHandle {
 
   run(script: string): Promise<ExecResult> {
     return this.exec(['sh', '-c', script]);
+  }
+
+  /** Returns undefined if the node is not running, or is killed or paused in the meantime. */
+  async runIfUp(script: string): Promise<ExecResult | undefined> {
+    if (!(await this.isRunning())) return undefined;
+    const result = this.run(script);
+    // From 126 on, the script could not be started or was killed.
+    if (
+      await result.then(
+        ({ code }) => code >= 0 && code < 126,
+        () => false,
+      )
+    )
+      return result;
+    if (!(await this.isRunning())) return undefined;
+    await this.#waitForExit();
+    return (await this.isRunning()) ? result : undefined;
   }
 
   async isRunning(): Promise<boolean> {
@@ -529,14 +539,8 @@ export class DockerNode implements NodeHandle {
       throw await startFailedError(this, store.reason ?? store.state);
     }
     const { name } = this.plan;
-    // The readiness check may have failed because the container exited. Docker can report the exit
-    // late, so wait for it.
-    if (readiness instanceof Error || result.code > 125) {
-      const { clock } = this.#options;
-      await waitAtMost(clock, exitTimeoutMs, (abortSignal) =>
-        this.#container.wait({ abortSignal }),
-      );
-    }
+    // The readiness check may have failed because the container exited.
+    if (readiness instanceof Error || result.code > 125) await this.#waitForExit();
     const info = await this.#inspectContainer();
     if (info === undefined || toNodeState(info.State) !== 'running') {
       throw exitedDuringBootError(name, this.containerName, info?.State.ExitCode);
@@ -549,6 +553,13 @@ export class DockerNode implements NodeHandle {
       details: { node: name, log: reason.split('\n').slice(-5) },
       remedies: [viewLogsRemedy(this)],
     });
+  }
+
+  /** Docker can report an exit late. Also resolves if none comes. */
+  #waitForExit(): Promise<void> {
+    return waitAtMost(this.#options.clock, exitTimeoutMs, (abortSignal) =>
+      this.#container.wait({ abortSignal }),
+    );
   }
 
   /** `report` is the output of `/usr/lib/corral/units`. */

@@ -106,10 +106,7 @@ export class DockerRuntime implements NodeRuntime {
     this.#clientProxies = new ClientProxies(options);
     this.#links = new DockerLinks({
       plan,
-      run: async (name, script) => {
-        const node = this.#nodes.get(name);
-        return node !== undefined && (await node.isRunning()) ? node.run(script) : undefined;
-      },
+      run: async (name, script) => this.#nodes.get(name)?.runIfUp(script),
       getDelayProgram: readDelayProgram,
       hasClientContainers: () => hasClientContainers(options.engine, options.key, plan),
     });

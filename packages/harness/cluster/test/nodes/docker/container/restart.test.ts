@@ -139,3 +139,26 @@ it('reports the new PID after a unit restart even if Docker is slow', async () =
 
   expect([before.pid, (await inspection).pid]).toEqual([10, 20]);
 });
+
+it.each([
+  ['is killed before the script starts', () => Promise.reject(new Error('is not running'))],
+  ['is killed while the script runs', () => Promise.resolve({ code: 137, stdout: '', stderr: '' })],
+])('gives no result if the node %s, although Docker reports that late', async (_case, run) => {
+  const state = { Running: true, Status: 'running' };
+  const wait = () => Promise.resolve(Object.assign(state, { Running: false, Status: 'exited' }));
+  const node = Object.assign(new DockerNode(createNodeOptions(state, { wait })), { run });
+
+  expect(await node.runIfUp('true')).toBeUndefined();
+});
+
+it('reports a failure to run a script on a node that stays up', async () => {
+  const options = createNodeOptions(
+    { Running: true, Status: 'running' },
+    { wait: () => Promise.resolve() },
+  );
+  const node = Object.assign(new DockerNode(options), {
+    run: () => Promise.reject(new Error('no memory')),
+  });
+
+  await expect(node.runIfUp('true')).rejects.toThrow('no memory');
+});
