@@ -11,6 +11,15 @@ it('gives process nodes loopback addresses and containers the lower half of the 
     prefix: '10.212.14',
     subnet: '10.212.14.0/23',
     engineRange: '10.212.15.0/24',
+    clientBlocks: [
+      '10.212.15.0/25',
+      '10.212.15.128/26',
+      '10.212.15.192/27',
+      '10.212.15.224/28',
+      '10.212.15.240/29',
+      '10.212.15.248/30',
+      '10.212.15.252/31',
+    ],
     gateway: '10.212.15.254',
     discovery: '10.212.14.250',
   });
