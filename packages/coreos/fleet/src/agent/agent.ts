@@ -1,7 +1,7 @@
 // The agent of one machine, which reconciles the machine's units with the registry. Each round
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { PeriodicTask } from '@corral/kit';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
@@ -26,7 +26,7 @@ export type AgentOptions = {
   readonly registry: Pick<Registry, 'snapshot'>;
   readonly presence: AgentRegistry;
   readonly units: UnitManager;
-  /** Defaults to reading from the file system. */
+  /** Defaults to reading from the file system, synchronously because a simulated clock does not wait for I/O. */
   readonly readUnitFile?: (path: string) => Promise<string>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -60,7 +60,7 @@ export class Agent {
     const { view, clock, logger, units, storeMembers: members, fenceStorage: storage } = options;
     this.#loaded = new LoadedUnits({
       units,
-      readUnitFile: options.readUnitFile ?? ((path) => readFile(path, 'utf8')),
+      readUnitFile: options.readUnitFile ?? ((path) => Promise.resolve(readFileSync(path, 'utf8'))),
       logger,
       onChange: (unit) => this.#statePublisher.markChanged(unit),
       requestReconcile: () => this.#reconcileTask.wake(),
