@@ -95,24 +95,29 @@ describe.each([
       const url = memberConfig!.url.replace('127.0.0.1', address);
       const args = memberConfig!.args.map((arg) => arg.replaceAll('127.0.0.1', address));
       const acknowledged: string[] = [];
-      const put = async (key: string, value = 'v'): Promise<number> => {
+      const put = async (key: string, value = 'v'): ReturnType<typeof sendForm> => {
         const response = await sendForm(url, 'PUT', `/v2/keys/${key}`, `value=${value}`);
         if (response.status === 201) acknowledged.push(key);
-        return response.status;
+        return response;
       };
       const first = spawnEtcd2(args);
-      const statuses = new Set<number>();
       try {
         await waitForStartup(url);
         for (let i = 0; i < 20; i += 1) await put(`before${i}`);
 
-        fillDisk(disk.dir, 'first');
-        for (let i = 0; i < 300 && !statuses.has(500); i += 1) {
-          statuses.add(await put(`full${i}`, 'x'.repeat(50_000)));
-          // Consume any space that the member releases.
-          fillDisk(disk.dir, `again${i}`);
-        }
-        const rejectedPut = await sendForm(url, 'PUT', '/v2/keys/late', 'value=1');
+        // Btrfs returns reserved space at any time, and the member then accepts writes again. So
+        // the disk is refilled until the member rejects even a small write.
+        let round = 0;
+        const rejectedPut = await poll(
+          async () => {
+            round += 1;
+            fillDisk(disk.dir, String(round));
+            await put(`large${round}`, 'x'.repeat(50_000));
+            const response = await put(`small${round}`);
+            return response.status === 201 ? undefined : response;
+          },
+          { ...pollOptions('a write to be rejected'), intervalMaxMs: 5 },
+        );
         const readResponse = await get(url, '/v2/keys/before1');
 
         expect([rejectedPut.status, parseV2Response(rejectedPut).cause]).toEqual([
@@ -134,7 +139,7 @@ describe.each([
       freeSpace(disk.dir);
       await second.waitForLog('ready to serve client requests');
       await poll(
-        async () => (await put('after')) < 300 || undefined,
+        async () => (await put('after')).status < 300 || undefined,
         pollOptions('writes to be accepted'),
       );
       const keys = parseV2Response(await get(url, '/v2/keys/')).node?.nodes?.map(({ key }) => key);
