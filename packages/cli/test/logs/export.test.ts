@@ -1,5 +1,12 @@
 // Tests `corral logs --export` on a stopped cluster, which exists only as files.
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { rotateLog } from '@corral/kit/internal';
 import { expect, it, onTestFinished } from 'vitest';
@@ -74,15 +81,19 @@ it("omits secrets from the daemon's log and the events, and Corral's tokens from
   expect(read('daemon.log')).toContain('"msg":"skipped unit","node":"n1","unit":"a.service"');
 });
 
-it("saves the rest and fails if a node's logs cannot be read", async () => {
-  const { run, read, clusterDir } = createFixture();
-  mkdirSync(join(clusterDir, 'nodes/n1/log/broken.log/entry'), { recursive: true });
+it.each([
+  ['read', (path: string) => mkdirSync(join(path, 'entry'), { recursive: true })],
+  ['opened', (path: string) => symlinkSync(path, path)],
+])('saves the rest and fails if a log cannot be %s', async (_, breakLog) => {
+  const { run, read, clusterDir } = createFixture({ 'nodes/n1/log/web.service.log': 'kept\n' });
+  breakLog(join(clusterDir, 'nodes/n1/log/broken.log'));
 
   const { code, stderr } = await run();
 
   expect(code).toBe(1);
-  expect(stderr).toContain('lacks the logs of n1');
-  expect(read('errors.txt')).toContain('the logs of n1: EISDIR');
+  expect(stderr).toContain('lacks the log of broken on n1');
+  expect(read('errors.txt')).toContain('the log of broken on n1: ');
+  expect(read('nodes/n1/web.service.log')).toBe('kept\n');
   expect(JSON.parse(read('status.json'))).toMatchObject({ state: 'stopped' });
 });
 

@@ -27,8 +27,10 @@ export async function exportLogs(
   { home, environment, signal, append }: LogExportOptions,
 ): Promise<readonly string[]> {
   const errors: string[] = [];
+  const addError = (part: string, error: unknown): undefined =>
+    void errors.push(`${part}: ${errorMessage(error)}`);
   const tryRead = <T>(part: string, read: Promise<T>): Promise<T | undefined> =>
-    read.catch((error: unknown) => void errors.push(`${part}: ${errorMessage(error)}`));
+    read.catch((error: unknown) => addError(part, error));
   const appendLines = (path: string, lines: readonly string[]): void =>
     append(path, lines.map((line) => `${line}\n`).join(''));
 
@@ -56,7 +58,9 @@ export async function exportLogs(
     const access = cluster.access(node, environment);
     const logs = await tryRead(
       `the logs of ${node.name}`,
-      readNodeLogs(access, state.nodeLogs(node.name)),
+      readNodeLogs(access, state.nodeLogs(node.name), (unit, error) =>
+        addError(`the log of ${unit} on ${node.name}`, error),
+      ),
     );
     for (const [name, data] of logs ?? [])
       append(`nodes/${node.name}/${toFileName(name)}`, redactor.redactUnitLog(data));

@@ -1,19 +1,26 @@
 // Reads all logs of a node, whether or not it runs.
 import { join } from 'node:path';
+import { ClusterError } from '@corral/kit';
 import { formatDropNotice } from '@corral/kit/internal';
 import type { NodeAccess } from '../../nodes/access/access.js';
 import { DockerAccess } from '../../nodes/docker/access.js';
 import { openLogFile } from '../../nodes/process/log-file.js';
 
-/** Returns the logs by unit name. `logDir` has those of a process node. */
+/** Returns the logs by unit name. `logDir` has those of a process node, which can fail one by one. */
 export async function readNodeLogs(
   access: NodeAccess,
   logDir: string,
+  onError: (unit: string, error: unknown) => void,
 ): Promise<ReadonlyMap<string, Buffer>> {
   if (access instanceof DockerAccess) return access.readAllLogs();
   const logs = new Map<string, Buffer>();
-  for (const unit of await access.loggedUnits())
-    logs.set(unit, await readLogFile(join(logDir, `${unit}.log`)));
+  for (const unit of await access.loggedUnits()) {
+    try {
+      logs.set(unit, await readLogFile(join(logDir, `${unit}.log`)));
+    } catch (error) {
+      onError(unit, error);
+    }
+  }
   return logs;
 }
 
@@ -24,8 +31,7 @@ async function readLogFile(path: string): Promise<Buffer> {
   while (offset < end) {
     // The daemon may rotate the log between two reads.
     const file = await openLogFile(path);
-    if (file === undefined)
-      return Buffer.concat([...chunks, Buffer.from('-- this log cannot be opened --\n')]);
+    if (file === undefined) throw new ClusterError('E_FAILED', `cannot open ${path}`);
     try {
       end = Math.min(end, file.end);
       if (offset < file.start) {
