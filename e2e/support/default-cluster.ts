@@ -23,6 +23,8 @@ export type RunningCommand = {
   readonly output: { readonly stdout: string; readonly stderr: string };
   readonly exited: Promise<RunResult>;
   stop(): Promise<RunResult>;
+  /** Sends SIGKILL, and does not wait for the command's children. */
+  kill(): Promise<void>;
 };
 
 const cliDir = dirname(createRequire(import.meta.url).resolve('@corral/cli/package.json'));
@@ -98,7 +100,10 @@ export class DefaultCluster implements AsyncDisposable {
       child.kill();
       return exited;
     };
-    return { output, exited, stop };
+    const kill = async (): Promise<void> => {
+      if (child.kill('SIGKILL')) await once(child, 'exit');
+    };
+    return { output, exited, stop, kill };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findNodeImage } from '@corral/images';
 import { connectEngine } from '@corral/images/engine';
+import { shellQuote } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
@@ -90,6 +91,27 @@ describe.runIf(canBoot('docker'))(
       expect(result.stdout.match(/got healthy result from http:\/\/127\.0\.0\.1:/g)).toHaveLength(
         4,
       );
+    });
+
+    it('mounts a directory, loads an image and publishes a port on rootless Docker', async ({
+      skip,
+    }) => {
+      const image = await findNodeImage(await connectEngine(process.env));
+      const script = `set -e
+      cp -R ${shellQuote(join(repoRoot, 'examples/app'))} app
+      cd app
+      tar -cf - web | docker import - myapp:dev >&2
+      trap 'corral down app >&2' EXIT
+      corral up --runtime docker --load-image worker=myapp:dev >&2
+      echo 'An edited page' >web/index.html
+      curl -fsS --retry 30 --retry-delay 1 --retry-all-errors localhost:8080
+      corral exec w1 -- docker images --format '{{.Repository}}:{{.Tag}}'`;
+
+      const result = await runWithEngine('rootless-systemd', script, image);
+      if (reportIfUnsupported(result)) return skip();
+
+      expect(result.code, result.stderr).toBe(0);
+      expect(result.stdout).toBe('An edited page\nmyapp:dev\n');
     });
 
     it('rejects rootless Docker without cgroups before booting any node', async ({ skip }) => {

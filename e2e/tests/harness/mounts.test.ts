@@ -15,7 +15,8 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { nodeImageReference } from '@corral/images';
-import { DefaultCluster } from '../../support/default-cluster.js';
+import { DefaultCluster, binDir } from '../../support/default-cluster.js';
+import { killDaemon } from '../../support/docker.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';
 
 const eventually = { timeout: 60_000, interval: 100 };
@@ -196,6 +197,27 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
     await attached.reset();
     await cluster.corral('down');
 
+    expect(snapshotData()).toEqual(before);
+  });
+
+  it('keeps the sources when `gc` removes an abandoned cluster', async () => {
+    const before = snapshotData();
+    const config = join(dir, 'cluster.yaml');
+    writeFileSync(
+      config,
+      `runtime: ${runtime}\ncentral: 1\nworkers: 0\nmount: [./data:/var/local/data:rw]\n`,
+    );
+    const script = '"$0/corral" exec n1 -- cat /var/local/data/precious; exec sleep 600';
+    const run = cluster.start(['corral', 'run', `--config=${config}`, 'sh', '-c', script, binDir]);
+    onTestFinished(() => run.kill());
+    await expect
+      .poll(() => run.output.stderr + run.output.stdout, eventually)
+      .toMatch(/^precious$/m);
+    await killDaemon(cluster.home);
+    await run.kill();
+
+    expect(await cluster.corral('gc')).toContain('abandoned or partly created clusters');
+    expect(Cluster.list(cluster.home)).toEqual([]);
     expect(snapshotData()).toEqual(before);
   });
 });
