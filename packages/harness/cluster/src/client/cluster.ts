@@ -210,7 +210,7 @@ export class Cluster extends FaultShorthands {
     }
     const running = await cluster.isRunning();
     const spec = await withValidators(options.spec, cluster.#state);
-    await cluster.checkSame(spec);
+    await cluster.#checkSame(spec, running);
     const { plan, warnings } = running
       ? { plan: undefined, warnings: listChangedFileWarnings(spec, cluster.plan) }
       : withCloudConfigs(cluster.plan, spec);
@@ -277,11 +277,13 @@ export class Cluster extends FaultShorthands {
    * Throws ClusterError E_CLUSTER_EXISTS if the cluster does not match `spec`. Differences that the
    * next start or a rollout of settings would apply are allowed.
    */
-  async checkSame(requested: ClusterSpec): Promise<void> {
-    const spec = await withValidators(requested, this.#state);
+  async checkSame(spec: ClusterSpec): Promise<void> {
+    await this.#checkSame(await withValidators(spec, this.#state), await this.isRunning());
+  }
+
+  async #checkSame(spec: ClusterSpec, running: boolean): Promise<void> {
     checkSpec(spec, this.plan);
     checkCloudConfigTargets(spec, this.plan.nodes);
-    const running = await this.isRunning();
     if (running) checkChangedSettings(this.plan, spec);
     const { etcd } = this.plan;
     const newValues = findChangedSettings(spec.set ?? {}, this.plan).filter(

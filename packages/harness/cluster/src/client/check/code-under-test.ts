@@ -13,6 +13,7 @@ import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { buildComponent } from '../dev/build.js';
 import { findComponent } from '../../daemon/dev/components.js';
+import { currentNodeImageHash } from '../dev/outdated-code.js';
 
 const storeComponent = findComponent('kv-raft');
 
@@ -75,11 +76,6 @@ export async function identifyCodeUnderTest(
   }
   const hashes = [...new Set(members.map(({ code }) => code))];
   return hashes.length === 0 ? undefined : `${storeComponent.program} ${hashes.join(', ')}`;
-}
-
-async function currentNodeImageHash(): Promise<string> {
-  const { nodeImageReference } = await import('@corral/images');
-  return nodeImageReference().split(':').at(-1) ?? '';
 }
 
 /**

@@ -125,8 +125,12 @@ async function identifyBuild(
   installation: Installation,
 ): Promise<string | undefined> {
   if (runtime === 'process') return hashStoreCode(installation);
+  return currentNodeImageHash().catch(() => undefined);
+}
+
+export async function currentNodeImageHash(): Promise<string> {
   const { nodeImageReference } = await import('@corral/images');
-  return tryOrUndefined(nodeImageReference)?.split(':').at(-1);
+  return nodeImageReference().split(':').at(-1) ?? '';
 }
 
 /** Undefined stands for the discovery service. Clients such as etcdctl run nowhere. */
