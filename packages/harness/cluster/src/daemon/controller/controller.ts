@@ -1,7 +1,6 @@
 // Manages the nodes of a cluster: boots them, reports their status, adds and removes them, and
 // injects and heals faults. It reaches nodes only through the `NodeRuntime` interface. It runs in
 // the daemon (daemon/main.ts), and commands call it over the control socket.
-import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, errorMessage } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -56,13 +55,7 @@ import type { NodeFileRequest } from '../../model/planner/added-node.js';
 import { planAddableRules } from '../../model/planner/node-rules.js';
 import { planToSpec } from '../../model/planner/up-command.js';
 import { withCurrentMembers } from '../../model/planner/current-members.js';
-import type {
-  ClusterPlan,
-  ClusterSpec,
-  NodePlan,
-  PublishedPort,
-  Role,
-} from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, ClusterSpec, NodePlan, Role } from '../../model/plan/cluster-plan.js';
 import type {
   HealTarget,
   NodeAction,
@@ -151,7 +144,8 @@ export class Controller {
       runtime,
       clock,
       logger,
-      getPorts: () => this.#plan.publishedPorts ?? [],
+      getPlan: () => this.#plan,
+      setPlan: (plan) => this.#setPlan(plan),
       findHandle: (name) => this.#handles.get(name),
     });
     this.#collector = new StatusCollector({
@@ -197,7 +191,7 @@ export class Controller {
     const steps: StepTiming[] = [];
     this.#timings = { total: 0, steps };
     await this.#servePorts();
-    await this.#publishPorts();
+    await this.#publisher.publish();
     await this.upgrades.revertUnverified([...this.#handles.values()]);
     for (const { name } of this.#plan.nodes) {
       await this.#reloadCloudConfig(name);
@@ -208,14 +202,7 @@ export class Controller {
     );
     this.#timings = { total, steps };
     // A port that was taken while the cluster was stopped must not keep the user from its data.
-    for (const port of this.#plan.publishedPorts ?? []) {
-      const problem = this.#publisher.findProblem(port);
-      if (problem !== undefined)
-        emit({
-          kind: 'warning',
-          text: `${problem}. It will forward to ${port.node}:${port.port} once it is free`,
-        });
-    }
+    for (const text of this.#publisher.listWarnings()) emit({ kind: 'warning', text });
     await this.#updateInspectors();
     this.#collector.markDisturbed();
     if (this.#options.hasBooted === true) await this.#reportDamage(emit);
@@ -249,20 +236,8 @@ export class Controller {
         publish: rules.publish,
         loadImage: rules.loadImage,
       };
-      return this.#publishPorts(planAddableRules(spec, this.#plan));
+      return this.#publisher.publish(planAddableRules(spec, this.#plan));
     });
-  }
-
-  /** Assigns, saves and serves the published ports. Throws ClusterError E_PORT_TAKEN if a new one is in use. */
-  async #publishPorts(rules: Pick<ClusterPlan, 'publish' | 'loadImage'> = {}): Promise<void> {
-    const ports = await this.#publisher.assign({ ...this.#plan, ...rules });
-    const isNew = ({ hostPort }: PublishedPort): boolean =>
-      this.#plan.publishedPorts?.some((earlier) => earlier.hostPort === hostPort) !== true;
-    await this.#publisher.requireAvailable(ports.filter(isNew).map(({ hostPort }) => hostPort));
-    const { publishedPorts: _earlierPorts, ...rest } = this.#plan;
-    const plan = { ...rest, ...rules, ...(ports.length > 0 && { publishedPorts: ports }) };
-    if (!isDeepStrictEqual(plan, this.#plan)) await this.#setPlan(plan);
-    await this.#publisher.refresh();
   }
 
   #bootContext(signal: AbortSignal): Omit<BootContext, 'steps' | 'emit'> {
@@ -417,7 +392,7 @@ export class Controller {
     await this.#updateInspectors();
     // Only log the error if another process has taken a port, because the running nodes still need
     // a daemon.
-    await Promise.all([this.#servePorts(), this.#publishPorts()]).catch((error: unknown) => {
+    await Promise.all([this.#servePorts(), this.#publisher.publish()]).catch((error: unknown) => {
       this.#options.logger.error('cannot listen on a port', errorFields(error));
     });
   }
@@ -571,7 +546,7 @@ export class Controller {
       this.#handles.set(plan.name, runtime.create(plan));
       try {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
-        await this.#publishPorts();
+        await this.#publisher.publish();
         code.copyTo(this.#getHandle(plan.name));
         await this.#start(plan.name, signal);
         const handle = this.#getHandle(plan.name);
@@ -814,7 +789,7 @@ export class Controller {
     });
     this.#membership.forget(name);
     this.#damage.forget(name);
-    await this.#publishPorts();
+    await this.#publisher.publish();
   }
 
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */

@@ -2,6 +2,7 @@
 // fixed when a container is created. A port has a listener only while its node is up, so that the
 // kernel refuses connections while it is down.
 import { connect } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
@@ -13,7 +14,8 @@ import { PortForwarder } from './port-forwarder.js';
 
 export type PortPublisherOptions = {
   readonly runtime: Pick<NodeRuntime, 'openTunnel'>;
-  readonly getPorts: () => readonly PublishedPort[];
+  readonly getPlan: () => ClusterPlan;
+  readonly setPlan: (plan: ClusterPlan) => Promise<void>;
   readonly findHandle: (node: string) => NodeHandle | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -42,18 +44,30 @@ export class PortPublisher {
     this.#options = options;
   }
 
-  /** See `assignHostPorts`. */
-  assign(plan: ClusterPlan): Promise<readonly PublishedPort[]> {
-    return assignHostPorts(plan, (hostPort) =>
-      this.requireAvailable([hostPort]).then(
+  /** Assigns, saves and serves the ports. Throws ClusterError E_PORT_TAKEN if a new one is in use. */
+  async publish(rules: Pick<ClusterPlan, 'publish' | 'loadImage'> = {}): Promise<void> {
+    const { getPlan, setPlan } = this.#options;
+    const ports = await assignHostPorts({ ...getPlan(), ...rules }, (hostPort) =>
+      this.#requireAvailable([hostPort]).then(
         () => true,
         () => false,
       ),
     );
+    const isNew = (hostPort: number): boolean =>
+      this.#ports.every((earlier) => earlier.hostPort !== hostPort);
+    await this.#requireAvailable(ports.map(({ hostPort }) => hostPort).filter(isNew));
+    const { publishedPorts: _earlierPorts, ...rest } = getPlan();
+    const plan = { ...rest, ...rules, ...(ports.length > 0 && { publishedPorts: ports }) };
+    if (!isDeepStrictEqual(plan, getPlan())) await setPlan(plan);
+    await this.refresh();
+  }
+
+  get #ports(): readonly PublishedPort[] {
+    return this.#options.getPlan().publishedPorts ?? [];
   }
 
   /** Throws ClusterError E_PORT_TAKEN if another program holds one of the ports. */
-  requireAvailable(hostPorts: readonly number[]): Promise<void> {
+  #requireAvailable(hostPorts: readonly number[]): Promise<void> {
     const isOpen = (hostPort: number): boolean =>
       [...this.#entries.values()].some(
         ({ published, forwarder }) => published.hostPort === hostPort && forwarder !== undefined,
@@ -65,7 +79,7 @@ export class PortPublisher {
   refresh(): Promise<void> {
     return this.#enqueue(async () => {
       this.#timer?.cancel();
-      const ports = this.#isClosed ? [] : this.#options.getPorts();
+      const ports = this.#isClosed ? [] : this.#ports;
       const portsByKey = new Map(ports.map((published) => [toKey(published), published]));
       for (const [key, { forwarder }] of this.#entries) {
         if (portsByKey.has(key)) continue;
@@ -83,6 +97,14 @@ export class PortPublisher {
   /** Returns why a port is not served although its node is up. */
   findProblem(published: PublishedPort): string | undefined {
     return this.#entries.get(toKey(published))?.failure?.message;
+  }
+
+  listWarnings(): readonly string[] {
+    return this.#ports.flatMap((published) => {
+      const problem = this.findProblem(published);
+      if (problem === undefined) return [];
+      return [`${problem}. It will forward to ${published.node}:${published.port} once it is free`];
+    });
   }
 
   close(): Promise<void> {
