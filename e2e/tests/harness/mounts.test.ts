@@ -16,7 +16,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { nodeImageReference } from '@corral/images';
 import { DefaultCluster, binDir } from '../../support/default-cluster.js';
-import { killDaemon } from '../../support/docker.js';
+import { findDaemonPid, killDaemon } from '../../support/docker.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';
 
 const eventually = { timeout: 60_000, interval: 100 };
@@ -213,11 +213,14 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
     await expect
       .poll(() => run.output.stderr + run.output.stdout, eventually)
       .toMatch(/^precious$/m);
-    await killDaemon(cluster.home);
+    const name = Cluster.list(cluster.home).find((other) => other !== 'default')!;
+    const { folder } = Cluster.attach(cluster.home, name);
+    // Neither process may notice the other's death, or it would remove the cluster itself.
+    process.kill(findDaemonPid(folder)!, 'SIGSTOP');
     await run.kill();
+    await killDaemon(folder);
 
-    expect(await cluster.corral('gc')).toContain('abandoned or partly created clusters');
-    expect(Cluster.list(cluster.home)).toEqual([]);
+    expect(await cluster.corral('gc')).toContain(`abandoned or partly created clusters: ${name}`);
     expect(snapshotData()).toEqual(before);
   });
 });
