@@ -30,8 +30,8 @@ export function findPackageDir(tree: string, name: string): string {
 export function findPackagesWithDependencies(
   tree: string,
   names: readonly string[],
+  packages = findPackages(tree),
 ): readonly string[] {
-  const packages = findPackages(tree);
   const dirs = new Set(names.map((name) => requirePackage(packages, name, tree)));
   // A Set iterator also visits the entries that are added during the loop.
   for (const dir of dirs) {

@@ -5,7 +5,7 @@ import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import { findPackagesWithDependencies } from '@corral/kit/internal';
+import { findPackages, findPackagesWithDependencies } from '@corral/kit/internal';
 import { components, findComponent, runsOn } from '../../daemon/dev/components.js';
 import type { Component } from '../../daemon/dev/components.js';
 import {
@@ -56,12 +56,15 @@ export async function listOutdatedCode(
     if (!results.has(key)) results.set(key, find());
     return results.get(key);
   };
+  const packages = tryOrUndefined(() => findPackages(tree));
   const warnings = components.flatMap((component): readonly Hint[] => {
     const { name, program } = component;
     const hosts = listHosts(component, status);
     // A package.json that is being edited must not break the status.
     const dirs =
-      hosts.length === 0 ? [] : (tryOrUndefined(() => listPackageDirs(component, tree)) ?? []);
+      hosts.length === 0
+        ? []
+        : (tryOrUndefined(() => listPackageDirs(component, tree, packages)) ?? []);
     const changes = hosts.flatMap((node) => {
       const devDir =
         node === undefined
@@ -145,9 +148,13 @@ function listHosts(
 }
 
 /** Omits the store that the discovery service embeds, or every change to the store would report both. */
-function listPackageDirs({ entry, renewal }: Component, tree: string): readonly string[] {
+function listPackageDirs(
+  { entry, renewal }: Component,
+  tree: string,
+  packages?: ReadonlyMap<string, string>,
+): readonly string[] {
   const [, name = ''] = /([^/]+)\/src\//.exec(entry) ?? [];
-  const dirs = findPackagesWithDependencies(tree, [name]).map((dir) => join(tree, dir));
+  const dirs = findPackagesWithDependencies(tree, [name], packages).map((dir) => join(tree, dir));
   return renewal.by === 'cluster' ? dirs.slice(0, 1) : dirs;
 }
 

@@ -47,11 +47,24 @@ export function findChangedSource(installation: Installation): string | undefine
 }
 
 export function findSourceNewerThan(packageDir: string, timeMs: number): string | undefined {
-  const sourceDir = join(packageDir, 'src');
-  return readdirSync(sourceDir, { recursive: true, encoding: 'utf8' })
-    .filter((file) => /\.tsx?$/.test(file))
-    .map((file) => join(sourceDir, file))
-    .find((file) => (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0) > timeMs);
+  return findNewerSourceIn(join(packageDir, 'src'), timeMs);
+}
+
+/** Each `up` in a clone runs this, so it avoids `recursive` and `join`, which cost more than the system calls. */
+function findNewerSourceIn(dir: string, timeMs: number): string | undefined {
+  for (const entry of readdirSync(dir, { withFileTypes: true })) {
+    const path = `${dir}/${entry.name}`;
+    if (entry.isDirectory()) {
+      const file = findNewerSourceIn(path, timeMs);
+      if (file !== undefined) return file;
+    } else if (
+      /\.tsx?$/.test(entry.name) &&
+      (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) > timeMs
+    ) {
+      return path;
+    }
+  }
+  return undefined;
 }
 
 /** Returns when the installed programs were last built. */
