@@ -18,7 +18,7 @@ export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { exportLogs } from './client/log-export/export-logs.js';
 export { loadImages } from './client/load-images.js';
 export { buildPrograms } from './client/dev/cluster-code.js';
-export { listOutdatedCode } from './client/dev/outdated-code.js';
+export { isBuildCurrent, listOutdatedCode } from './client/dev/outdated-code.js';
 export { findChangedSettings } from './model/store-settings/requested-settings.js';
 export { withAddedRules } from './model/planner/node-rules.js';
 export { describeClientNetwork } from './client/client-network.js';

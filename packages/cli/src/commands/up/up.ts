@@ -26,6 +26,7 @@ import {
   findChangedSettings,
   listValues,
   findNamespaceLimits,
+  isBuildCurrent,
   listOutdatedCode,
   summarizeProblems,
   noProxyChanges,
@@ -145,6 +146,7 @@ async function bringUp(
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
   const action = await predictAction(spec, keptPlan && existing);
+  const bootsCurrentCode = action === 'boot' ? isBuildCurrent() : false;
   const { cluster, was: previousState } = await boot(spec, action, flags, context).catch(
     async (error: unknown) => {
       // The rejected option may exist only in code that is not deployed yet.
@@ -159,7 +161,7 @@ async function bringUp(
     runtime === 'process' && previousState !== 'running' && flags.quiet !== true;
   const denial = reportsLimits ? await findNamespaceLimits() : undefined;
   if (denial !== undefined) printErr(context, `  warning  ${denial.limits}; ${denial.reason}\n`);
-  await warnOfOutdatedCode(status, flags, context);
+  if (!(await bootsCurrentCode)) await warnOfOutdatedCode(status, flags, context);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') {
     await printObject(context, format, status);

@@ -1,8 +1,10 @@
 // Finds the components that a cluster runs in an older version than the working tree has. Development
 // code carries its sources, which are compared. For installed code, the modification times decide.
-import { readFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import { tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { findPackages, findPackagesWithDependencies } from '@corral/kit/internal';
@@ -89,6 +91,29 @@ export async function listOutdatedCode(
     ];
   });
   return [...warnings, ...listUnbuiltCommand(tree, buildTime)];
+}
+
+/**
+ * Whether the build is known to be newer than all sources, so that a new cluster needs no
+ * `listOutdatedCode`. find(1) is cheaper than that scan, and can run during the boot. Never rejects.
+ */
+export async function isBuildCurrent(
+  installation: Installation = findInstallation(),
+): Promise<boolean> {
+  const tree = findWorkingTreeDir(installation);
+  if (tree === undefined) return true;
+  try {
+    const buildTime = readBuildTime(installation);
+    const marker = installation
+      .marks()
+      .find((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs === buildTime);
+    if (marker === undefined) return false;
+    const dirs = [...findPackages(tree).values()].map((dir) => join(tree, dir, 'src'));
+    const { stdout } = await promisify(execFile)('find', [...dirs, '-type', 'f', '-newer', marker]);
+    return stdout === '';
+  } catch {
+    return false;
+  }
 }
 
 function listUnbuiltCommand(tree: string, buildTime: number): readonly Hint[] {

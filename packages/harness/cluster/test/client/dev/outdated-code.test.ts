@@ -3,7 +3,7 @@ import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { listOutdatedCode } from '../../../src/client/dev/outdated-code.js';
+import { isBuildCurrent, listOutdatedCode } from '../../../src/client/dev/outdated-code.js';
 import { stampCode, writeCode } from '../../../src/model/installation/code-files.js';
 import { findInstallation } from '../../../src/model/installation/installation.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';
@@ -38,7 +38,7 @@ async function createFixture() {
     const nodes = status.nodes.map((node) => (node.name === 'w1' ? { ...node, ...worker } : node));
     return listOutdatedCode(tree, { ...status, nodes }, installation);
   };
-  return { tree, state, save, list };
+  return { tree, state, installation, save, list };
 }
 
 describe('listOutdatedCode', () => {
@@ -76,5 +76,16 @@ describe('listOutdatedCode', () => {
 
     save(source, 'edited again', 30);
     expect(await list()).toEqual(warningFor('n1 w1'));
+  });
+});
+
+describe('isBuildCurrent', () => {
+  it('is true until a source is saved after the build', async () => {
+    const { installation, save } = await createFixture();
+    expect(await isBuildCurrent(installation)).toBe(true);
+
+    save(source, 'edited', 30);
+
+    expect(await isBuildCurrent(installation)).toBe(false);
   });
 });
