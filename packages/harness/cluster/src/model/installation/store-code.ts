@@ -50,7 +50,7 @@ export function findSourceNewerThan(packageDir: string, timeMs: number): string 
   return findNewerSourceIn(join(packageDir, 'src'), timeMs);
 }
 
-/** Each `up` in a clone runs this, so it avoids `recursive` and `join`, which cost more than the system calls. */
+/** `status` runs this in a clone, so it avoids `recursive` and `join`, which cost more than the system calls. */
 function findNewerSourceIn(dir: string, timeMs: number): string | undefined {
   for (const entry of readdirSync(dir, { withFileTypes: true })) {
     const path = `${dir}/${entry.name}`;
