@@ -1,5 +1,6 @@
 // Sets keys in sequence with node-etcd, retrying each until it is acknowledged ("acked KEY VALUE"),
 // while a watcher follows them ("seen KEY VALUE"). Exits once the last is acknowledged and seen.
+// The last write waits for the end of the standard input.
 const Etcd = require('node-etcd');
 
 const acks = Number(process.env.ACKS);
@@ -23,7 +24,8 @@ function set(number) {
     console.log(`acked ${key} ${value}`);
     acknowledged = number;
     endAfterLast();
-    set(number + 1);
+    if (number + 1 === acks) process.stdin.resume().once('end', () => set(acks));
+    else set(number + 1);
   });
 }
 

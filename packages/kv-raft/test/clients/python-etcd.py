@@ -1,7 +1,9 @@
 """Two workers increment a key under python-etcd's lock recipe. Prints "acked KEY VALUE" for every
-increment that was written, and "overlap" if both held the lock at once."""
+increment that was written, and "overlap" if both held the lock at once. The last increment waits for
+the end of the standard input."""
 import logging
 import os
+import sys
 import threading
 import time
 
@@ -53,6 +55,8 @@ def count(name):
         if len(holders) > 1:
             print("overlap", flush=True)
         number = read(client) + 1
+        if number == acks:
+            sys.stdin.read()
         if number <= acks:
             retry(lambda: client.write("/py/count", str(number)))
             print("acked /py/count", number, flush=True)

@@ -60,7 +60,10 @@ afterAll(async () => {
   await directory[Symbol.asyncDispose]();
 });
 
-/** Runs a client to completion, and kills the leader partway through. */
+/**
+ * Runs a client to completion, and kills the leader partway through. A client's last write waits for
+ * the end of its standard input, so even a fast client has to fail over.
+ */
 async function runWithLeaderKill(
   rounds: number,
   program: string,
@@ -69,7 +72,7 @@ async function runWithLeaderKill(
   const endpoints = memberConfigs.map((member) => member.url).join(',');
   const client = spawn(program, args, {
     cwd: clientsDir,
-    stdio: ['ignore', 'pipe', 'ignore'],
+    stdio: ['pipe', 'pipe', 'ignore'],
     env: cleanEnvironment({
       ACKS: String(rounds),
       ENDPOINTS: endpoints,
@@ -78,7 +81,8 @@ async function runWithLeaderKill(
     }),
   });
   try {
-    let output = '';
+    let [output, isClosed] = ['', false];
+    client.once('close', () => (isClosed = true));
     client.stdout.on('data', (data: Buffer) => (output += data.toString('utf8')));
     const countAcks = (): number => output.split('acked ').length - 1;
     await poll(() => (countAcks() >= rounds / 3 ? true : undefined), {
@@ -87,7 +91,8 @@ async function runWithLeaderKill(
     });
     const leader = await waitForLeader();
     await stopChild(members.get(leader.name)!.child, 'SIGKILL');
-    await poll(() => client.exitCode ?? client.signalCode ?? undefined, {
+    client.stdin.end();
+    await poll(() => isClosed || undefined, {
       ...pollOptions,
       what: `the client to finish without ${leader.name}`,
     });
@@ -121,7 +126,14 @@ function parseAck(line: string): [string, number][] {
 async function readAll(url: string, keys: readonly string[]): Promise<Map<string, number>> {
   const values = new Map<string, number>();
   for (const key of keys) {
-    const response = await get(url, `/v2/keys${key}?quorum=true`);
+    // An election fails a read with status 500, which says nothing about the key.
+    const response = await poll(
+      async () => {
+        const attempt = await get(url, `/v2/keys${key}?quorum=true`);
+        return attempt.status < 500 ? attempt : undefined;
+      },
+      { ...pollOptions, what: `a quorum read of ${key}` },
+    );
     values.set(key, Number(parseV2Response(response).node?.value ?? Number.NaN));
   }
   return values;
