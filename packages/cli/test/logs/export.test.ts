@@ -82,9 +82,9 @@ it("omits secrets from the daemon's log and the events, and Corral's tokens from
 });
 
 it.each([
-  ['read', (path: string) => mkdirSync(join(path, 'entry'), { recursive: true })],
-  ['opened', (path: string) => symlinkSync(path, path)],
-])('saves the rest and fails if a log cannot be %s', async (_, breakLog) => {
+  ['read', 'EISDIR', (path: string) => mkdirSync(join(path, 'entry'), { recursive: true })],
+  ['opened', 'ELOOP', (path: string) => symlinkSync(path, path)],
+])('saves the rest and fails if a log cannot be %s', async (_, cause, breakLog) => {
   const { run, read, clusterDir } = createFixture({ 'nodes/n1/log/web.service.log': 'kept\n' });
   breakLog(join(clusterDir, 'nodes/n1/log/broken.log'));
 
@@ -92,7 +92,7 @@ it.each([
 
   expect(code).toBe(1);
   expect(stderr).toContain('lacks the log of broken on n1');
-  expect(read('errors.txt')).toContain('the log of broken on n1: ');
+  expect(read('errors.txt')).toContain(`the log of broken on n1: ${cause}`);
   expect(read('nodes/n1/web.service.log')).toBe('kept\n');
   expect(JSON.parse(read('status.json'))).toMatchObject({ state: 'stopped' });
 });

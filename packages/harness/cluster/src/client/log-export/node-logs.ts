@@ -31,7 +31,7 @@ async function readLogFile(path: string): Promise<Buffer> {
   while (offset < end) {
     // The daemon may rotate the log between two reads.
     const file = await openLogFile(path);
-    if (file === undefined) throw new ClusterError('E_FAILED', `cannot open ${path}`);
+    if (file === undefined) throw new ClusterError('E_FAILED', `${path} no longer exists`);
     try {
       end = Math.min(end, file.end);
       if (offset < file.start) {

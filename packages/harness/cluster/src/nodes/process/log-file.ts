@@ -1,5 +1,5 @@
 // Opens a log for reading in a process other than the daemon, which may rotate the log at any time.
-import { systemClock, tryOrUndefined } from '@corral/kit';
+import { systemClock } from '@corral/kit';
 import { RotatedLog } from '@corral/kit/internal';
 
 export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'end' | 'inode'> {
@@ -10,10 +10,10 @@ export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'en
 
 const rotationPollMs = 5;
 
-/** Waits for a rotation in progress. Returns undefined if the log cannot be opened. */
+/** Waits for a rotation in progress. Returns undefined if the log does not exist. */
 export async function openLogFile(path: string): Promise<LogFile | undefined> {
   for (;;) {
-    const log = tryOrUndefined(() => RotatedLog.open(path));
+    const log = RotatedLog.open(path);
     if (log === undefined) return undefined;
     if (!log.isStale(systemClock.wallTime())) return toLogFile(log);
     log.close();

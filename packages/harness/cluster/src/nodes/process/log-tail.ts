@@ -46,7 +46,8 @@ export class LogTail implements LogSource {
     const history = this.#history ?? {};
     this.#history = undefined;
     for (;;) {
-      const file = await this.#open(this.#path);
+      // A log that cannot be opened must not end the stream of the others. The next call tries again.
+      const file = await this.#open(this.#path).catch(() => undefined);
       if (file === undefined) return [];
       try {
         await this.#seek(file, history);
