@@ -1,7 +1,7 @@
 // The agent of one machine, which reconciles the machine's units with the registry. Each round
 // loads all units before starting any, because they may depend on each other. A unit that is slow
 // to stop delays only the units that conflict with it.
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { PeriodicTask } from '@corral/kit';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
@@ -26,8 +26,8 @@ export type AgentOptions = {
   readonly registry: Pick<Registry, 'snapshot'>;
   readonly presence: AgentRegistry;
   readonly units: UnitManager;
-  /** Defaults to reading from the file system, synchronously because a simulated clock does not wait for I/O. */
-  readonly readUnitFile?: (path: string) => Promise<string>;
+  /** Defaults to reading from the file system. */
+  readonly readUnitFile?: ((path: string) => Promise<string>) | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
@@ -60,7 +60,7 @@ export class Agent {
     const { view, clock, logger, units, storeMembers: members, fenceStorage: storage } = options;
     this.#loaded = new LoadedUnits({
       units,
-      readUnitFile: options.readUnitFile ?? ((path) => Promise.resolve(readFileSync(path, 'utf8'))),
+      readUnitFile: options.readUnitFile ?? ((path) => readFile(path, 'utf8')),
       logger,
       onChange: (unit) => this.#statePublisher.markChanged(unit),
       requestReconcile: () => this.#reconcileTask.wake(),

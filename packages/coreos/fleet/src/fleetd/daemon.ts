@@ -45,6 +45,8 @@ export type FleetdOptions = {
   readonly machineId: string;
   readonly publicIp: () => string;
   readonly units: UnitManager;
+  /** Reads the file of a unit that an earlier daemon loaded. Defaults to the file system. */
+  readonly readUnitFile?: (path: string) => Promise<string>;
   /** Where the fence saves its countdown across daemon restarts. */
   readonly fenceMemory: FenceStorage;
   readonly clock: Clock;
@@ -128,6 +130,7 @@ export class Fleetd {
       peers: this.#peers,
       units,
       ttlMs: agentTtlMs,
+      readUnitFile: options.readUnitFile,
       fenceStorage: options.fenceMemory,
       onProblem: options.onProblem,
       storeMembers: config.isFencing

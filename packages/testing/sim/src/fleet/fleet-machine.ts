@@ -1,5 +1,6 @@
 // A simulated fleet machine. It runs the real fleetd with a fake unit manager instead of systemd,
 // and models what happens to both when fleetd or the machine dies.
+import { basename } from 'node:path';
 import { Fleetd } from '@corral/fleet';
 import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -87,6 +88,7 @@ export class FleetMachine {
     this.#process = process;
     const machineNumber = Number(host.slice(1));
     const endpoints = this.#sim.machines.map((machine) => `http://${machine.host}:2379`);
+    const { files } = this.#units;
     this.#fleetd = new Fleetd({
       config: {
         keyPrefix,
@@ -118,6 +120,7 @@ export class FleetMachine {
       machineId: host,
       publicIp: () => host,
       units: bindUnitsToProcess(this.#units, process, () => unitLatencyMaxMs * prng.next()),
+      readUnitFile: (path) => Promise.resolve(files.get(basename(path)) ?? ''),
       fenceMemory: {
         ageMs: () =>
           this.#fencedFromMs === undefined ? undefined : process.now() - this.#fencedFromMs,
