@@ -62,7 +62,7 @@ async function startCluster(start: StartMembers, strict: boolean): Promise<Clust
   // The sequences remove the last member, so it must not be the leader: losing the leader would
   // block changes for a while. Start it only after the others have elected one.
   const stops = [await start(members.slice(0, -1), strict)];
-  await poll(async () => ((await hasLeader(urls[0]!)) ? true : undefined), {
+  await poll(() => findLeaderUrl(urls[0]!), {
     what: 'a leader',
     timeoutMs: 20_000,
     clock: systemClock,
@@ -82,9 +82,10 @@ async function startCluster(start: StartMembers, strict: boolean): Promise<Clust
   };
 }
 
-async function hasLeader(url: string): Promise<boolean> {
+async function findLeaderUrl(url: string): Promise<string | undefined> {
   const response = await get(url, '/v2/members/leader').catch(() => undefined);
-  return response?.status === 200;
+  if (response?.status !== 200) return undefined;
+  return (JSON.parse(response.body) as { readonly clientURLs: readonly string[] }).clientURLs[0];
 }
 
 /**
@@ -111,16 +112,19 @@ async function listProbeMembers(url: string): Promise<readonly string[]> {
  * rejects changes for the first five seconds.
  */
 async function isReady(urls: readonly string[]): Promise<true | undefined> {
+  // The sequences use the leader, and each member judges by the age of its own connections.
+  const leaderUrl = await findLeaderUrl(urls[0]!);
+  if (leaderUrl === undefined) return undefined;
   const remove = async (id: string): Promise<boolean> => {
-    const removed = await sendAndSettle(urls[0]!, { method: 'DELETE', path: `/v2/members/${id}` });
+    const removed = await sendAndSettle(leaderUrl, { method: 'DELETE', path: `/v2/members/${id}` });
     return removed.status === 204;
   };
-  for (const id of await listProbeMembers(urls[0]!)) await remove(id);
+  for (const id of await listProbeMembers(leaderUrl)) await remove(id);
   if ((await allListThreeMembers(urls)) === undefined) return undefined;
   const headers = { 'Content-Type': 'application/json' };
   const body = JSON.stringify({ peerURLs: [probeUrl] });
   const request = { method: 'POST', path: '/v2/members', headers, body };
-  const added = await sendAndSettle(urls[0]!, request);
+  const added = await sendAndSettle(leaderUrl, request);
   if (added.status !== 201) return undefined;
   const { id } = JSON.parse(added.body) as { readonly id: string };
   if (!(await remove(id))) return undefined;

@@ -100,10 +100,18 @@ describe('a v3 workload', () => {
 
   it('reports why its final write, which the watchers wait for, failed', async () => {
     const { store, workload } = await startWorkload('watch');
+    await workload.halt();
     store.mode = 'leaderless';
+    const deadline = new AbortController();
+    let attempts = 0;
+    // The second attempt shows that the workload has seen the first one fail.
+    store.onWrite = () => {
+      attempts += 1;
+      if (attempts === 2) deadline.abort();
+    };
 
-    await expect(workload.stop(200)).rejects.toThrow(
-      /could not read back the workload's keys within 200 ms: .* 503/,
+    await expect(workload.stop(60_000, deadline.signal)).rejects.toThrow(
+      /could not read back the workload's keys within 60000 ms: .* 503/,
     );
   });
 

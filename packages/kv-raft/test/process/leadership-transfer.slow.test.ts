@@ -20,7 +20,8 @@ describe('SIGTERM to the leader', () => {
     const fetchLeaderName = async (url: string): Promise<string | undefined> => {
       const response = await get(url, '/v2/members/leader').catch(() => undefined);
       if (response?.status !== 200) return undefined;
-      return (JSON.parse(response.body) as { name: string }).name;
+      // The name is empty until this member has applied the leader's announcement.
+      return (JSON.parse(response.body) as { name: string }).name || undefined;
     };
     const leaderName = await poll(() => fetchLeaderName(memberConfigs[0]!.url), {
       what: 'a leader',

@@ -46,6 +46,7 @@ it('a member that lost its data exits instead of helping to elect a stale peer',
     });
 
   expect(await waitForExitOrLeader(wipedMember)).toBe(1);
+  await wipedMember.waitForExit();
   expect(wipedMember.log().at(-1)?.msg).toMatch(/has already been bootstrapped.* member remove/);
   await using restarted = spawnEtcd2(wiped!.args);
   expect(await waitForExitOrLeader(restarted)).toBe(1);

@@ -13,9 +13,11 @@ import type { RunResult } from '../support/programs.js';
 const cluster = sharedCluster();
 const { members } = cluster;
 
+/** Uses one member, because a plain read on another may miss the previous write. */
 function etcdctl(...args: string[]): Promise<RunResult> {
-  const endpoints = members.map((member) => member.url).join(',');
-  return run('etcdctl', ['--endpoints', endpoints, ...args], { ETCDCTL_API: '2' });
+  return run('etcdctl', ['--no-sync', '--endpoints', members[0]!.url, ...args], {
+    ETCDCTL_API: '2',
+  });
 }
 
 describe.runIf(hasEtcdctl)('etcdctl', () => {

@@ -63,7 +63,9 @@ function singleMemberArgs({ name, peerUrl }: MemberConfig): string[] {
 
 async function waitForExit(server: Etcd2 | IsolatedProcess): Promise<void> {
   const { child } = server;
-  await poll(() => child.exitCode ?? child.signalCode ?? undefined, {
+  const hasEnded = (): boolean =>
+    child.stderr!.closed && (child.exitCode ?? child.signalCode) !== null;
+  await poll(() => hasEnded() || undefined, {
     what: 'the process to exit',
     timeoutMs: 60_000,
     clock: systemClock,

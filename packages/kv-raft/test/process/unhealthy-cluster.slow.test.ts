@@ -154,6 +154,8 @@ it('Corral rejects unsafe membership changes once a member has exited, but not w
   const leaderIndex = memberConfigs.findIndex(({ name }) => name === leaderMember?.name);
   const [a, b, stopped] = [0, 1, 2].map((i) => (leaderIndex + i) % 3) as [number, number, number];
   using client = new V3Client(memberConfigs[a]!.url);
+  // Each member judges by the age of its own connections.
+  await waitForProbeOutcome(client, 'done');
 
   const pausedProcess = processes[stopped]!;
   pausedProcess.kill('SIGSTOP');

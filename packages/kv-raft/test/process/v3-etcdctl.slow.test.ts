@@ -4,10 +4,11 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
+import { poll, systemClock } from '@corral/kit';
 import { sharedCluster } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
 import { get } from '../support/api/exchange.js';
-import { cleanEnvironment, hasEtcdctl } from '../support/programs.js';
+import { cleanEnvironment, hasEtcdctl, stopChild } from '../support/programs.js';
 import { V3Client } from '../support/api/v3-client.js';
 
 const run = promisify(execFile);
@@ -23,9 +24,12 @@ async function etcdctl(members: readonly MemberConfig[], ...args: string[]): Pro
   return stdout;
 }
 
-async function findLeaderIndex(): Promise<number> {
-  const states = await Promise.all(allMembers.map(({ url }) => get(url, '/v2/stats/self')));
-  return states.findIndex(({ body }) => body.includes('StateLeader'));
+function waitForLeader(members: readonly MemberConfig[]): Promise<MemberConfig> {
+  const findLeader = async (): Promise<MemberConfig | undefined> => {
+    const states = await Promise.all(members.map(({ url }) => get(url, '/v2/stats/self')));
+    return members[states.findIndex(({ body }) => body.includes('StateLeader'))];
+  };
+  return poll(findLeader, { what: 'a leader', timeoutMs: 30_000, clock: systemClock });
 }
 
 describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
@@ -72,10 +76,11 @@ describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
 
   it('keeps acknowledged writes and stays available when the leader is killed', async () => {
     await etcdctl(allMembers, 'put', 'kept', 'before');
-    const leaderIndex = await findLeaderIndex();
+    const leader = await waitForLeader(allMembers);
 
-    processes[leaderIndex]!.child.kill('SIGKILL');
-    const survivors = allMembers.filter((_member, index) => index !== leaderIndex);
+    await stopChild(processes[allMembers.indexOf(leader)]!.child, 'SIGKILL');
+    const survivors = allMembers.filter((member) => member !== leader);
+    await waitForLeader(survivors);
 
     expect(await etcdctl(survivors, 'get', 'kept', '--print-value-only')).toBe('before\n');
     expect(await etcdctl(survivors, 'put', 'kept', 'after')).toBe('OK\n');

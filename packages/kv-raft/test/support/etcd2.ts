@@ -1,7 +1,6 @@
 // Runs the built etcd2 program as a child process.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
@@ -36,6 +35,8 @@ export function spawnEtcd2(
   let stderr = '';
   child.stdout.on('data', (data: Buffer) => (stdout += data.toString('utf8')));
   child.stderr.on('data', (data: Buffer) => (stderr += data.toString('utf8')));
+  // Output can still arrive after the exit.
+  const closed = new Promise((resolve) => child.once('close', resolve));
   const log = (): LogLine[] =>
     stderr
       .split('\n')
@@ -50,7 +51,7 @@ export function spawnEtcd2(
       poll(
         () => {
           const line = log().find((candidate) => candidate.msg.includes(text));
-          if (line === undefined && child.exitCode !== null) {
+          if (line === undefined && child.exitCode !== null && child.stderr.closed) {
             throw new Error(`etcd2 exited with ${child.exitCode}: ${stderr}`);
           }
           return line;
@@ -58,7 +59,7 @@ export function spawnEtcd2(
         { what: `the log line "${text}"`, timeoutMs: 30_000, clock: systemClock },
       ),
     async waitForExit() {
-      if (child.exitCode === null && child.signalCode === null) await once(child, 'close');
+      await closed;
       return child.signalCode ?? child.exitCode ?? -1;
     },
     [Symbol.asyncDispose]: () => stopChild(child, 'SIGKILL'),

@@ -83,7 +83,7 @@ it('waits for a valid configuration, then writes its subnet and reports ready', 
     join(dir, 'docker'),
   );
   expect(await once(mkDockerOpts, 'exit')).toEqual([0, null]);
-  const exited = once(child, 'exit');
+  const exited = once(child, 'close');
   child.kill('SIGTERM');
 
   expect(await exited).toEqual([0, null]);

@@ -46,6 +46,7 @@ export class FakeGateway {
   expiresLeasesEarly = false;
   /** Makes each new watcher miss its first change. */
   dropsFirstEvent = false;
+  onWrite: (() => void) | undefined;
   readonly #leases = new Map<string, Lease>();
   #grants = 0;
   readonly #events: { readonly revision: number; readonly event: object }[] = [];
@@ -82,6 +83,7 @@ export class FakeGateway {
       return;
     }
     const isWrite = operation !== 'range';
+    if (isWrite) this.onWrite?.();
     if (isWrite && this.mode === 'drop-request') return void request.socket.destroy();
     if (isWrite && this.mode === 'leaderless') return void response.writeHead(503).end('{}');
     if (this.#usesExpiredLease(message)) {

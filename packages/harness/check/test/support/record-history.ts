@@ -12,7 +12,8 @@ export async function recordHistory(mode: 'healthy' | 'lose-writes'): Promise<Hi
   const workload = new Workload({ seed: 7, keys: 'fresh', mix: { create: 1 } }, { stores });
   await workload.start();
   store.mode = mode;
-  await workload.progress(1, progressTimeoutMs);
+  // Each of the four clients may have a write in flight that the store has already applied.
+  await workload.progress(5, progressTimeoutMs);
   store.mode = 'healthy';
   await workload.progress(20, progressTimeoutMs);
   return workload.stop();

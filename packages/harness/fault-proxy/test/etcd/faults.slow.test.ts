@@ -117,7 +117,8 @@ describe.each(stores)('the fault proxy in front of %s', (_, start) => {
   });
 
   it('delays a write until another client writes the same key on an `overtaken` fault', async () => {
-    using client = startRun('overtaken', 'Put a');
+    proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 60_000 } });
+    using client = new GrpcClient(url);
     using other = new GrpcClient(url);
 
     const first = client.call('put', { key: 'a', value: 'first' });

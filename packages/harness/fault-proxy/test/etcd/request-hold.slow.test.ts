@@ -23,7 +23,7 @@ function beginWithHold(kind: RequestFaultKind): readonly (() => void)[] {
   const releases: (() => void)[] = [];
   const start = (): Promise<void> => new Promise((resolve) => void releases.push(resolve));
   proxy.begin({
-    failure: { name: 'Put a', count: 1, kind },
+    failure: { name: 'Put a', count: 1, kind, withinMs: 60_000 },
     hold: { request: { name: 'Put b', count: 2 }, start },
   });
   return releases;
