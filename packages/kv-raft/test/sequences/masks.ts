@@ -102,5 +102,5 @@ function toRelativeIndex(text: string, baseIndex: number): string {
  * not affect the recording.
  */
 function roundTtl(ttl: number): string {
-  return ttl < 100 ? '*' : String(Math.ceil(ttl / 100) * 100);
+  return ttl < 50 ? '*' : String(Math.ceil(ttl / 100) * 100);
 }
