@@ -57,6 +57,8 @@ def count(name):
         number = read(client) + 1
         if number == acks:
             sys.stdin.read()
+            # Read again, or the last write would hide increments that the failover lost.
+            number = read(client) + 1
         if number <= acks:
             retry(lambda: client.write("/py/count", str(number)))
             print("acked /py/count", number, flush=True)
