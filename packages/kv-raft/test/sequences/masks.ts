@@ -99,7 +99,7 @@ function toRelativeIndex(text: string, baseIndex: number): string {
 
 /**
  * Rounds a TTL up to a multiple of 100, so that the seconds that have passed since it was set do
- * not affect the recording.
+ * not affect the recording. TTLs below 50 are masked, so one of 100 tolerates a stall of 50 s.
  */
 function roundTtl(ttl: number): string {
   return ttl < 50 ? '*' : String(Math.ceil(ttl / 100) * 100);
