@@ -299,9 +299,10 @@ export class DockerNode implements NodeHandle {
     return this.exec(['sh', '-c', script]);
   }
 
-  /** Returns undefined if the node is not running, or is killed or paused in the meantime. */
+  /** Returns undefined if the node is not running, or is killed, restarted or paused in the meantime. */
   async runIfUp(script: string): Promise<ExecResult | undefined> {
-    if (!(await this.isRunning())) return undefined;
+    const startTime = await this.#readStartTime();
+    if (startTime === undefined) return undefined;
     const result = this.run(script);
     // From 126 on, the script could not be started or was killed.
     if (
@@ -311,9 +312,16 @@ export class DockerNode implements NodeHandle {
       )
     )
       return result;
-    if (!(await this.isRunning())) return undefined;
+    if ((await this.#readStartTime()) !== startTime) return undefined;
     await this.#waitForExit();
-    return (await this.isRunning()) ? result : undefined;
+    return (await this.#readStartTime()) === startTime ? result : undefined;
+  }
+
+  /** Identifies the current boot. Returns undefined if the node is not running. */
+  async #readStartTime(): Promise<string | undefined> {
+    const info = await this.#inspectContainer();
+    if (info === undefined || this.machine.powerLoss !== undefined) return undefined;
+    return toNodeState(info.State) === 'running' ? info.State.StartedAt : undefined;
   }
 
   async isRunning(): Promise<boolean> {

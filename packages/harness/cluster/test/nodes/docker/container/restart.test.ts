@@ -144,16 +144,27 @@ it.each([
   ['is killed before the script starts', () => Promise.reject(new Error('is not running'))],
   ['is killed while the script runs', () => Promise.resolve({ code: 137, stdout: '', stderr: '' })],
 ])('gives no result if the node %s, although Docker reports that late', async (_case, run) => {
-  const state = { Running: true, Status: 'running' };
+  const state = { Running: true, Status: 'running', StartedAt: '2024-01-01T00:00:00Z' };
   const wait = () => Promise.resolve(Object.assign(state, { Running: false, Status: 'exited' }));
   const node = Object.assign(new DockerNode(createNodeOptions(state, { wait })), { run });
 
   expect(await node.runIfUp('true')).toBeUndefined();
 });
 
+it('gives no result if the node has restarted since the script began', async () => {
+  const state = { Running: true, Status: 'running', StartedAt: '2024-01-01T00:00:00Z' };
+  const run = (): Promise<ExecResult> => {
+    state.StartedAt = '2024-01-01T00:00:01Z';
+    return Promise.resolve({ code: 137, stdout: '', stderr: '' });
+  };
+  const options = createNodeOptions(state, { wait: () => Promise.resolve() });
+
+  expect(await Object.assign(new DockerNode(options), { run }).runIfUp('true')).toBeUndefined();
+});
+
 it('reports a failure to run a script on a node that stays up', async () => {
   const options = createNodeOptions(
-    { Running: true, Status: 'running' },
+    { Running: true, Status: 'running', StartedAt: '2024-01-01T00:00:00Z' },
     { wait: () => Promise.resolve() },
   );
   const node = Object.assign(new DockerNode(options), {
