@@ -13,7 +13,7 @@ import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { buildComponent } from '../dev/build.js';
 import { findComponent } from '../../daemon/dev/components.js';
-import { currentNodeImageHash } from '../dev/outdated-code.js';
+import { currentNodeImageHash } from '../dev/node-image-hash.js';
 
 const storeComponent = findComponent('kv-raft');
 

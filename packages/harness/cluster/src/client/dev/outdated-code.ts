@@ -18,6 +18,7 @@ import {
 } from '../../model/installation/code-files.js';
 import { findInstallation } from '../../model/installation/installation.js';
 import type { Installation } from '../../model/installation/installation.js';
+import { currentNodeImageHash } from './node-image-hash.js';
 import {
   findSourceNewerThan,
   findWorkingTreeDir,
@@ -95,7 +96,8 @@ export async function listOutdatedCode(
 
 /**
  * Whether the build is known to be newer than all sources, so that a new cluster needs no
- * `listOutdatedCode`. find(1) is cheaper than that scan, and can run during the boot. Never rejects.
+ * `listOutdatedCode`. find(1) is cheaper than that scan, and can run during the boot. A source
+ * that is saved later in the boot is left for `status` to report. Never rejects.
  */
 export async function isBuildCurrent(
   installation: Installation = findInstallation(),
@@ -154,11 +156,6 @@ async function identifyBuild(
 ): Promise<string | undefined> {
   if (runtime === 'process') return hashStoreCode(installation);
   return currentNodeImageHash().catch(() => undefined);
-}
-
-export async function currentNodeImageHash(): Promise<string> {
-  const { nodeImageReference } = await import('@corral/images');
-  return nodeImageReference().split(':').at(-1) ?? '';
 }
 
 /** Undefined stands for the discovery service. Clients such as etcdctl run nowhere. */
