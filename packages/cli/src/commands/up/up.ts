@@ -146,7 +146,7 @@ async function bringUp(
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
   const action = await predictAction(spec, keptPlan && existing);
-  const bootsCurrentCode = action === 'boot' ? isBuildCurrent() : false;
+  const bootsCurrentCode = action === 'boot' && flags.quiet !== true && isBuildCurrent();
   const { cluster, was: previousState } = await boot(spec, action, flags, context).catch(
     async (error: unknown) => {
       // The rejected option may exist only in code that is not deployed yet.
