@@ -40,6 +40,7 @@ export async function startCorralStore(): Promise<TestStore> {
     rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
   };
   await waitUntilPublished(store.clientUrl);
+  await waitForClusterVersion(store.clientUrl);
   return { url: store.clientUrl, stop };
 }
 
@@ -60,6 +61,7 @@ async function startEtcd(): Promise<TestStore> {
     rmSync(dataDir, { recursive: true, force: true });
   };
   await waitUntilPublished(url);
+  await waitForClusterVersion(url);
   return { url, stop };
 }
 
@@ -73,4 +75,18 @@ async function waitUntilPublished(url: string): Promise<void> {
     return response?.body.includes('"clientURLs":["') === true ? true : undefined;
   };
   await poll(isUp, { clock: systemClock, what: `${url} to be published`, timeoutMs: 30_000 });
+}
+
+/** Setting the cluster version is the last write of a start. It must not take a v2 index during a test. */
+async function waitForClusterVersion(url: string): Promise<void> {
+  const isSet = async (): Promise<true | undefined> => {
+    const { body } = await rawFetch(`${url}/version`);
+    const { etcdserver, etcdcluster } = JSON.parse(body) as Record<string, string>;
+    return etcdcluster === etcdserver?.replace(/\d+$/, '0') || undefined;
+  };
+  await poll(isSet, {
+    clock: systemClock,
+    what: `the cluster version of ${url}`,
+    timeoutMs: 30_000,
+  });
 }
