@@ -86,6 +86,20 @@ export async function startServer(
       },
       { clock: systemClock, what: `${program} to publish its address`, timeoutMs: 30_000 },
     );
+    // Setting the cluster version takes a v2 index, so it must not happen during a test.
+    await poll(
+      async () => {
+        const request = { method: 'GET', path: '/version', timeoutMs: 1_000 } as const;
+        const result = await connections.exchange(clientUrl, request);
+        if (!result.ok) return undefined;
+        const versions = JSON.parse(result.answer.body) as Record<
+          'etcdserver' | 'etcdcluster',
+          string
+        >;
+        return versions.etcdcluster === versions.etcdserver.replace(/\d+$/, '0') || undefined;
+      },
+      { clock: systemClock, what: `${program} to set the cluster version`, timeoutMs: 30_000 },
+    );
     return { clientUrl, secureUrl, peerUrl, memberId, stop };
   } catch (error) {
     await stop();
