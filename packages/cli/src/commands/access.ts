@@ -4,7 +4,8 @@ import type { Cluster, NodeAccess } from '@corral/cluster';
 import { withNoProxy } from '@corral/cluster/internal';
 import type { Context } from '../context/context.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { findNode, openCluster } from '../options/options.js';
+import { findNode } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 
 export type ExecFlags = CommonOptions & { readonly host?: boolean };
 

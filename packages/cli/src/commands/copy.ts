@@ -9,7 +9,8 @@ import { printErr } from '../context/context.js';
 import { consumeStdin } from '../context/stdin.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { findNode, openCluster } from '../options/options.js';
+import { findNode } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 
 type CopyOperand = { readonly node: string | undefined; readonly path: string };
 type CopyLocation = Parameters<typeof copyFiles>[0];

@@ -23,7 +23,8 @@ import { printObject } from '../render/objects.js';
 import { withTimeout } from '../options/timeout.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../options/output-format.js';
-import { findNode, openCluster, createProgress, splitNodeList } from '../options/options.js';
+import { findNode, createProgress, splitNodeList } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 
 export type DevFlags = CommonOptions & {
   readonly watch?: boolean;

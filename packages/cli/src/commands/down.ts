@@ -11,12 +11,8 @@ import { printObject } from '../render/objects.js';
 import { pluralize, formatBytes } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import {
-  listSelectableClusters,
-  resolveClusterName,
-  selectCluster,
-  createProgress,
-} from '../options/options.js';
+import { createProgress } from '../options/options.js';
+import { listSelectableClusters, resolveClusterName, selectCluster } from '../options/select-cluster.js';
 
 export type DownFlags = CommonOptions & {
   readonly all?: boolean;

@@ -13,7 +13,8 @@ import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { openCluster, readStore } from '../options/options.js';
+import { readStore } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 
 export type ExportFlags = CommonOptions & {
   readonly store?: string;

@@ -30,13 +30,8 @@ import { formatTable } from '../render/table.js';
 import { readFaultParameters } from '../options/fault-parameters.js';
 import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import {
-  readDuration,
-  findNode,
-  openCluster,
-  openRunningCluster,
-  createProgress,
-} from '../options/options.js';
+import { readDuration, findNode, createProgress } from '../options/options.js';
+import { openCluster, openRunningCluster } from '../options/select-cluster.js';
 import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view/report.js';
 
 export type FaultFlags = CommonOptions & {

@@ -13,7 +13,8 @@ import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError, errorExitCode, reportError } from '../render/error.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { findNode, openCluster } from '../options/options.js';
+import { findNode } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 import { centralUrls, explainQuorumLoss, requireRunning } from './etcdctl/etcdctl.js';
 import { loadStatusView } from '../status-view/report.js';
 

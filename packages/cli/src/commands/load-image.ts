@@ -2,7 +2,8 @@
 import { loadImages } from '@corral/cluster/internal';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
-import { createProgress, openRunningCluster } from '../options/options.js';
+import { createProgress } from '../options/options.js';
+import { openRunningCluster } from '../options/select-cluster.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { printObject } from '../render/objects.js';

@@ -4,7 +4,7 @@ import { openInBrowser } from '../context/browser.js';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { openCluster } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 
 /** Prints the dashboard's URL and, on a terminal, opens it. Throws ClusterError. */
 export async function runOpen(

@@ -8,7 +8,8 @@ import { printErr, printOut } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
-import { openCluster, createProgress } from '../options/options.js';
+import { createProgress } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
 

@@ -12,7 +12,7 @@ import { renderStatus } from '../render/status.js';
 import { formatBytes, dropColumnsToFit, formatTable } from '../render/table.js';
 import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions, ListFormat } from '../options/output-format.js';
-import { openCluster } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 import { loadStatusView } from '../status-view/report.js';
 import { StatusWatcher } from '../status-view/status-watcher.js';
 import type { StatusView } from '../render/status.js';

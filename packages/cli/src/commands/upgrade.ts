@@ -11,7 +11,8 @@ import { formatTable } from '../render/table.js';
 import { withTimeout } from '../options/timeout.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { openCluster, createProgress } from '../options/options.js';
+import { createProgress } from '../options/options.js';
+import { openCluster } from '../options/select-cluster.js';
 
 export type UpgradeFlags = CommonOptions & {
   readonly to?: string;

@@ -19,12 +19,8 @@ import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import {
-  extractClusterName,
-  readDuration,
-  openCluster,
-  createProgress,
-} from '../options/options.js';
+import { readDuration, createProgress } from '../options/options.js';
+import { extractClusterName, openCluster } from '../options/select-cluster.js';
 import { loadStatusView } from '../status-view/report.js';
 
 export type WaitFlags = CommonOptions & { readonly for: string; readonly timeout: string };

@@ -1,143 +1,14 @@
-// Parses the option values that several commands share, and selects the cluster that a command
-// applies to.
-import { Cluster, failoverModes, recoverClusters } from '@corral/cluster';
-import type { ClusterSpec, NodeStatus } from '@corral/cluster';
-import { ClusterError, parseDuration, systemClock } from '@corral/kit';
+// Parses the option values that several commands share.
+import { failoverModes } from '@corral/cluster';
+import type { Cluster, ClusterSpec, NodeStatus } from '@corral/cluster';
+import { parseDuration, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { printErr } from '../context/context.js';
 import { ProgressReporter } from '../render/progress.js';
 import type { ProgressOptions } from '../render/progress.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from './output-format.js';
 
 export { readInteger } from '@corral/kit/internal';
-
-const nameVariable = 'CORRAL_NAME';
-
-/** Returns the name for a cluster that may not exist yet. Throws UsageError. */
-export function resolveClusterName(
-  argument: string | undefined,
-  options: CommonOptions,
-  context: Context,
-): string {
-  const name = explicitName(argument, options) ?? context.environment['CORRAL_NAME'];
-  return name === undefined || name === '' ? defaultName(context) : name;
-}
-
-/**
- * Lists the clusters that a command may select without being given a name. A temporary cluster is
- * not among them, because it belongs to the command that booted it.
- */
-export function listSelectableClusters({ home }: Context): readonly string[] {
-  return Cluster.list(home).filter((name) => !new Cluster(home, name).isTemporary);
-}
-
-/**
- * Opens the first of these that applies: the argument, `--name`, `CORRAL_NAME`, the only cluster,
- * the only running cluster, "default". The last three rules ignore temporary clusters.
- * Unless `--quiet` is set, a name that was not on the command line is printed on stderr.
- * `announce: 'ambiguous'` prints it only if there are several clusters, which suits commands that
- * pass another program's stderr through.
- */
-export async function selectCluster(
-  argument: string | undefined,
-  options: CommonOptions,
-  context: Context,
-  announce: 'always' | 'ambiguous' = 'always',
-): Promise<Cluster> {
-  const explicit = explicitName(argument, options);
-  if (explicit !== undefined) {
-    // A cluster whose state directory was lost may still exist in Docker.
-    if (!Cluster.list(context.home).includes(explicit)) {
-      await recoverClusters(context.home, context.environment);
-    }
-    return Cluster.attach(context.home, explicit);
-  }
-  if (listSelectableClusters(context).length === 0) {
-    await recoverClusters(context.home, context.environment);
-  }
-  const names = Cluster.list(context.home);
-  const { name, reason } = await chooseName(context);
-  if (reason === nameVariable && !names.includes(name)) {
-    throw new ClusterError(
-      'E_UNKNOWN_CLUSTER',
-      `CORRAL_NAME is set to "${name}", but no such cluster exists`,
-      {
-        remedies: ['eval "$(corral env --unset)"', 'corral ls'],
-      },
-    );
-  }
-  const cluster = Cluster.attach(context.home, name);
-  const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
-  if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
-  return cluster;
-}
-
-/** Like `selectCluster`, but also replaces a daemon of an older release, except in a dry run. */
-export async function openCluster(
-  argument: string | undefined,
-  options: CommonOptions & { readonly dryRun?: boolean },
-  context: Context,
-  announce?: 'always' | 'ambiguous',
-): Promise<Cluster> {
-  const cluster = await selectCluster(argument, options, context, announce);
-  if (options.dryRun === true) return cluster;
-  await cluster.replaceOutdatedDaemon((progress) => {
-    if (progress.kind === 'warning') printErr(context, `warning: ${progress.text}\n`);
-  });
-  return cluster;
-}
-
-/** Like `openCluster`, but throws ClusterError E_KEEPER_GONE if the cluster is stopped. */
-export async function openRunningCluster(
-  options: CommonOptions,
-  context: Context,
-): Promise<Cluster> {
-  const cluster = await openCluster(undefined, options, context);
-  if (await cluster.isRunning()) return cluster;
-  throw new ClusterError('E_KEEPER_GONE', `"${cluster.name}" is stopped`, {
-    remedies: [`corral start ${cluster.name}`, `corral down ${cluster.name}  # removes it`],
-  });
-}
-
-/** Throws UsageError if the argument and `--name` name different clusters. */
-export function withClusterName<T extends CommonOptions>(
-  argument: string | undefined,
-  options: T,
-): T {
-  const name = explicitName(argument, options);
-  return name === undefined ? options : { ...options, name };
-}
-
-/**
- * Finds a cluster name among arguments that normally name nodes, as in `corral logs staging`, and
- * moves it to `options.name`. A node name takes precedence. `rest` holds the other arguments.
- */
-export function extractClusterName<T extends CommonOptions>(
-  args: readonly string[],
-  options: T,
-  { home }: Context,
-): { readonly rest: readonly string[]; readonly options: T } {
-  const clusters = options.name === undefined ? Cluster.list(home) : [];
-  const clusterArg = args.find(
-    (arg) => clusters.includes(arg) && !clusters.some((cluster) => hasNode(home, cluster, arg)),
-  );
-  if (clusterArg === undefined) return { rest: args, options };
-  return {
-    rest: args.filter((arg) => arg !== clusterArg),
-    options: { ...options, name: clusterArg },
-  };
-}
-
-/** Matches by prefix, because node names may be abbreviated. */
-function hasNode(home: string, cluster: string, arg: string): boolean {
-  try {
-    return Cluster.attach(home, cluster).plan.nodes.some(({ name }) => name.startsWith(arg));
-  } catch {
-    // The cluster is corrupt or has just been removed.
-    return false;
-  }
-}
 
 /** Accepts both `n1 n2` and `n1,n2`. */
 export function splitNodeList(args: readonly string[]): readonly string[] {
@@ -170,45 +41,6 @@ export function readDuration(option: string, text: string | undefined): number {
 /** Resolves a node name or role. Skips the status of units, which costs an exec in each container. */
 export function findNode(cluster: Cluster, target: string): Promise<NodeStatus> {
   return cluster.resolve(target, { units: false });
-}
-
-function explicitName(argument: string | undefined, options: CommonOptions): string | undefined {
-  const { name } = options;
-  if (argument !== undefined && name !== undefined && argument !== name) {
-    throw new UsageError(
-      `two clusters were named: "${argument}" as an argument and "${name}" with --name. Specify only one`,
-    );
-  }
-  return argument ?? name;
-}
-
-async function chooseName(
-  context: Context,
-): Promise<{ readonly name: string; readonly reason: string }> {
-  const fromEnvironment = context.environment['CORRAL_NAME'] ?? '';
-  if (fromEnvironment !== '') return { name: fromEnvironment, reason: nameVariable };
-  const names = listSelectableClusters(context);
-  const [only, second] = names;
-  if (only !== undefined && second === undefined) return { name: only, reason: 'the only one' };
-  const running: string[] = [];
-  for (const name of names) {
-    // If a cluster's Docker daemon does not respond, its state is unknown. Count it as stopped.
-    const isRunning = await Cluster.attach(context.home, name)
-      .isRunning()
-      .catch(() => false);
-    if (isRunning) running.push(name);
-  }
-  const [firstRunning, secondRunning] = running;
-  if (firstRunning !== undefined && secondRunning === undefined)
-    return { name: firstRunning, reason: 'the only one running' };
-  return { name: defaultName(context), reason: `one of ${names.length}; use -n to select another` };
-}
-
-function defaultName({ home }: Context): string {
-  if (!new Cluster(home, 'default').isTemporary) return 'default';
-  throw new UsageError(
-    '"default" is a temporary cluster that belongs to another command. Name a cluster with -n NAME',
-  );
 }
 
 export function readStore(text: string | undefined): ClusterSpec['store'] {

@@ -23,14 +23,8 @@ import { version } from '../../context/version.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
-import {
-  listSelectableClusters,
-  readFailover,
-  readChoice,
-  openCluster,
-  readStore,
-  readInteger,
-} from '../../options/options.js';
+import { readFailover, readChoice, readStore, readInteger } from '../../options/options.js';
+import { listSelectableClusters, openCluster } from '../../options/select-cluster.js';
 import { resolveRuntime } from '../../options/runtime.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';

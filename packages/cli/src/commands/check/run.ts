@@ -14,13 +14,8 @@ import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verd
 import type { CheckMetadata } from '../../render/verdict.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
-import {
-  readDuration,
-  withClusterName,
-  readChoice,
-  createProgress,
-  readInteger,
-} from '../../options/options.js';
+import { readDuration, readChoice, createProgress, readInteger } from '../../options/options.js';
+import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
 import { reevaluateHistories, saveHistories } from './results.js';

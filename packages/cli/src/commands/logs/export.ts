@@ -5,7 +5,7 @@ import { exportLogs } from '@corral/cluster/internal';
 import { ClusterError, errorMessage } from '@corral/kit';
 import { printErr, printOut } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
-import { extractClusterName, selectCluster } from '../../options/options.js';
+import { extractClusterName, selectCluster } from '../../options/select-cluster.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import { UsageError } from '../../render/error.js';
 

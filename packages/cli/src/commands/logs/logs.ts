@@ -11,14 +11,8 @@ import type { CommonOptions } from '../../options/output-format.js';
 import { printBacklog, printNewLines } from './print-lines.js';
 import { LogEvents } from './log-events.js';
 import type { EventLine } from './log-events.js';
-import {
-  extractClusterName,
-  readDuration,
-  findNode,
-  openCluster,
-  splitNodeList,
-  readInteger,
-} from '../../options/options.js';
+import { readDuration, findNode, splitNodeList, readInteger } from '../../options/options.js';
+import { extractClusterName, openCluster } from '../../options/select-cluster.js';
 
 export type LogFlags = CommonOptions & {
   readonly follow?: boolean;

@@ -47,12 +47,8 @@ import { withFileFlags } from '../../options/cluster-file.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
-import {
-  resolveClusterName,
-  openCluster,
-  createProgress,
-  readSettings,
-} from '../../options/options.js';
+import { createProgress, readSettings } from '../../options/options.js';
+import { resolveClusterName, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
