@@ -2,7 +2,7 @@
 export { UsageError } from './errors/usage-error.js';
 export { runAfterIo } from './seams/clock.js';
 export { withUserPath } from './machine/user-path.js';
-export { readInteger, readPorts } from './text/option-values.js';
+export { readChoice, readInteger, readPorts } from './text/option-values.js';
 export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
 export { parseMountTable, readMountTable } from './files/mount-table.js';
 export type { MountEntry } from './files/mount-table.js';

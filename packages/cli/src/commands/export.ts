@@ -7,13 +7,13 @@ import type { Cluster } from '@corral/cluster';
 import { describeOmission, requireMountablePath, writers } from '@corral/export';
 import type { ExportedCluster, ExportedFile, Omission } from '@corral/export';
 import { ClusterError, errorMessage, escapeControls, shellQuote } from '@corral/kit';
+import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
-import { readStore } from '../options/options.js';
 import { openCluster } from '../options/select-cluster.js';
 
 export type ExportFlags = CommonOptions & {
@@ -37,7 +37,7 @@ export async function runExport(
       `unknown export target "${target}"; expected one of: ${Object.keys(writers).join(', ')}`,
     );
   }
-  const store = readStore(flags.store);
+  const store = parseOptions(pickOptions({ store: flags.store })).store;
   const cluster = await openCluster(name, flags, context);
   const exported = await cluster.exported({ store });
   const dir = flags.out === undefined ? undefined : resolve(context.folder, flags.out);
@@ -93,7 +93,9 @@ async function exportDataOnly(flags: ExportFlags, context: Context): Promise<voi
   }
   const format = readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
-  const store = readStore(flags.store) ?? (cluster.plan.etcd === undefined ? 'corral' : 'etcd');
+  const store =
+    parseOptions(pickOptions({ store: flags.store })).store ??
+    (cluster.plan.etcd === undefined ? 'corral' : 'etcd');
   const dir = resolve(context.folder, data);
   const { environment, signal } = context;
   const options = { folder: dir, store, isAlone: true, signal };

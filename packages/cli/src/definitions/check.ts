@@ -5,7 +5,13 @@ import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check/target.js';
 import type { CommonOptions } from '../options/output-format.js';
 import type { Context } from '../context/context.js';
-import { addClusterOptions, addOutputOption, addVerbosityOptions } from './options.js';
+import {
+  addClusterOptions,
+  addOutputOption,
+  addVerbosityOptions,
+  addSpecOptions,
+  choiceOption,
+} from './options.js';
 
 const load = () => import('../commands/check/run.js');
 
@@ -78,9 +84,12 @@ function addWorkloadOptions(run: Command): Command {
       '--workload <list>',
       'comma-separated workloads: register, set, queue, watch, lock (default: watch,lock; with --api or --faults, register for the v2 API)',
     )
-    .option(
-      '--api <version>',
-      'etcd API to use: v2 or v3 (default: both; with --workload or --faults, v2 unless the members run real etcd)',
+    .addOption(
+      choiceOption(
+        '--api <version>',
+        'etcd API to use (default: both; with --workload or --faults, v2 unless the members run real etcd)',
+        ['v2', 'v3'],
+      ),
     )
     .option(
       '--faults <list>',
@@ -102,12 +111,8 @@ function addWorkloadOptions(run: Command): Command {
 }
 
 function addFreshClusterOptions(run: Command): Command {
-  return run
-    .option('--fresh', 'boot a cluster for this check, and remove it afterwards')
-    .option('--central <number>', 'number of central nodes in a fresh cluster (default: 3)')
-    .option('--runtime <runtime>', 'runtime of a fresh cluster: auto, process or docker')
-    .option('--store <store>', 'store of a fresh cluster: etcd or corral')
-    .option('--failover <mode>', 'failover mode of a fresh cluster: etcd or quick');
+  run.option('--fresh', 'boot a cluster for this check, and remove it afterwards');
+  return addSpecOptions('check', run);
 }
 
 function addExternalClusterOptions(run: Command): Command {

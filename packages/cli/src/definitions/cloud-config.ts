@@ -7,7 +7,7 @@ import type { PlanFlags } from '../commands/cloud-config/plan.js';
 import type { RenderFlags } from '../commands/cloud-config/render.js';
 import type { ServeFlags } from '../commands/cloud-config/serve.js';
 import type { Context } from '../context/context.js';
-import { addOutputOption, addVerbosityOptions, collect } from './options.js';
+import { addOutputOption, addVerbosityOptions, collect, choiceOption } from './options.js';
 
 type Exit = (code: number) => void;
 
@@ -46,9 +46,12 @@ export function addCloudConfigCommands(program: Command, context: Context, exit:
           'with --role: the file of other nodes, as in corral up; repeatable',
           collect,
         )
-        .option(
-          '--runtime <runtime>',
-          'node runtime: process or docker (default: $CORRAL_RUNTIME, or process)',
+        .addOption(
+          choiceOption(
+            '--runtime <runtime>',
+            'node runtime (default: $CORRAL_RUNTIME, or process)',
+            ['process', 'docker'],
+          ),
         )
         .option('--show-content', 'print file contents, including secrets'),
     ),

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { ExportFlags } from '../commands/export.js';
 import type { Context } from '../context/context.js';
-import { addClusterOptions, addOutputOption } from './options.js';
+import { addClusterOptions, addOutputOption, choiceOption } from './options.js';
 
 export function addExportCommand(program: Command, context: Context): void {
   const command = program
@@ -13,9 +13,12 @@ export function addExportCommand(program: Command, context: Context): void {
       'compose, swarm, kubernetes or cloud-config; omit it to export only the data',
     )
     .argument('[name]', 'cluster name')
-    .option(
-      '--store <store>',
-      'what the exported members run: corral or etcd (default: the same as in this cluster)',
+    .addOption(
+      choiceOption(
+        '--store <store>',
+        'what the exported members run (default: the same as in this cluster)',
+        ['corral', 'etcd'],
+      ),
     )
     .option(
       '--data <dir>',

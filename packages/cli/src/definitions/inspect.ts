@@ -7,7 +7,12 @@ import type { LogFlags } from '../commands/logs/logs.js';
 import type { EnvFlags } from '../commands/etcdctl/etcdctl.js';
 import type { WaitFlags } from '../commands/wait.js';
 import type { Context } from '../context/context.js';
-import { addClusterOptions, addOutputOption, addVerbosityOptions } from './options.js';
+import {
+  addClusterOptions,
+  addOutputOption,
+  addVerbosityOptions,
+  choiceOption,
+} from './options.js';
 
 type Exit = (code: number) => void;
 
@@ -60,9 +65,12 @@ export function addInspectCommands(program: Command, context: Context, exit: Exi
         '[node]',
         'the node to list first, or a cluster name. For a container node that runs Docker, DOCKER_HOST is set too',
       )
-      .option(
-        '--api <version>',
-        'set ETCDCTL_API for v2 or v3 (default: v3 if the members are real etcd up to 3.5, otherwise unset)',
+      .addOption(
+        choiceOption(
+          '--api <version>',
+          'set ETCDCTL_API (default: v3 if the members are real etcd up to 3.5, otherwise unset)',
+          ['v2', 'v3'],
+        ),
       )
       .option('--container', 'print an env file for your own container, with CORRAL_NETWORK')
       .option('--unset', 'print commands that unset the variables'),

@@ -9,14 +9,12 @@ import type { UserFlags } from '../options/credentials.js';
 import type { Context } from '../context/context.js';
 import {
   addConfirmOptions,
-  addStoreOptions,
+  addSpecOptions,
   addListCommand,
   addListOutputOption,
   addClusterOptions,
   addOutputOption,
   addVerbosityOptions,
-  collect,
-  portOption,
   userOption,
 } from './options.js';
 
@@ -101,62 +99,8 @@ function addUpCommand(program: Command, context: Context): void {
     .option(
       '--config <file>',
       'read the cluster from a file, whose keys are named after these flags; flags override it (default: ./corral.yaml, unless a cluster is named)',
-    )
-    .option(
-      '--runtime <runtime>',
-      'how nodes run: process, docker or auto (default: auto, which uses containers if Docker and the node image are available)',
-    )
-    .option('--central <n>', 'number of central nodes (default: 3, or as in the preset)')
-    .option('--workers <n>', 'number of workers (default: 2, or as in the preset)')
-    .option(
-      '--cloud-config <role=file>',
-      'the cloud-config for a role (central=FILE, worker=FILE) or for one node (n1=FILE, w2=FILE); repeatable',
-      collect,
-      [],
-    )
-    .option(
-      '--preset <name>',
-      'a cluster architecture from the CoreOS guide. laptop: one machine with a Docker daemon; dev: three ' +
-        'identical machines with etcd and fleet; easy: one machine with etcd, two workers with fleet; ' +
-        'production: three machines with etcd and fleet, two workers with fleet',
-    )
-    .option(
-      '--store <store>',
-      "what the central nodes run. corral: Corral's etcd; etcd: the real etcd on PATH, version 3.4 or " +
-        'later (default: corral)',
-    )
-    .option(
-      '--enable-v3',
-      'add the v3 API to a cluster created by an older version of Corral; new clusters always have it',
-    )
-    .option(
-      '--failover <mode>',
-      'behavior when the leader is lost. etcd: as in etcd, requests in flight fail and the election waits ' +
-        'for its timeout; quick: requests are retried, a killed leader is replaced immediately, and ' +
-        'a leader with a slow disk keeps leading (default: etcd)',
-    )
-    .option(
-      '--outside-etcd <mode>',
-      'if a cloud-config points fleet, flannel, locksmith or etcdctl at an etcd outside the cluster. redirect: they ' +
-        "use the cluster's own etcd; keep: they connect to the outside one (default: redirect)",
-    )
-    .option(...portOption)
-    .option(
-      '--publish <[nodes=]port>',
-      "make a node's TCP port reachable on localhost: w1=8080:8000, or worker=8000 for free host ports; repeatable",
-      collect,
-    )
-    .option(
-      '--mount <[nodes=]src:dest>',
-      'show a host directory or file on a role, a node or all nodes: worker=./app:/opt/app. Read-only unless it ends in :rw; repeatable',
-      collect,
-    )
-    .option(
-      '--load-image <[nodes=]image>',
-      "copy an image from the host's Docker into the Docker of container nodes: worker=myapp:dev; repeatable",
-      collect,
-    )
-    .option('--ignore-unknown', 'treat unknown keys in a cloud-config as warnings')
+    );
+  addSpecOptions('up', up)
     .option(
       '--strict',
       'exit with 8 if any part of a cloud-config failed; the cluster keeps running',
@@ -169,7 +113,7 @@ function addUpCommand(program: Command, context: Context): void {
     .option('--no-pull', 'never pull a base image for the node image')
     .option('--keep-on-failure', 'keep the cluster for debugging if the boot fails')
     .option('--timeout <duration>', 'fail after this long, and undo the boot');
-  addConfirmOptions(addOutputOption(addClusterOptions(addStoreOptions(up)))).action(
+  addConfirmOptions(addOutputOption(addClusterOptions(up))).action(
     async (name: string | undefined, flags: UpFlags) =>
       (await import('../commands/up/up.js')).runUp(name, flags, context),
   );

@@ -12,6 +12,7 @@ import {
   collect,
   nodeHelp,
   userOption,
+  choiceOption,
 } from './options.js';
 
 const load = () => import('../commands/node.js');
@@ -41,7 +42,9 @@ export function addNodeCommands(program: Command, context: Context): void {
       node
         .command('add')
         .description('add a worker, or add a central node as a new etcd member')
-        .option('--role <role>', 'worker or central', 'worker')
+        .addOption(
+          choiceOption('--role <role>', "the node's role", ['worker', 'central']).default('worker'),
+        )
         .option(
           '--cloud-config <file>',
           'a cloud-config for this node (default: that of its role)',

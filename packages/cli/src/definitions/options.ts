@@ -1,7 +1,11 @@
 // Defines the options that several commands share. `corral --help` loads every file in this
-// directory, so none may import the cluster package or a command's implementation.
+// directory, so none may import a command's implementation, or more of the cluster package than its
+// table of options.
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { optionList } from '@corral/cluster/internal/options';
+import type { BootCommandName } from '@corral/cluster/internal/options';
+import { listFormats, resultFormats } from '../options/output-format.js';
 
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
 
@@ -16,7 +20,7 @@ export function addVerbosityOptions(command: Command): Command {
 }
 
 export function addOutputOption(command: Command): Command {
-  return command.option('-o, --output <format>', 'output format: table, json or yaml');
+  return command.addOption(choiceOption('-o, --output <format>', 'output format', resultFormats));
 }
 
 export function addListCommand(group: Command, description: string): Command {
@@ -24,7 +28,7 @@ export function addListCommand(group: Command, description: string): Command {
 }
 
 export function addListOutputOption(command: Command): Command {
-  return command.option('-o, --output <format>', 'output format: table, wide, name, json or yaml');
+  return command.addOption(choiceOption('-o, --output <format>', 'output format', listFormats));
 }
 
 export function addConfirmOptions(command: Command): Command {
@@ -38,20 +42,28 @@ export function collect(value: string, previous: readonly string[] = []): readon
   return [...previous, value];
 }
 
-export function addStoreOptions(command: Command): Command {
-  return command
-    .option(
-      '--from <path>',
-      'start with existing data: an etcd v3 snapshot, or the data directory of a stopped member (etcd 2.0 to ' +
-        '3.7, or Corral). The source is not modified',
-    )
-    .option(
-      '--set <name=value>',
-      'set an etcd flag or environment variable on all members, such as quota-backend-bytes=16777216, or ' +
-        'an option of another component: proxy-NAME, discovery.NAME, fleet.NAME, locksmith.NAME or flannel.NAME; repeatable',
-      collect,
-      [],
-    );
+/** Adds the cluster options that the command `name` accepts. */
+export function addSpecOptions(name: BootCommandName, command: Command): Command {
+  // The options that a cluster file lacks are also the less common ones.
+  const options = optionList.toSorted((a, b) => Number(!a.key) - Number(!b.key));
+  for (const { flag, placeholder, shape, schema, help } of options) {
+    const description = help[name];
+    if (description === undefined) continue;
+    const usage = shape === 'toggle' ? `--${flag}` : `--${flag} <${placeholder}>`;
+    if (shape === 'list' || shape === 'map')
+      command.option(usage, `${description}; repeatable`, collect);
+    else command.addOption(choiceOption(usage, description, schema.enum));
+  }
+  return command;
+}
+
+/** Only help and completion use `choices`. The command checks the value itself, to word the error. */
+export function choiceOption(
+  usage: string,
+  description: string,
+  choices?: readonly string[],
+): Option {
+  return Object.assign(new Option(usage, description), { argChoices: choices });
 }
 
 export const kubernetesOption = [
@@ -71,12 +83,6 @@ export const tlsKeyOption = new Option(
   '--tls-key <file>',
   'the unencrypted PEM key for --tls-cert',
 ).implies({ tls: true });
-
-export const portOption = [
-  '--port <number>',
-  'also listen on this localhost port, and forward each connection to a live member; repeatable',
-  collect,
-] as const;
 
 export const envOption = [
   '--env <name=template>',

@@ -3,13 +3,12 @@ import type { Command } from 'commander';
 import type { RunFlags, RunCli } from '../commands/run/run.js';
 import type { Context } from '../context/context.js';
 import {
-  addStoreOptions,
+  addSpecOptions,
   addVerbosityOptions,
   collect,
   controllersOption,
   envOption,
   kubernetesOption,
-  portOption,
   tlsCertOption,
   tlsKeyOption,
 } from './options.js';
@@ -21,7 +20,8 @@ export function addRunCommand(
   runCli: RunCli,
 ): void {
   addVerbosityOptions(
-    addStoreOptions(
+    addSpecOptions(
+      'run',
       program
         .command('run')
         .description('run a command against a temporary cluster, optionally injecting faults')
@@ -38,7 +38,6 @@ export function addRunCommand(
           '1',
         )
         .option('--seed <number>', 'seed for the random fault times, to reproduce a run')
-        .option(...portOption)
         .option(...envOption)
         .option(...kubernetesOption)
         .option(...controllersOption)
@@ -48,12 +47,7 @@ export function addRunCommand(
         .option(
           '--config <file>',
           'boot the cluster that a file such as corral.yaml describes; flags override it',
-        )
-        .option('--central <number>', 'number of etcd members (default: 3)')
-        .option('--workers <number>', 'number of worker nodes (default: 0)')
-        .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
-        .option('--failover <mode>', 'failover mode: etcd or quick, as for corral up')
-        .option('--runtime <runtime>', 'run nodes as: process or docker (default: process)'),
+        ),
     ),
   )
     .addHelpText(

@@ -3,14 +3,13 @@ import type { Command } from 'commander';
 import type { TryFlags } from '../commands/try/options.js';
 import type { Context } from '../context/context.js';
 import {
-  addStoreOptions,
+  addSpecOptions,
   addOutputOption,
   addVerbosityOptions,
   collect,
   controllersOption,
   envOption,
   kubernetesOption,
-  portOption,
   tlsCertOption,
   tlsKeyOption,
 } from './options.js';
@@ -61,7 +60,8 @@ export function addTryCommand(
 ): void {
   addOutputOption(
     addVerbosityOptions(
-      addStoreOptions(
+      addSpecOptions(
+        'try',
         program
           .command('try')
           .description('rerun your tests with injected faults to find error-handling bugs')
@@ -109,7 +109,6 @@ export function addTryCommand(
           .option('--junit <file>', 'also write a JUnit XML report')
           .option('--html <file>', 'also write an HTML report with requests and test output')
           .option('--page <file>', 'alias for --html')
-          .option(...portOption)
           .option(...envOption)
           .option(...kubernetesOption)
           .option(...controllersOption)
@@ -119,11 +118,7 @@ export function addTryCommand(
           )
           .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
           .addOption(tlsCertOption)
-          .addOption(tlsKeyOption)
-          .option('--central <number>', 'number of etcd members (default: 3; 1 with --kubernetes)')
-          .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
-          .option('--failover <mode>', 'failover mode: etcd or quick, as for corral up')
-          .option('--runtime <runtime>', 'run nodes as: process or docker (default: process)'),
+          .addOption(tlsKeyOption),
       ),
     ),
   )

@@ -1,16 +1,12 @@
 // Connects the harness of `corral run` and `corral try` to the command line and the terminal.
-import type { BootFlags, HarnessContext } from '@corral/test-environment/internal';
+import type { HarnessContext } from '@corral/test-environment/internal';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { reportError } from '../render/error.js';
-import { createProgress, readFailover, readSettings, readStore } from './options.js';
+import { createProgress } from './options.js';
 import type { CommonOptions } from './output-format.js';
-import { resolveRuntime } from './runtime.js';
 
-export function createHarnessContext(
-  flags: CommonOptions & BootFlags,
-  context: Context,
-): HarnessContext {
+export function createHarnessContext(flags: CommonOptions, context: Context): HarnessContext {
   const { folder, environment, home, signal, onLeave } = context;
   return {
     folder,
@@ -21,12 +17,6 @@ export function createHarnessContext(
     printErr: (text) => printErr(context, text),
     reportError: (error) => void reportError(error, context, {}),
     createProgress: (title) => createProgress({ quiet: flags.verbose !== true }, context, title),
-    readNodeOptions: async () => ({
-      runtime: (await resolveRuntime(flags.runtime ?? 'process', context)).runtime,
-      store: readStore(flags.store),
-      failover: readFailover(flags.failover),
-      set: readSettings(flags.set),
-    }),
     startFailNextServer: async (options) =>
       (await import('@corral/dashboard/fail-next')).startFailNextServer(options),
   };

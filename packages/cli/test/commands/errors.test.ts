@@ -22,7 +22,7 @@ describe('command line parsing', () => {
     [['up', '--centrall', '3'], /unknown option '--centrall'\. Did you mean --central\?\n/],
     [['node', 'add', '--tmeout', '3s'], /unknown option '--tmeout'\. Did you mean --timeout\?\n/],
     [['up', '--central', 'three'], /E_USAGE \(2\) {2}--central three: expected a whole number/],
-    [['up', '--runtime', 'vm'], /--runtime vm: expected auto, process or docker/],
+    [['up', '--runtime', 'vm'], /--runtime vm: expected one of: auto, process, docker/],
     [
       ['up', '--cloud-config', 'x.yaml'],
       /--cloud-config x.yaml: expected central=FILE or worker=FILE/,

@@ -7,7 +7,6 @@ export {
 } from './client/no-proxy.js';
 export { listPublishedVariables, publishedPortPrefix } from './client/published-variables.js';
 export type { Environment } from './model/runtime/provider.js';
-export { findRoleCloudConfig, inferNodeCounts } from './model/plan/node-slots.js';
 export { currentRole, isCentral } from './model/status/status.js';
 export { addNodesCommand } from './model/status/missing-nodes.js';
 export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
@@ -22,7 +21,8 @@ export { isBuildCurrent, listOutdatedCode } from './client/dev/outdated-code.js'
 export { findChangedSettings } from './model/store-settings/requested-settings.js';
 export { withAddedRules } from './model/planner/node-rules.js';
 export { describeClientNetwork } from './client/client-network.js';
-export { attributeToFile, listValues, splitEntry } from './model/cluster-file/cluster-file.js';
+export { attributeToFile, listValues } from './model/cluster-file/cluster-file.js';
 export type { ClusterFile } from './model/cluster-file/cluster-file.js';
-export { fileToSpec } from './model/cluster-file/file-spec.js';
+export { resolveSpec } from './client/resolve-spec.js';
+export type { ResolvedSpec } from './client/resolve-spec.js';
 export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';

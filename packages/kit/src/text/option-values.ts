@@ -6,6 +6,16 @@ export function readInteger(option: string, text: string): number {
   throw new UsageError(`${option} ${text}: expected a whole number`);
 }
 
+export function readChoice<T extends string>(
+  option: string,
+  text: string,
+  choices: readonly T[],
+): T {
+  const choice = choices.find((candidate) => candidate === text);
+  if (choice !== undefined) return choice;
+  throw new UsageError(`${option} ${text}: expected one of: ${choices.join(', ')}`);
+}
+
 /** Parses `--port`. Returns undefined if the option was not given. Throws UsageError. */
 export function readPorts(list: readonly string[] | undefined): readonly number[] | undefined {
   return list && [...new Set(list.map(readPort))];

@@ -17,15 +17,16 @@ import { describeCrashes, runDefaultCheck } from '@corral/cluster/internal/check
 import type { DefaultCheckOptions } from '@corral/cluster/internal/check';
 import { allCheckFaultKinds } from '@corral/check/internal/faults';
 import type { CheckFaultKind, CheckOptions } from '@corral/cluster/check';
+import { resolveSpec } from '@corral/cluster/internal';
+import { parseOptions, pickOptions, toArguments } from '@corral/cluster/internal/options';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { version } from '../../context/version.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
-import { readFailover, readChoice, readStore, readInteger } from '../../options/options.js';
+import { readChoice } from '../../options/options.js';
 import { listSelectableClusters, openCluster } from '../../options/select-cluster.js';
-import { resolveRuntime } from '../../options/runtime.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
@@ -88,9 +89,7 @@ export async function createCorralTarget(
         ...formatSharedOptions(params, flags.time),
         ...(params.loseQuorum ? ['--lose-quorum'] : []),
         ...(params.api === undefined ? [] : [`--api ${params.api}`]),
-        isFresh
-          ? `--fresh --central ${flags.central ?? '3'} --runtime ${cluster.plan.runtime}${formatOption(flags, 'store')}${formatOption(flags, 'failover')}`
-          : `-n ${cluster.name}`,
+        isFresh ? `--fresh ${formatFreshOptions(flags, cluster)}` : `-n ${cluster.name}`,
       ].join(' ');
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
       const violations = [...(run.violations ?? []), ...crashes];
@@ -147,9 +146,10 @@ async function runChosen(
   };
 }
 
-function formatOption(flags: CheckFlags, option: 'store' | 'failover'): string {
-  const value = flags[option];
-  return value === undefined ? '' : ` --${option} ${value}`;
+/** Names the size and the runtime even if they are defaults, which may differ where the check is repeated. */
+function formatFreshOptions(flags: CheckFlags, { plan }: Cluster): string {
+  const others = pickOptions({ ...flags, name: undefined, central: undefined, runtime: undefined });
+  return [`--central ${plan.size} --runtime ${plan.runtime}`, ...toArguments(others)].join(' ');
 }
 
 /** Boots a new cluster with `--fresh`, or if none is named and none can be selected. */
@@ -165,9 +165,7 @@ async function openOrBootCluster(
     if (!isNamed && listSelectableClusters(context).length === 0)
       await recoverClusters(home, environment);
     if (isNamed || listSelectableClusters(context).length > 0) {
-      const bootOption = (['central', 'runtime', 'store', 'failover'] as const).find(
-        (option) => flags[option] !== undefined,
-      );
+      const bootOption = Object.keys(pickOptions(flags)).find((flag) => flag !== 'name');
       if (bootOption !== undefined)
         throw new UsageError(
           `--${bootOption} applies only to a cluster that the check boots: add --fresh`,
@@ -175,14 +173,20 @@ async function openOrBootCluster(
       return { cluster: await openCluster(undefined, flags, context), isFresh: false };
     }
   }
-  const central = readInteger('--central', flags.central ?? '3');
-  const workers = options.isDefault ? 1 : 0;
+  const request = {
+    name: `check-${randomBytes(3).toString('hex')}`,
+    workers: options.isDefault ? 1 : 0,
+    ...parseOptions(pickOptions(flags)),
+  };
+  const { spec, runtimeReason: reason } = await resolveSpec({
+    caller: 'check',
+    request,
+    environment,
+  });
+  const { name, runtime, central, workers, store } = spec;
   // The default check leaves out the partitions if there is only one member.
   checkBeforeBoot(options.isDefault ? { ...options, faults: ['kill'] } : options, central);
-  const store = readStore(flags.store);
   if (store !== 'etcd') requireFreshBuild();
-  const { runtime, why: reason } = await resolveRuntime(flags.runtime, context);
-  const name = flags.name ?? `check-${randomBytes(3).toString('hex')}`;
   if (flags.quiet !== true) {
     const reasonSuffix = reason === '' ? '' : ` (${reason})`;
     printErr(
@@ -190,16 +194,6 @@ async function openOrBootCluster(
       `booting a fresh cluster "${name}" with ${pluralize(central + workers, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
     );
   }
-  const spec = {
-    name,
-    runtime,
-    store,
-    failover: readFailover(flags.failover),
-    central,
-    workers,
-    cloudConfigs: {},
-    ignoreUnknown: false,
-  };
   return {
     cluster: await Cluster.up({ home, environment, signal, spec, onProgress, isTemporary: true }),
     isFresh: true,

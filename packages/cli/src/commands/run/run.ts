@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { attributeToFile, readClusterFile } from '@corral/cluster/internal';
+import { attributeToFile, listValues, readClusterFile } from '@corral/cluster/internal';
 import { eventEndTime, highestEventId } from '@corral/cluster/words';
 import {
   ClusterError,
@@ -32,7 +32,6 @@ import { UsageError } from '../../render/error.js';
 import { createHarnessContext } from '../../options/harness-context.js';
 import { readInteger } from '../../options/options.js';
 import type { CommonOptions } from '../../options/output-format.js';
-import { withFileOptions } from './file-options.js';
 import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
 import { adaptFaultAdvice } from '../../render/remedies.js';
@@ -81,7 +80,9 @@ export async function runWithCluster(
 ): Promise<number> {
   if (flags.config === undefined) return bootAndRun(command, flags, context, runCli);
   const file = await readClusterFile(flags.config, context.folder);
-  return bootAndRun(command, withFileOptions(flags, file), context, runCli).catch(
+  // The harness opens the ports before the cluster boots.
+  const port = flags.port ?? listValues(file, 'port');
+  return bootAndRun(command, { ...flags, file, ...(port && { port }) }, context, runCli).catch(
     (error: unknown) => {
       throw attributeToFile(error, file);
     },

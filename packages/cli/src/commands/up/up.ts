@@ -5,7 +5,6 @@ import { ClusterError, hasErrorCode } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import {
   Cluster,
-  presetLayouts,
   chooseRuntime,
   describeData,
   describeWriteProblems,
@@ -32,9 +31,11 @@ import {
   noProxyChanges,
   findProxyVariable,
   withAddedRules,
+  resolveSpec,
 } from '@corral/cluster/internal';
 import type { ClusterFile } from '@corral/cluster/internal';
-import type { ChosenRuntime, ClusterPlan, ClusterSpec, ClusterStatus } from '@corral/cluster';
+import type { ChosenRuntime, ClusterSpec, ClusterStatus } from '@corral/cluster';
+import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { diskUsage } from '../../context/disk-usage.js';
@@ -43,36 +44,32 @@ import { renderStatus } from '../../render/status.js';
 import { pluralize, formatBytes } from '../../render/table.js';
 import { formatServiceProblems, formatUnitProblems } from '../../render/unit-problems.js';
 import { version } from '../../context/version.js';
-import { withFileFlags } from '../../options/cluster-file.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
-import { createProgress, readSettings } from '../../options/options.js';
+import { createProgress } from '../../options/options.js';
 import { resolveClusterName, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
-import { readRequestedRuntime } from '../../options/runtime.js';
 import { buildDevCode } from './dev-code.js';
 import { formatMountsAndPorts } from './node-rules.js';
 import { requireCreatedFrom, selectClusterFile } from './select-file.js';
-import { readSpec } from './up-spec.js';
-import type { SpecFlags } from './up-spec.js';
+import { readCloudConfigs } from '../../options/cloud-configs.js';
 
-export type UpFlags = CommonOptions &
-  SpecFlags & {
-    readonly config?: string;
-    readonly runtime?: string;
-    readonly keepOnFailure?: boolean;
-    readonly dev?: boolean;
-    readonly recreate?: boolean;
-    readonly pull?: boolean;
-    readonly timeout?: string;
-    readonly dryRun?: boolean;
-    readonly strict?: boolean;
-    readonly yes?: boolean;
-    readonly input: boolean;
-  };
+/** Also holds the cluster options, which only `pickOptions` reads. */
+export type UpFlags = CommonOptions & {
+  readonly config?: string;
+  readonly keepOnFailure?: boolean;
+  readonly dev?: boolean;
+  readonly recreate?: boolean;
+  readonly pull?: boolean;
+  readonly timeout?: string;
+  readonly dryRun?: boolean;
+  readonly strict?: boolean;
+  readonly yes?: boolean;
+  readonly input: boolean;
+};
 
 const stoppedAgainMessage = 'The cluster is stopped again; its data is kept';
 
@@ -88,7 +85,7 @@ export async function runUp(
   const file = await selectClusterFile(argument ?? flags.name, flags, context);
   if (file === undefined) return bringUp(argument, flags, context);
   const name = argument ?? flags.name ?? listValues(file, 'name')?.[0];
-  return bringUp(name, withFileFlags(flags, file), context, file).catch((error: unknown) => {
+  return bringUp(name, flags, context, file).catch((error: unknown) => {
     throw attributeToFile(error, file);
   });
 }
@@ -100,7 +97,6 @@ async function bringUp(
   file?: ClusterFile,
 ): Promise<void> {
   const format = readOutputFormat(flags);
-  const requestedRuntime = readRequestedRuntime(flags.runtime, context);
   const name = resolveClusterName(argument, flags, context);
   await waitForPendingShutdown(context.home, name);
   if (!Cluster.list(context.home).includes(name)) {
@@ -112,21 +108,36 @@ async function bringUp(
   const replaced = flags.recreate === true ? existing : undefined;
   const keptPlan = replaced === undefined ? existing?.plan : undefined;
   const flagWarnings: string[] = [];
-  const requestedSpec = readSpec(name, flags, keptPlan, (text) => flagWarnings.push(text));
-  const { runtime, why: reason } = await selectRuntime(
-    requestedSpec,
-    requestedRuntime,
-    flags.dev === true ? existing?.plan : keptPlan,
-    context,
-    flags,
+  const request = parseOptions(pickOptions({ ...flags, name }), (texts) =>
+    readCloudConfigs(texts, (text) => flagWarnings.push(text), keptPlan?.nodes),
   );
+  const { environment } = context;
+  const {
+    spec: requestedSpec,
+    sources,
+    runtimeReason: reason,
+  } = await resolveSpec({
+    caller: 'up',
+    request,
+    file,
+    environment,
+    existing: keptPlan,
+    detectRuntime: flags.dev === true ? () => detectDevRuntime(existing, context) : undefined,
+  });
+  const { runtime = 'process' } = requestedSpec;
   if (flags.quiet !== true) printErr(context, formatBanner(name, { runtime, why: reason }));
   for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
   using devCode = flags.dev === true ? await buildDevCode(flags, context) : undefined;
   // Repeating the stored settings of a running cluster could undo those of a concurrent command.
   const isRunning =
     existing !== undefined && replaced === undefined && (await existing.isRunning());
-  const set = isRunning ? readSettings(flags.set) : requestedSpec.set;
+  const set = isRunning
+    ? Object.fromEntries(
+        Object.entries(requestedSpec.set ?? {}).filter(
+          ([key]) => sources.get(`set ${key}`) !== 'cluster',
+        ),
+      )
+    : requestedSpec.set;
   const spec = {
     ...requestedSpec,
     set,
@@ -303,25 +314,14 @@ async function boot(
   ).finally(() => progress.close());
 }
 
-/**
- * In order of precedence: the requested runtime, the one that the preset or an image requires, that
- * of the existing cluster, and the best one available.
- */
-async function selectRuntime(
-  { preset = 'plain', loadImage = [] }: ClusterSpec,
-  requestedRuntime: ReturnType<typeof readRequestedRuntime>,
-  existing: ClusterPlan | undefined,
+/** Edited sources no longer match the node image, which must not move a recreated cluster to process nodes. */
+async function detectDevRuntime(
+  replaced: Cluster | undefined,
   { environment }: Context,
-  { dev = false }: UpFlags,
 ): Promise<ChosenRuntime> {
-  if (requestedRuntime !== 'auto') return { runtime: requestedRuntime, why: '' };
-  const requiredRuntime = presetLayouts[preset].runtime;
-  if (requiredRuntime !== undefined)
-    return { runtime: requiredRuntime, why: `--preset ${preset} requires containers` };
-  if (loadImage.length > 0) return { runtime: 'docker', why: '--load-image requires containers' };
-  return existing === undefined
-    ? chooseRuntime(environment, { mayUpdateImage: dev })
-    : { runtime: existing.runtime, why: '' };
+  return replaced === undefined
+    ? chooseRuntime(environment, { mayUpdateImage: true })
+    : { runtime: replaced.plan.runtime, why: '' };
 }
 
 /** Throws the same validation errors as a real `corral up`. */

@@ -1,6 +1,6 @@
 // Builds the error for a cluster that does not exist, with suggestions for what the user meant.
 import { ClusterError, editDistance } from '@corral/kit';
-import { namePattern } from '../model/planner/check-spec.js';
+import { namePattern } from '../model/plan/options.js';
 import { roleTargets } from '../model/status/targets.js';
 import {
   ClusterState,

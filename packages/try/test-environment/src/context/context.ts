@@ -1,6 +1,6 @@
 // What the command that uses this package provides: its environment, its output, and the parts that
 // belong to the user interfaces.
-import type { ClusterSpec, Progress, RequestFaultClient, RequestFaultSpec } from '@corral/cluster';
+import type { Progress, RequestFaultClient, RequestFaultSpec } from '@corral/cluster';
 import type { Environment } from '@corral/cluster/internal';
 import type { ClusterError, Hint } from '@corral/kit';
 
@@ -18,10 +18,6 @@ export type Context = {
   /** Prints an error that does not end the command. */
   readonly reportError: (error: ClusterError) => void;
   readonly createProgress: (title: string) => { on(event: Progress): void; close(): void };
-  /** Parses the options that `corral up` has too. Throws UsageError. */
-  readonly readNodeOptions: () => Promise<
-    Pick<ClusterSpec, 'runtime' | 'store' | 'failover' | 'set'>
-  >;
   /** Serves the API of the dashboard at `page` on a second port, where `fail-next` controls `requests`. */
   readonly startFailNextServer: (options: {
     readonly page: string;

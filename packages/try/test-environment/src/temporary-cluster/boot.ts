@@ -2,25 +2,21 @@
 // runs.
 import { randomBytes } from 'node:crypto';
 import { Cluster, homeAllowsPrograms } from '@corral/cluster';
-import type { ClusterSpec } from '@corral/cluster';
-import { isCentral } from '@corral/cluster/internal';
+import { isCentral, resolveSpec } from '@corral/cluster/internal';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
-import { UsageError, readInteger, readPorts, withUserPath } from '@corral/kit/internal';
+import { UsageError, readPorts, withUserPath } from '@corral/kit/internal';
+import type { ClusterFile } from '@corral/cluster/internal';
+import { parseOptions, pickOptions, toArguments } from '@corral/cluster/internal/options';
 import type { Context } from '../context/context.js';
 import { readEnvTemplates } from '../options/env-templates.js';
 
+/** Also holds the command's other cluster options, which only `pickOptions` reads. */
 export type BootFlags = {
   readonly quiet?: boolean;
-  /** A cluster file, and the spec that it describes. The other flags override that spec. */
+  /** The path of a cluster file, and its contents. */
   readonly config?: string;
-  readonly fileSpec?: Partial<ClusterSpec>;
+  readonly file?: ClusterFile;
   readonly central?: string;
-  readonly workers?: string;
-  readonly runtime?: string;
-  readonly store?: string;
-  readonly failover?: string;
-  readonly from?: string;
-  readonly set?: readonly string[];
   readonly port?: readonly string[];
   readonly env?: readonly string[];
   /** The test command connects to the store over TLS. */
@@ -37,14 +33,11 @@ export const etcdClientPort = 2379;
 /** The members' ports if they leave etcd's default ports free, so that a test can listen on 0.0.0.0:2379. */
 const sparePorts = { client: 6479, peer: 6480 };
 
-export function formatBootFlags(flags: BootFlags): readonly string[] {
-  const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
-  const presentNames = names.filter((name) => flags[name] !== undefined);
+/** `options` replaces the cluster options in `flags`. */
+export function formatBootFlags(flags: BootFlags, options = pickOptions(flags)): readonly string[] {
   return [
     ...(flags.config === undefined ? [] : [`--config ${shellQuote(flags.config)}`]),
-    ...presentNames.map((name) => `--${name} ${flags[name]}`),
-    ...(flags.from === undefined ? [] : [`--from ${shellQuote(flags.from)}`]),
-    ...(flags.set ?? []).map((value) => `--set ${shellQuote(value)}`),
+    ...toArguments({ ...options, port: undefined }),
     ...formatClientFlags(flags),
   ];
 }
@@ -52,7 +45,7 @@ export function formatBootFlags(flags: BootFlags): readonly string[] {
 /** Formats the flags that determine how the tests connect. */
 export function formatClientFlags(flags: BootFlags): readonly string[] {
   return [
-    ...(flags.port ?? []).map((value) => `--port ${value}`),
+    ...toArguments({ port: flags.port }),
     ...(flags.env ?? []).map((value) => `--env ${shellQuote(value)}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
       flags[name] === true ? `--${name}` : [],
@@ -113,24 +106,16 @@ export async function bootTemporaryCluster(
   ports?: readonly number[],
 ): Promise<Cluster> {
   const { home, environment, signal } = context;
-  const nodeOptions = await context.readNodeOptions();
-  const { runtime } = nodeOptions;
   const name = `${commandName}-${randomBytes(3).toString('hex')}`;
-  const { fileSpec } = flags;
+  const { file } = flags;
+  const request = { ...parseOptions(pickOptions(flags)), name, ports };
+  const resolved = await resolveSpec({ caller: 'run', request, file, environment });
   // A cluster file may have cloud-configs, which need full nodes and choose their own ports.
-  const isPlainProcess = runtime === 'process' && fileSpec === undefined;
+  const isPlainProcess = resolved.spec.runtime === 'process' && file === undefined;
   const spec = {
-    cloudConfigs: {},
-    ...fileSpec,
-    name,
-    ...nodeOptions,
+    ...resolved.spec,
     isBare: isPlainProcess && process.platform !== 'linux',
-    from: flags.from,
-    central: readInteger('--central', flags.central ?? String(fileSpec?.central ?? 3)),
-    workers: readInteger('--workers', flags.workers ?? String(fileSpec?.workers ?? 0)),
-    ports,
     memberPorts: isPlainProcess && canMoveMembers(commandName, flags) ? sparePorts : undefined,
-    ignoreUnknown: false,
   };
   // The cluster's directory holds entries of PATH and KUBECONFIG.
   checkSearchPathEntry(home);

@@ -18,7 +18,6 @@ export async function openTestEnvironment(
     printErr: () => undefined,
     reportError: () => undefined,
     createProgress: () => ({ on: () => undefined, close: () => undefined }),
-    readNodeOptions: () => Promise.resolve({ runtime: 'process' }),
     startFailNextServer: () => Promise.reject(new Error('only Kubernetes tests use this server')),
     onLeave: () => undefined,
   };

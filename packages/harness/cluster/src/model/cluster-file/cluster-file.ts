@@ -2,7 +2,6 @@
 import { ClusterError, escapeControls, shellQuote, uncheckedRemedy } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { fileKeys } from './keys.js';
-import type { FileKey } from './keys.js';
 
 /** `file` is the name to show in messages. */
 export type FileSource = { readonly file: string; readonly text: string };
@@ -10,19 +9,13 @@ export type FileSource = { readonly file: string; readonly text: string };
 /** A value as the key's flag would take it, and where it starts in the file's text. */
 export type FileValue = { readonly text: string; readonly offset: number };
 
-export type FileValues = Readonly<Partial<Record<FileKey, readonly FileValue[]>>>;
+export type FileValues = Readonly<Partial<Record<string, readonly FileValue[]>>>;
 
 /** `path` and the paths in `values` are absolute. */
 export type ClusterFile = FileSource & { readonly path: string; readonly values: FileValues };
 
-export function listValues({ values }: ClusterFile, key: FileKey): readonly string[] | undefined {
+export function listValues({ values }: ClusterFile, key: string): readonly string[] | undefined {
   return values[key]?.map(({ text }) => text);
-}
-
-/** Splits NAME=VALUE, the form of a map's entries. */
-export function splitEntry(text: string): readonly [name: string, value: string] {
-  const [name = '', ...rest] = text.split('=');
-  return [name, rest.join('=')];
 }
 
 export function fileError(

@@ -5,16 +5,15 @@ import { nearestName } from '@corral/kit';
 import type { ClusterError } from '@corral/kit';
 import { fileError } from './cluster-file.js';
 import type { FileSource, FileValue, FileValues } from './cluster-file.js';
-import { fileKeys, keyDefinitions } from './keys.js';
-import type { FileKey } from './keys.js';
+import { fileKeys, fileOptions } from './keys.js';
+import { optionList } from '../plan/options.js';
+import type { ClusterOption } from '../plan/options.js';
 
 const commandLineOnlyFlags = [
   'recreate',
-  'from',
-  'outside-etcd',
-  'ignore-unknown',
   'strict',
   'dev',
+  ...optionList.flatMap(({ flag, key }) => (key === undefined ? flag : [])),
 ];
 /** Keys that another tool's file is unlikely to have. */
 const distinctiveKeys = ['central', 'cloud-config', 'load-image'];
@@ -55,11 +54,12 @@ export function parseClusterFile(source: FileSource): FileValues {
       'write one key on each line, as in workers: 2',
     ]);
   }
-  const values: Partial<Record<FileKey, readonly FileValue[]>> = {};
+  const values: Partial<Record<string, readonly FileValue[]>> = {};
   for (const pair of contents.items) {
-    const key = fileKeys.find((name) => name === String(pair.key));
-    if (key === undefined) throw unknownKeyError(source, String(pair.key), offsetOf(pair.key));
-    if (!isEmpty(pair.value)) values[key] = readValues(source, document, key, pair.value);
+    const option = fileOptions.find(({ flag }) => flag === String(pair.key));
+    if (option === undefined) throw unknownKeyError(source, String(pair.key), offsetOf(pair.key));
+    if (!isEmpty(pair.value))
+      values[option.flag] = readValues(source, document, option, pair.value);
   }
   return values;
 }
@@ -106,21 +106,20 @@ function unknownKeyError(source: FileSource, name: string, offset: number): Clus
 function readValues(
   source: FileSource,
   document: Document,
-  key: FileKey,
+  { flag, shape, schema, key }: ClusterOption,
   value: unknown,
 ): readonly FileValue[] {
-  const { shape, example } = keyDefinitions[key];
   const resolveAlias = (node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
   const valueError = (node: unknown, reason: string): ClusterError =>
-    fileError(source, offsetOf(node ?? value), `${key}: ${reason}`, [
-      `write it as in ${key}: ${example}`,
+    fileError(source, offsetOf(node ?? value), `${flag}: ${reason}`, [
+      `write it as in ${flag}: ${key?.example}`,
     ]);
   const readScalar = (node: unknown): FileValue => {
     const scalar = resolveAlias(node);
     if (isEmpty(scalar)) throw valueError(node, 'a value is missing');
     if (!isScalar(scalar)) throw valueError(node, 'expected a single value');
     const text = String(scalar.value).trim();
-    const problem = findTypeProblem(key, text);
+    const problem = findTypeProblem(schema, text);
     if (problem !== undefined) throw valueError(node, problem);
     return { text, offset: offsetOf(node) };
   };
@@ -134,8 +133,10 @@ function readValues(
   });
 }
 
-function findTypeProblem(key: FileKey, text: string): string | undefined {
-  const { types, choices } = keyDefinitions[key];
+function findTypeProblem(
+  { type: types, enum: choices }: ClusterOption['schema'],
+  text: string,
+): string | undefined {
   if (!types.includes('string') && !/^(0|[1-9]\d*)$/.test(text))
     return `expected a whole number, not "${text}"`;
   if (choices === undefined || choices.includes(text)) return undefined;

@@ -11,12 +11,13 @@ import {
 } from '@corral/kit';
 import { isCloudConfigTarget } from '../plan/node-slots.js';
 import { formatRule, parseMountRule } from '../plan/rule-syntax.js';
-import { namePattern } from '../planner/check-spec.js';
+import { splitEntry } from '../plan/option-types.js';
+import { clusterOptions, namePattern } from '../plan/options.js';
+import { checkValue } from '../planner/check-spec.js';
 import { toFlagEntries } from '../store-settings/requested-settings.js';
-import { fileError, splitEntry } from './cluster-file.js';
+import { fileError } from './cluster-file.js';
 import type { ClusterFile, FileSource, FileValue } from './cluster-file.js';
 import { fileKeys } from './keys.js';
-import type { FileKey } from './keys.js';
 
 const clusterFileName = 'corral.yaml';
 
@@ -84,10 +85,11 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
 }
 
 /** Checks only what the planner cannot. `attributeToFile` locates the planner's errors. */
-function resolveValue(key: FileKey, text: string, origin: Origin): string {
+function resolveValue(key: string, text: string, origin: Origin): string {
   if (key === 'mount') return resolveMount(text, origin);
   if (key === 'cloud-config') return resolveCloudConfig(text, origin);
   if (key === 'set') return resolveSetting(text, origin);
+  if (key === 'port') checkValue(clusterOptions.ports, text);
   if (key !== 'name' || namePattern.test(text)) return text;
   throw new ClusterError('E_CONFIG', `"${text}" is not a valid cluster name`, {
     remedies: ['use at most 39 characters from a-z, 0-9, - and _'],

@@ -1,8 +1,8 @@
 // Parses and formats the values of `--publish`, `--mount` and `--load-image`. Does no I/O.
 import { posix } from 'node:path';
-import { ClusterError, shellQuote } from '@corral/kit';
+import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { ClusterSpec, ImageRule, MountRule, NodeRule, PublishRule } from './cluster-plan.js';
+import type { ImageRule, MountRule, NodeRule, PublishRule } from './cluster-plan.js';
 import { isCloudConfigTarget } from './node-slots.js';
 
 /** The flag for each field of a spec that holds rules. */
@@ -62,12 +62,6 @@ export function formatRule(rule: PublishRule | MountRule | ImageRule): string {
   if ('source' in rule)
     return `${prefix}${rule.source}:${rule.path}${rule.isWritable ? ':rw' : ''}`;
   return `${prefix}${rule.hostPort === undefined ? '' : `${rule.hostPort}:`}${rule.port}`;
-}
-
-export function formatRuleOptions(spec: Pick<ClusterSpec, RuleField>): readonly string[] {
-  return ruleFields.flatMap((field) =>
-    (spec[field] ?? []).map((text) => `--${ruleFlags[field]} ${shellQuote(text)}`),
-  );
 }
 
 export function ruleError(

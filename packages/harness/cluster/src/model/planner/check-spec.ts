@@ -22,32 +22,25 @@ import {
 import { inferPreset, planToSpec, formatUpCommand } from './up-command.js';
 import { checkBareSize, linuxRemedies } from '../plan/bare-limits.js';
 import { addNodeWithFileCommand } from '../status/missing-nodes.js';
-
-const centralMax = 99;
-const workersMax = 140;
-export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
+import { formatOptions } from '../plan/option-texts.js';
+import { namePattern, optionList } from '../plan/options.js';
+import type { ClusterOption } from '../plan/options.js';
 
 /** Throws ClusterError E_CONFIG if the spec is invalid. */
 export function checkSpec(spec: ClusterSpec, existing?: ClusterPlan): void {
-  const { name, central, workers, preset = 'plain' } = spec;
+  const { name, ports = [], preset = 'plain' } = spec;
   const configError = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
   if (!namePattern.test(name)) {
     throw configError(
       `"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`,
     );
   }
-  if (!Number.isInteger(central) || central < 1 || central > centralMax) {
-    throw configError(`--central ${central}: must be between 1 and ${centralMax}`);
-  }
-  if (!Number.isInteger(workers) || workers < 0 || workers > workersMax) {
-    throw configError(`--workers ${workers}: must be between 0 and ${workersMax}`);
-  }
+  const texts = formatOptions(spec);
+  for (const option of optionList)
+    for (const text of texts[option.flag] ?? []) checkValue(option, text);
   if (spec.isBare === true) checkBareSize(spec);
-  for (const [i, port] of (spec.ports ?? []).entries()) {
-    if (!Number.isInteger(port) || port < 1 || port > 65_535)
-      throw configError(`--port ${port}: must be between 1 and 65535`);
-    if (spec.ports?.indexOf(port) !== i) throw configError(`--port ${port}: specified twice`);
-  }
+  const repeatedPort = ports.find((port, i) => ports.indexOf(port) !== i);
+  if (repeatedPort !== undefined) throw configError(`--port ${repeatedPort}: specified twice`);
   checkFailover(spec);
   checkSettings(spec, (set) => formatUpCommand({ ...spec, set }), existing);
   for (const role of ['central', 'workers'] as const) {
@@ -67,6 +60,20 @@ export function checkSpec(spec: ClusterSpec, existing?: ClusterPlan): void {
     `--preset ${preset} needs container nodes: process nodes have no Docker daemon`,
     { remedies: [formatUpCommand({ ...spec, runtime })] },
   );
+}
+
+/** Throws ClusterError E_CONFIG if `text` is outside the option's choices or range. */
+export function checkValue({ flag, schema }: ClusterOption, text: string): void {
+  const { type, enum: choices, minimum = 0, maximum = Infinity } = schema;
+  if (choices?.includes(text) === false)
+    throw new ClusterError('E_CONFIG', `--${flag} ${text}: must be one of ${choices.join(', ')}`);
+  const number = Number(text);
+  if (type.includes('string') || !type.includes('integer')) return;
+  if (!Number.isInteger(number) || number < minimum || number > maximum)
+    throw new ClusterError(
+      'E_CONFIG',
+      `--${flag} ${text}: must be between ${minimum} and ${maximum}`,
+    );
 }
 
 /** Throws ClusterError E_CONFIG if the spec has a file for a node that the cluster will not have. */

@@ -25,7 +25,7 @@ import {
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
 import { outsideEtcdCommand } from '../store-settings/outside-etcd.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
-import { formatPortOptions, formatUpCommand, toNewClusterSpec } from './up-command.js';
+import { readStoredOptions, formatUpCommand, toNewClusterSpec } from './up-command.js';
 import type {
   CloudConfigFile,
   ClusterPlan,
@@ -34,8 +34,23 @@ import type {
   NodeSlot,
   Role,
 } from '../plan/cluster-plan.js';
+import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-texts.js';
+import { optionList } from '../plan/options.js';
+import type { OptionField } from '../plan/options.js';
 
 type Difference = { readonly text: string; readonly remedy?: Remedy };
+
+const fieldsWithComparison: readonly OptionField[] = [
+  'name',
+  'central',
+  'workers',
+  'cloudConfigs',
+  'failover',
+  'from',
+  'ports',
+  'outsideEtcd',
+  'set',
+];
 
 /** For a stopped cluster, omits differences that the next start would apply, such as a new cloud-config. */
 export function listDifferences(
@@ -49,14 +64,7 @@ export function listDifferences(
 }
 
 function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readonly Difference[] {
-  const diffs: Difference[] = [];
-  if (spec.runtime !== undefined && spec.runtime !== plan.runtime) {
-    diffs.push({ text: `runtime: ${plan.runtime} -> ${spec.runtime}` });
-  }
-  const store = plan.etcd === undefined ? 'corral' : 'etcd';
-  if (spec.store !== undefined && spec.store !== store) {
-    diffs.push({ text: `store: ${store} -> ${spec.store}` });
-  }
+  const diffs = [...compareFixedOptions(spec, plan)];
   if (requestsDifferentData(spec, plan)) {
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
@@ -84,7 +92,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (running && ports !== undefined && ports !== currentPorts) {
     diffs.push({
       text: `ports: ${currentPorts || 'none'} -> ${ports || 'none'}`,
-      remedy: `corral stop ${name} && corral up ${name} ${formatPortOptions(spec.ports).join(' ')}`,
+      remedy: `corral stop ${name} && corral up ${name} ${toArguments(formatOptions({ ports: spec.ports })).join(' ')}`,
     });
   }
   diffs.push(...compareMounts(spec, plan));
@@ -112,6 +120,21 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   }
   if (running) diffs.push(...compareNodeFiles(spec, plan));
   return diffs;
+}
+
+/** An option without a comparison of its own cannot change after the cluster is created. */
+function compareFixedOptions(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
+  const stored = readStoredOptions(plan);
+  const current = formatOptions(stored);
+  const changed = omitEqualOptions(formatOptions(spec), current);
+  return optionList
+    .filter(
+      ({ field, flag }) =>
+        field in stored && flag in changed && !fieldsWithComparison.includes(field),
+    )
+    .map(({ flag }) => ({
+      text: `${flag}: ${current[flag]?.join(' ') ?? 'none'} -> ${changed[flag]?.join(' ')}`,
+    }));
 }
 
 function requestsDifferentData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {

@@ -1,11 +1,10 @@
 // Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
 // differently.
 import { shellQuote } from '@corral/kit';
-import { keepOutsideEtcdOption } from '@corral/kit/internal';
 import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
-import { requestedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
+import { requestedSettings, toFlagEntries } from '../store-settings/requested-settings.js';
 import { requestedFailover } from '../store-settings/failover-setting.js';
 import type {
   CloudConfigFile,
@@ -15,7 +14,6 @@ import type {
   Role,
 } from '../plan/cluster-plan.js';
 import {
-  cloudConfigOption,
   countKeys,
   findRoleCloudConfig,
   listNodeFiles,
@@ -25,8 +23,11 @@ import {
   slotName,
   slotOf,
 } from '../plan/node-slots.js';
-import { formatRule, formatRuleOptions, ruleFields, splitTarget } from '../plan/rule-syntax.js';
+import { formatRule, ruleFields, splitTarget } from '../plan/rule-syntax.js';
 import type { RuleField } from '../plan/rule-syntax.js';
+import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-texts.js';
+import type { OptionTexts } from '../plan/option-texts.js';
+import type { OptionField } from '../plan/options.js';
 
 /** Returns undefined for a user's own file. */
 function findPresetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
@@ -45,75 +46,80 @@ export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
 }
 
 export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
-  const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
-  const formatFile = (target: CloudConfigTarget, file: CloudConfigFile): string =>
-    cloudConfigOption(target, cloudConfigArgument(file, spec.kept?.includes(target) === true));
-  const files = roles.flatMap((role) => {
-    const file = spec.cloudConfigs[role];
-    const isUserFile = file !== undefined && findPresetOfFile(role, file) === undefined;
-    return [
-      ...(isUserFile ? [formatFile(role, file)] : []),
-      ...listNodeFiles(spec.cloudConfigs, role).map((entry) => formatFile(...entry)),
-    ];
-  });
-  const preset = inferPreset(spec);
-  // A cluster file may have other counts than the preset.
-  const defaults = spec.clusterFile === undefined ? presetLayouts[preset] : undefined;
   const args = [
-    shellQuote(name),
+    shellQuote(spec.name),
     ...(extraArgs === '' ? [] : [extraArgs]),
     ...(spec.clusterFile === undefined ? [] : [`--config ${shellQuote(spec.clusterFile)}`]),
     ...(spec.devCodeDir === undefined ? [] : ['--dev']),
-    ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
-    ...(store === 'etcd' || spec.clusterFile !== undefined ? [`--store ${store ?? 'corral'}`] : []),
-    ...(failover === undefined ? [] : [`--failover ${failover}`]),
-    ...(spec.outsideEtcd === 'keep' ? [keepOutsideEtcdOption] : []),
-    ...formatSetOptions(spec.set ?? {}),
-    ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
-    ...formatPortOptions(spec.ports),
-    ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
-    ...(central === defaults?.central ? [] : [`--central ${central}`]),
-    ...(workers === defaults?.workers ? [] : [`--workers ${workers}`]),
-    ...files,
-    ...formatRuleOptions(spec),
-    ...(ignoreUnknown ? ['--ignore-unknown'] : []),
+    ...toArguments(listUpOptions(spec)),
   ];
   return `corral up ${args.join(' ')}`;
 }
 
-export function formatPortOptions(ports: readonly number[] = []): readonly string[] {
-  return ports.map((port) => `--port ${port}`);
+/** Omits default values, except for those that a cluster file may have changed. */
+function listUpOptions(spec: ClusterSpec): OptionTexts {
+  const preset = inferPreset(spec);
+  const userFiles = roles.flatMap((role) => {
+    const file = spec.cloudConfigs[role];
+    const isUserFile = file !== undefined && findPresetOfFile(role, file) === undefined;
+    return [
+      ...(isUserFile ? [[role, file] as const] : []),
+      ...listNodeFiles(spec.cloudConfigs, role),
+    ];
+  });
+  const set = Object.fromEntries(toFlagEntries(spec.set ?? {}));
+  const options = {
+    ...formatOptions({ ...spec, name: undefined, preset, store: spec.store ?? 'corral', set }),
+    'cloud-config': userFiles.map(
+      ([target, file]) =>
+        `${target}=${cloudConfigArgument(file, spec.kept?.includes(target) === true)}`,
+    ),
+  };
+  const { central, workers } = presetLayouts[preset];
+  const defaults = formatOptions({
+    preset: 'plain',
+    outsideEtcd: 'redirect',
+    enableV3: true,
+    ...(spec.clusterFile === undefined && { store: 'corral', central, workers }),
+  });
+  return omitEqualOptions(options, defaults);
+}
+
+/** A plan holds these options only in another form, such as the cloud-configs of a preset. */
+type ConvertedField = RuleField | 'preset' | 'enableV3' | 'ignoreUnknown';
+
+/** Returns the options that a cluster keeps when a later `corral up` omits them. */
+export function readStoredOptions(
+  plan: ClusterPlan,
+): Required<Pick<ClusterSpec, Exclude<OptionField, ConvertedField>>> {
+  const countNodes = (role: Role): number => plan.nodes.filter((node) => node.role === role).length;
+  const roleFiles = roles.flatMap((role) => {
+    const file = findRoleCloudConfig(plan, role);
+    return file === undefined ? [] : [[role, file] as const];
+  });
+  return {
+    name: plan.name,
+    runtime: plan.runtime,
+    central: countNodes('central'),
+    workers: countNodes('worker'),
+    cloudConfigs: Object.fromEntries(roleFiles),
+    store: plan.etcd === undefined ? 'corral' : 'etcd',
+    failover: requestedFailover(plan),
+    from: plan.data?.path,
+    ports: plan.ports,
+    outsideEtcd: plan.outsideEtcd,
+    set: requestedSettings(plan),
+  };
 }
 
 /** Returns a spec that would create a cluster like the existing one. */
 export function planToSpec(plan: ClusterPlan): ClusterSpec {
-  const { name, runtime, nodes, etcd, data, ports, outsideEtcd } = plan;
-  const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
-    nodes.filter((node) => node.role === role);
-  const cloudConfigs = Object.fromEntries(
-    roles.flatMap((role) => {
-      const file = findRoleCloudConfig(plan, role);
-      return file === undefined ? [] : [[role, file]];
-    }),
+  const { clusterFile, nodes } = plan;
+  const ignoreUnknown = nodes.some((node) => hasUnknownKeys(node));
+  return toNewClusterSpec(
+    { ...readStoredOptions(plan), kept: roles, clusterFile, ignoreUnknown },
+    plan,
   );
-  const failover = requestedFailover({ nodes });
-  const spec = {
-    name,
-    runtime,
-    central: nodesWithRole('central').length,
-    workers: nodesWithRole('worker').length,
-    cloudConfigs,
-    kept: roles,
-    ...(etcd === undefined ? {} : { store: 'etcd' as const }),
-    ...(failover === undefined ? {} : { failover }),
-    ...(data === undefined ? {} : { from: data.path }),
-    ...(ports === undefined ? {} : { ports }),
-    ...(outsideEtcd === 'keep' ? { outsideEtcd } : {}),
-    ...(plan.clusterFile === undefined ? {} : { clusterFile: plan.clusterFile }),
-    set: requestedSettings(plan),
-    ignoreUnknown: nodes.some((node) => hasUnknownKeys(node)),
-  };
-  return toNewClusterSpec(spec, plan);
 }
 
 /**

@@ -3,6 +3,11 @@ import type { Step } from '@corral/kit';
 import type { CloudConfigFile, ClusterSpec } from '../plan/cluster-plan.js';
 import type { Environment } from '../runtime/provider.js';
 
+export type PartialSpec = Partial<ClusterSpec> & {
+  /** The path of a cluster file, as for `corral up --config`. The other fields override it. */
+  readonly config?: string;
+};
+
 export type UpOptions = {
   readonly home: string;
   readonly spec: ClusterSpec;

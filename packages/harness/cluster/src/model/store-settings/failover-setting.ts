@@ -39,13 +39,8 @@ export function withFailover(node: NodePlan, failover: Failover): NodePlan {
   return { ...node, environment: { ...node.environment, [failoverVariable]: failover } };
 }
 
-/** Throws ClusterError E_CONFIG if the failover mode is unknown, or unsupported by the chosen store. */
+/** Throws ClusterError E_CONFIG if the failover mode is unsupported by the chosen store. */
 export function checkFailover({ failover, store }: ClusterSpec): void {
-  if (failover === undefined) return;
-  if (!failoverModes.includes(failover)) {
-    const message = `--failover ${failover as string}: must be one of ${failoverModes.join(', ')}`;
-    throw new ClusterError('E_CONFIG', message);
-  }
   if (failover === 'quick' && store === 'etcd') {
     const message =
       "--failover quick only works with Corral's etcd: a real etcd always waits for its election timeout";

@@ -1,0 +1,168 @@
+// Turns options into a complete spec, for every command, the fixtures and the library. In order of
+// precedence, a value comes from the request, the cluster file, the environment, the existing
+// cluster or the caller's defaults.
+import { listValues } from '../model/cluster-file/cluster-file.js';
+import type { ClusterFile } from '../model/cluster-file/cluster-file.js';
+import { fileKeys } from '../model/cluster-file/keys.js';
+import { readClusterFile } from '../model/cluster-file/read.js';
+import { readCloudConfig } from '../model/plan/cloud-config.js';
+import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
+import { inferNodeCounts, roles } from '../model/plan/node-slots.js';
+import { parseOptions } from '../model/plan/option-texts.js';
+import { splitEntry } from '../model/plan/option-types.js';
+import { optionList, clusterOptions } from '../model/plan/options.js';
+import type { SpecRequest } from '../model/plan/options.js';
+import { constrainNodeCounts, presetLayouts } from '../model/plan/presets.js';
+import { readStoredOptions } from '../model/planner/up-command.js';
+import type { PartialSpec } from '../model/planner/up-options.js';
+import type { Environment } from '../model/runtime/provider.js';
+import { chooseRuntime, defaultRuntime } from '../nodes/choose-runtime.js';
+import type { ChosenRuntime } from '../nodes/choose-runtime.js';
+
+export type SpecInputs = {
+  /** `run` also stands for `corral try`. */
+  readonly caller: 'up' | 'check' | 'run' | 'fixture' | 'library';
+  readonly request: SpecRequest;
+  readonly file?: ClusterFile | undefined;
+  readonly environment?: Environment | undefined;
+  /** The cluster that the spec will change. */
+  readonly existing?: ClusterPlan | undefined;
+  /** Replaces `chooseRuntime`. */
+  readonly detectRuntime?: (() => Promise<ChosenRuntime>) | undefined;
+};
+
+type Source = 'request' | 'file' | 'environment' | 'cluster';
+
+export type ResolvedSpec = {
+  readonly spec: ClusterSpec;
+  readonly file: ClusterFile | undefined;
+  /** By flag, or for a map's entry as in `set max-txn-ops`. A value without a source is a default. */
+  readonly sources: ReadonlyMap<string, Source>;
+  /** Why Corral chose the runtime. Empty if there was no choice. */
+  readonly runtimeReason: string;
+};
+
+/** Leaves validation to the planner. Throws UsageError, or ClusterError E_CLOUD_CONFIG. */
+export async function resolveSpec(inputs: SpecInputs): Promise<ResolvedSpec> {
+  const { caller, request, file, existing, environment = {} } = inputs;
+  const { values, sources } = mergeLayers(listLayers(inputs));
+  const { name = 'default', cloudConfigs = {}, preset = 'plain', ignoreUnknown = false } = values;
+  const layout = presetLayouts[preset];
+  // A cluster file describes the same nodes for every caller.
+  const hasWorkers = file !== undefined || caller === 'up' || caller === 'library';
+  const baseCounts = existing
+    ? readStoredOptions(existing)
+    : { ...layout, ...(!hasWorkers && { workers: 0 }) };
+  const counts = constrainNodeCounts(
+    preset,
+    inferNodeCounts(baseCounts, cloudConfigs, existing?.nodes),
+  );
+  const { runtime, why: runtimeReason } =
+    selectRuntime({ ...inputs, request: values }) ??
+    (await (inputs.detectRuntime?.() ?? chooseRuntime(environment)));
+  const spec = {
+    ...request,
+    ...values,
+    name,
+    runtime,
+    central: values.central ?? counts.central,
+    workers: values.workers ?? counts.workers,
+    cloudConfigs,
+    ignoreUnknown,
+    ...(existing && {
+      kept: roles.filter((role) => sources.get(`cloud-config ${role}`) === 'cluster'),
+    }),
+    ...(file && { clusterFile: file.path }),
+  };
+  return { spec, file, sources, runtimeReason };
+}
+
+/** Like `resolveSpec`, but first reads the cluster file that `config` names. */
+export async function resolvePartialSpec(
+  caller: 'fixture' | 'library',
+  { config, ...request }: PartialSpec,
+  environment?: Environment,
+): Promise<ResolvedSpec> {
+  const file = config === undefined ? undefined : await readClusterFile(config);
+  return resolveSpec({ caller, request, file, environment });
+}
+
+/** Returns undefined if the runtime depends on what the host offers. */
+export function selectRuntime({
+  caller,
+  request,
+  file,
+  existing,
+  environment,
+}: SpecInputs): ChosenRuntime | undefined {
+  const { runtime, preset = 'plain', loadImage = [] } = request;
+  if (runtime !== undefined && runtime !== 'auto') return { runtime, why: '' };
+  if (presetLayouts[preset].runtime === 'docker')
+    return { runtime: 'docker', why: `--preset ${preset} requires containers` };
+  if (loadImage.length > 0) return { runtime: 'docker', why: '--load-image requires containers' };
+  if (existing !== undefined) return { runtime: existing.runtime, why: '' };
+  if (caller === 'up' || caller === 'check' || (caller === 'run' && runtime === 'auto'))
+    return undefined;
+  // Without cloud-configs, the members can be bare processes on any system.
+  if (caller === 'run' && file === undefined) return { runtime: 'process', why: '' };
+  const prefersDocker = caller === 'fixture' && environment?.['CORRAL_RUNTIME'] === 'docker';
+  return { runtime: prefersDocker ? 'docker' : defaultRuntime(), why: '' };
+}
+
+/** Later layers override earlier ones. */
+function listLayers({
+  caller,
+  request,
+  file,
+  existing,
+  environment,
+}: SpecInputs): ReadonlyMap<Source, SpecRequest> {
+  const fileRequest = file === undefined ? {} : parseFile(file);
+  const { preset, runtime } = { ...fileRequest, ...request };
+  const variable = environment?.['CORRAL_RUNTIME'] ?? '';
+  const layers = new Map<Source, SpecRequest>();
+  if (existing !== undefined) layers.set('cluster', inheritOptions(existing, preset !== undefined));
+  if ((caller === 'up' || caller === 'check') && runtime === undefined && variable !== '')
+    layers.set('environment', {
+      runtime: clusterOptions.runtime.parse([variable], 'CORRAL_RUNTIME'),
+    });
+  return layers.set('file', fileRequest).set('request', request);
+}
+
+function parseFile(file: ClusterFile): SpecRequest {
+  const texts = Object.fromEntries(fileKeys.map((key) => [key, listValues(file, key)]));
+  return parseOptions(texts, (entries) =>
+    Object.fromEntries(
+      entries.map(splitEntry).map(([target, path]) => [target, readCloudConfig(path)]),
+    ),
+  );
+}
+
+/** The counts and the runtime are left out, because other options may imply different ones. */
+function inheritOptions(plan: ClusterPlan, hasPreset: boolean): SpecRequest {
+  const {
+    central: _central,
+    workers: _workers,
+    runtime: _runtime,
+    ...stored
+  } = readStoredOptions(plan);
+  return hasPreset ? { ...stored, cloudConfigs: {} } : stored;
+}
+
+/** A value replaces a whole list, but only its own entry of a map. */
+function mergeLayers(
+  layers: ReadonlyMap<Source, SpecRequest>,
+): { readonly values: SpecRequest } & Pick<ResolvedSpec, 'sources'> {
+  const values: Record<string, unknown> = {};
+  const sources = new Map<string, Source>();
+  for (const [source, layer] of layers) {
+    for (const { field, flag, shape } of optionList.filter((option) => option.field in layer)) {
+      const value = layer[field];
+      values[field] = shape === 'map' ? Object.assign({}, values[field], value) : value;
+      const keys =
+        shape === 'map' ? Object.keys(value ?? {}).map((name) => `${flag} ${name}`) : [flag];
+      for (const key of keys) sources.set(key, source);
+    }
+  }
+  return { values, sources };
+}

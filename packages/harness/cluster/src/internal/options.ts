@@ -1,0 +1,9 @@
+// The table of cluster options, without the rest of the package. It may change in any release.
+export {
+  formatOptions,
+  parseOptions,
+  pickOptions,
+  toArguments,
+} from '../model/plan/option-texts.js';
+export { optionList } from '../model/plan/options.js';
+export type { BootCommandName } from '../model/plan/options.js';
