@@ -143,7 +143,7 @@ async function handleError(
     error instanceof CommanderError
       ? new UsageError(commanderMessage, { code: error.code })
       : await translateSystemError(error, context);
-  await reportError(reportedError, context, style);
+  await reportError(context.adaptError?.(reportedError) ?? reportedError, context, style);
   return errorExitCode(reportedError);
 }
 

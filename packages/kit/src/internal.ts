@@ -1,5 +1,7 @@
 // Exports for Corral's other packages. They may change in any release.
 export { UsageError } from './errors/usage-error.js';
+export { advise, attachSuggestions } from './errors/suggestions.js';
+export type { BootCommand, RejectedOption, Suggestion } from './errors/suggestions.js';
 export { runAfterIo } from './seams/clock.js';
 export { withUserPath } from './machine/user-path.js';
 export { readChoice, readInteger, readPorts } from './text/option-values.js';

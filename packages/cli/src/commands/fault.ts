@@ -126,7 +126,7 @@ export async function partition(
   if (args.length === 1 && first.includes(':'))
     return injectLinkFault('cut', first, flags, context);
   const cluster = await openRunningCluster(flags, context);
-  const [a, b] = await readGroups(cluster, args);
+  const [a, b] = await readGroups(cluster, args, flags);
   const oneWay = flags.oneWay === true;
   const status = await cluster.status({ units: false });
   const { leader } = status;
@@ -392,12 +392,16 @@ async function readLinks(cluster: Cluster, text: string): Promise<readonly Direc
 async function readGroups(
   cluster: Cluster,
   args: readonly string[],
+  { check = false }: FaultFlags,
 ): Promise<[string[], string[]]> {
   const [leftText = '', rightText = '', extra] = args.join(' ').split('/');
   const hasSlash = args.some((arg) => arg.includes('/'));
   const allNodes = cluster.plan.nodes.map((node) => node.name);
   const [firstNode = 'n1', ...otherNodes] = allNodes;
-  const example: Remedy = `corral fault partition ${firstNode} / ${otherNodes.join(',')}${nameFlag(cluster.name)}`;
+  const fault = `partition ${firstNode} / ${otherNodes.join(',')}` as const;
+  const example: Remedy = check
+    ? `--fault '${fault}'`
+    : `corral fault ${fault}${nameFlag(cluster.name)}`;
   if (extra !== undefined || (!hasSlash && args.length > 1)) {
     throw new UsageError(`expected two groups separated by one slash, for example: ${example}`);
   }

@@ -41,6 +41,8 @@ export type Context = {
   readonly hideWords?: (() => void) | undefined;
   /** Sets the messages for Ctrl-C. Pass undefined when nothing is left to undo. */
   readonly onLeave: (notice: InterruptNotice | undefined) => void;
+  /** Rewords an error before it is reported, if another command runs this one. */
+  readonly adaptError?: (error: unknown) => unknown;
 };
 
 export function stateHome(environment: Readonly<Record<string, string | undefined>>): string {

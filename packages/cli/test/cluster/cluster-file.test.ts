@@ -98,6 +98,12 @@ it.each(['discovery-endpoints', 'proxy.initial-cluster', 'fleet.etcd_servers', '
 );
 
 describe('an error in a cluster file', () => {
+  it('is reported as an error of the flag that repeats the value', async () => {
+    expect((await createProject('central: 0').up('--central', '0')).stderr).toContain(
+      '(8)  --central 0: must',
+    );
+  });
+
   it.each([
     ['wokers: 3', '1:1  unknown key "wokers"; did you mean workers?'],
     ['workers:3', '1:1  expected keys with values'],
@@ -105,6 +111,8 @@ describe('an error in a cluster file', () => {
     ['workers: 1\nworkers: 2', '2:1  invalid YAML'],
     ['workers: 1\n---\nworkers: 2', '2:1  a cluster file has only one'],
     ['central: 0', '1:10  central 0: must be between'],
+    ['port: [0]', '1:8  port 0: must be between'],
+    ['store: etcd\nfailover: quick', '2:11  failover quick: only works with'],
     ['name: ../x', '1:7  "../x" is not a valid cluster name'],
     [
       'runtime: doker',

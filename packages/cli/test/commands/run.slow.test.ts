@@ -106,6 +106,13 @@ describe('corral run', () => {
     expect([result.code, result.stdout]).toEqual([5, '']);
   });
 
+  it.each([
+    ['no-leader', "fix     --fault 'pause n1 --for 5s'  #"],
+    ['partition n1 n2', "for example: --fault 'partition n1 /"],
+  ])('words the advice about the fault %s as an option', async (fault, advice) => {
+    expect((await corral(...runSmall, '--fault', fault, '--', 'true')).stderr).toContain(advice);
+  });
+
   it('does not mistake a fault that the command injects for the planned one', async () => {
     const script = `${corralCommand} fault pause n1 --for 10ms`;
 

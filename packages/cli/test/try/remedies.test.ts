@@ -1,47 +1,51 @@
-import { ClusterError, uncheckedRemedy } from '@corral/kit';
-import { expect, it } from 'vitest';
-import { adaptFaultAdvice, adaptRemedies } from '../../src/render/remedies.js';
-import type { CommandLine } from '../../src/render/remedies.js';
-
-const command = ['pytest', '-k', 'a $& b'];
-
-function adapt(remedy: string, flags: CommandLine['flags'], message = 'failed'): unknown {
-  const error = new ClusterError('E_FAILED', message, { remedies: [uncheckedRemedy(remedy)] });
-  return (adaptRemedies(error, { name: 'try', flags, command }) as ClusterError).remedies[0];
-}
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ClusterError } from '@corral/kit';
+import { expect, it, onTestFinished } from 'vitest';
+import { adaptRemedies } from '../../src/render/remedies.js';
+import { createTempHome, runInProcess } from '../run-cli.js';
 
 it.each([
+  [{ port: ['4001'], tls: true }, "--port 4001 --tls --repeat 20 -- pytest -k 'a $& b'"],
   [
-    'first: corral run --repeat 20 -- COMMAND',
-    { port: ['4001'], tls: true },
-    "first: corral run --port 4001 --tls --repeat 20 -- pytest -k 'a $& b'",
-  ],
-  [
-    'first: corral run --kubernetes -- COMMAND',
     { kubernetes: true, controllers: true, list: 'ls' },
-    'first: corral run --kubernetes --controllers -- COMMAND',
+    '--kubernetes --controllers --repeat 20 -- COMMAND',
   ],
-  [
-    'PATH=/ETCD:$PATH corral up try-0a1b2c --store etcd --runtime process --workers 0  # why',
-    { store: 'etcd', env: ['A={urls}'] },
-    "PATH=/ETCD:$PATH corral try --store etcd --runtime process --env 'A={urls}' -- pytest -k 'a $& b'  # why",
-  ],
-  ['corral up --runtime process  # why', { runtime: 'docker' }, '--runtime process  # why'],
-])('adapts the remedy "%s" to the command line', (remedy, flags, expected) => {
-  expect(adapt(remedy, flags)).toBe(expected);
+])('adds the flags %j to a suggested baseline run', (flags, expected) => {
+  const error = new ClusterError('E_FAILED', 'failed', {
+    remedies: [{ kind: 'rerun', text: 'run it', prefix: 'first: ', extraArgs: ['--repeat 20'] }],
+  });
+
+  const adapted = adaptRemedies(error, { name: 'try', flags, command: ['pytest', '-k', 'a $& b'] });
+
+  expect(adapted).toHaveProperty('remedies', [`first: corral run ${expected}`]);
 });
 
 it.each([
-  ['--set cert-file=a.pem: different', 'use --tls-cert FILE --tls-key FILE instead'],
-  ['--set name=a: different', 'omit it'],
-])('does not advise a cloud-config for "%s"', (message, expected) => {
-  expect(adapt('set it in a cloud-config', {}, message)).toContain(expected);
-});
+  [
+    ['--store', 'etcd', '--env', 'A={urls}'],
+    "PATH=/PATH/TO/ETCD:$PATH corral run --store etcd --runtime process --env 'A={urls}' -- ./test  # uses",
+  ],
+  [
+    ['--set', 'max-txn-op=1 --port 2'],
+    "corral run --set 'max-txn-ops=1 --port 2' --runtime process -- ./test\n",
+  ],
+  [
+    ['--config', 'a.yaml', '--set', 'max-txn-op=1'],
+    'corral run --config a.yaml --set max-txn-ops=1 -- ./test\n',
+  ],
+  [
+    ['--runtime', 'docker'],
+    process.platform === 'linux' ? '  --runtime process  # does not' : 'without --runtime docker',
+  ],
+  [['--set', 'cert-file=a.pem'], 'use --tls-cert FILE --tls-key FILE instead'],
+  [['--set', 'name=a'], 'omit it'],
+])('words the remedy for %j as options of corral run', async (args, expected) => {
+  const home = createTempHome(onTestFinished);
+  writeFileSync(join(home, 'a.yaml'), 'preset: dev\nruntime: process\ncentral: 1\nworkers: 0');
+  const environment = { PATH: home, DOCKER_HOST: `unix://${home}/none` };
 
-it('turns the advice of corral fault into options of corral run', () => {
-  const text =
-    'such as: corral fault partition n1 / n2 -n run-0a1b2c\nfix corral up OTHER-NAME --runtime process\n';
-  expect(adaptFaultAdvice(text)).toBe(
-    "such as: --fault 'partition n1 / n2'\nfix --runtime process\n",
-  );
+  const { stderr } = await runInProcess(['run', ...args, '--', './test'], { home, environment });
+
+  expect(stderr).toContain(expected);
 });

@@ -1,6 +1,7 @@
 // Pulls and inspects a base image: an image with Node and apt on which Corral's images are built.
 import type Docker from 'dockerode';
 import { ClusterError, shellQuote } from '@corral/kit';
+import { advise } from '@corral/kit/internal';
 import { createContainer } from './engine/create.js';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
@@ -86,7 +87,10 @@ export async function pullBaseImage(
         ? [
             'sudo apt-get install mmdebstrap debian-archive-keyring  # on Debian or Ubuntu; builds then need no registry',
             loadImageRemedy,
-            'corral up --runtime process  # needs no images',
+            advise(
+              'corral up --runtime process  # needs no images',
+              '--runtime process  # needs no images',
+            ),
           ]
         : [
             `run "docker pull ${shellQuote(name)}", which uses your Docker login, then retry without --pull`,

@@ -3,6 +3,8 @@
 import { CodedError } from './errors.js';
 import type { CodedErrorOptions } from './errors.js';
 import type { Remedy } from './remedies.js';
+import { attachSuggestions } from './suggestions.js';
+import type { RejectedOption, Suggestion } from './suggestions.js';
 
 export const exitCodes = {
   E_FAILED: 1,
@@ -47,23 +49,57 @@ export class ClusterError extends CodedError<ClusterErrorCode> {
    * input, so any explanation goes in a trailing `#` comment.
    */
   readonly remedies: readonly Remedy[];
+  readonly #suggestions: readonly Suggestion[];
+  readonly #option: RejectedOption | undefined;
 
   constructor(
     code: ClusterErrorCode,
     message: string,
-    options: CodedErrorOptions & { readonly remedies?: readonly Remedy[] } = {},
+    options: CodedErrorOptions & {
+      readonly remedies?: readonly (Remedy | Suggestion)[];
+      readonly option?: RejectedOption | undefined;
+    } = {},
   ) {
     super(code, message, options);
-    this.remedies = options.remedies ?? [];
+    const { remedies = [] } = options;
+    this.remedies = remedies.map((remedy) => (typeof remedy === 'string' ? remedy : remedy.text));
+    this.#suggestions = remedies.filter((remedy) => typeof remedy !== 'string');
+    this.#option = options.option;
+  }
+
+  /** The data behind those `remedies` that depend on the command. */
+  get suggestions(): readonly Suggestion[] {
+    return this.#suggestions;
+  }
+
+  get option(): RejectedOption | undefined {
+    return this.#option;
   }
 
   get exitCode(): number {
     return exitCodes[this.code];
   }
 
-  withRemedies(remedies: readonly Remedy[]): ClusterError {
-    const { code, message, cause, details } = this;
-    return new ClusterError(code, message, { cause, details, remedies });
+  /** A remedy that this error already has keeps its suggestion. */
+  withRemedies(remedies: readonly (Remedy | Suggestion)[]): ClusterError {
+    const { code, message, cause, details, option, suggestions } = this;
+    return new ClusterError(code, message, {
+      cause,
+      details,
+      option,
+      remedies: attachSuggestions({ remedies, suggestions }),
+    });
+  }
+
+  /** Removes the suggestions for which `convert` returns undefined. */
+  mapSuggestions(
+    convert: (suggestion: Suggestion) => Remedy | Suggestion | undefined,
+  ): ClusterError {
+    return this.withRemedies(
+      attachSuggestions(this).flatMap((remedy) =>
+        typeof remedy === 'string' ? remedy : (convert(remedy) ?? []),
+      ),
+    );
   }
 }
 

@@ -12,6 +12,7 @@ import type { Socket } from 'node:net';
 import { CodedError, errorMessage, systemErrorCode } from '../errors/errors.js';
 import type { Remedy } from '../errors/remedies.js';
 import { shortenSocketPath } from '../sockets/unix-sockets.js';
+import type { Suggestion } from '../errors/suggestions.js';
 
 /**
  * The longest call that the server accepts before it closes the connection. It must fit a code
@@ -35,6 +36,8 @@ type ErrorPayload = {
   readonly message: string;
   /** Suggested fixes. They are not validated, because they may come from another version of Corral. */
   readonly remedies: readonly Remedy[];
+  /** Earlier releases neither send nor read these. */
+  readonly suggestions?: readonly Suggestion[];
   readonly details: Readonly<Record<string, unknown>>;
 };
 
@@ -195,16 +198,24 @@ function parseCall(text: string, codec: CallCodec): Call | undefined {
 
 function toErrorPayload(error: unknown): ErrorPayload {
   const coded: Partial<ErrorPayload> = error instanceof CodedError ? error : {};
-  const { code = 'E_FAILED', remedies = [], details = {} } = coded;
-  return { code, message: errorMessage(error), remedies, details };
+  const { code = 'E_FAILED', remedies = [], suggestions = [], details = {} } = coded;
+  return {
+    code,
+    message: errorMessage(error),
+    remedies,
+    details,
+    ...(suggestions.length > 0 && { suggestions }),
+  };
 }
 
 export class CallError extends CodedError {
   readonly remedies: readonly Remedy[];
+  readonly suggestions: readonly Suggestion[];
 
-  constructor({ code, message, remedies, details }: ErrorPayload) {
+  constructor({ code, message, remedies, suggestions = [], details }: ErrorPayload) {
     super(code, message, { details });
     this.remedies = remedies;
+    this.suggestions = suggestions;
   }
 }
 

@@ -7,7 +7,6 @@ export {
   bootTemporaryCluster,
   checkBootFlags,
   formatBootFlags,
-  formatClientFlags,
   requireProgram,
 } from './temporary-cluster/boot.js';
 export type { BootFlags } from './temporary-cluster/boot.js';

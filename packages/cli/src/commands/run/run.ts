@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { attributeToFile, listValues, readClusterFile } from '@corral/cluster/internal';
+import { listValues, readClusterFile } from '@corral/cluster/internal';
 import { eventEndTime, highestEventId } from '@corral/cluster/words';
 import {
   ClusterError,
@@ -34,7 +34,7 @@ import { readInteger } from '../../options/options.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
-import { adaptFaultAdvice } from '../../render/remedies.js';
+import { adaptRemedies } from '../../render/remedies.js';
 import { renderTimeline } from './timeline.js';
 import type { RunRecord } from './timeline.js';
 import { NoRequestsWarning, warnOfBypass } from './no-requests-warning.js';
@@ -82,11 +82,7 @@ export async function runWithCluster(
   const file = await readClusterFile(flags.config, context.folder);
   // The harness opens the ports before the cluster boots.
   const port = flags.port ?? listValues(file, 'port');
-  return bootAndRun(command, { ...flags, file, ...(port && { port }) }, context, runCli).catch(
-    (error: unknown) => {
-      throw attributeToFile(error, file);
-    },
-  );
+  return bootAndRun(command, { ...flags, file, ...(port && { port }) }, context, runCli);
 }
 
 async function bootAndRun(
@@ -119,7 +115,11 @@ async function bootAndRun(
   try {
     // Validate the faults first, so that the tests do not run for an impossible fault.
     for (const { args } of faults) {
-      const code = await runFaultCommand({ cluster, context, runCli }, args, '--check');
+      const code = await runFaultCommand(
+        { cluster, command, flags, context, runCli },
+        args,
+        '--check',
+      );
       if (code !== 0) return code;
     }
     harness = await createHarness(cluster);
@@ -349,19 +349,23 @@ async function injectOnSchedule(
 }
 
 async function runFaultCommand(
-  { cluster, context, runCli }: Pick<RunSession, 'cluster' | 'context' | 'runCli'>,
+  {
+    cluster,
+    command,
+    flags,
+    context,
+    runCli,
+  }: Pick<RunSession, 'cluster' | 'command' | 'flags' | 'context' | 'runCli'>,
   args: readonly string[],
   ...extraArgs: readonly string[]
 ): Promise<number> {
   let errorOutput = '';
   const streams = { stdout: () => undefined, stderr: (text: string) => void (errorOutput += text) };
   const argv = ['fault', ...args, ...extraArgs, '-q', '-n', cluster.name];
-  const code = await runCli(argv, { ...context, streams });
+  const adaptError = (error: unknown) => adaptRemedies(error, { name: 'run', flags, command });
+  const code = await runCli(argv, { ...context, streams, adaptError });
   if (code !== 0)
-    printErr(
-      context,
-      `corral: cannot inject the fault "${args.join(' ')}": ${adaptFaultAdvice(errorOutput)}`,
-    );
+    printErr(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
   return code;
 }
 

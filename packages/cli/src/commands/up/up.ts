@@ -21,7 +21,8 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import {
-  attributeToFile,
+  editUpCommands,
+  explainSource,
   findChangedSettings,
   listValues,
   findNamespaceLimits,
@@ -85,9 +86,7 @@ export async function runUp(
   const file = await selectClusterFile(argument ?? flags.name, flags, context);
   if (file === undefined) return bringUp(argument, flags, context);
   const name = argument ?? flags.name ?? listValues(file, 'name')?.[0];
-  return bringUp(name, flags, context, file).catch((error: unknown) => {
-    throw attributeToFile(error, file);
-  });
+  return bringUp(name, flags, context, file);
 }
 
 async function bringUp(
@@ -112,11 +111,7 @@ async function bringUp(
     readCloudConfigs(texts, (text) => flagWarnings.push(text), keptPlan?.nodes),
   );
   const { environment } = context;
-  const {
-    spec: requestedSpec,
-    sources,
-    runtimeReason: reason,
-  } = await resolveSpec({
+  const resolved = await resolveSpec({
     caller: 'up',
     request,
     file,
@@ -124,6 +119,10 @@ async function bringUp(
     existing: keptPlan,
     detectRuntime: flags.dev === true ? () => detectDevRuntime(existing, context) : undefined,
   });
+  const { spec: requestedSpec, sources, runtimeReason: reason } = resolved;
+  const rethrow = (error: unknown): never => {
+    throw explainSource(error, resolved);
+  };
   const { runtime = 'process' } = requestedSpec;
   if (flags.quiet !== true) printErr(context, formatBanner(name, { runtime, why: reason }));
   for (const text of flagWarnings) printErr(context, `  warning  ${text}\n`);
@@ -145,9 +144,9 @@ async function bringUp(
     devCodeDir: devCode?.dir,
     clusterFile: file?.path,
   };
-  if (replaced !== undefined) await checkReplacement(spec, context);
+  if (replaced !== undefined) await checkReplacement(spec, context).catch(rethrow);
   if (flags.dryRun === true) {
-    await printDryRun(spec, existing, replaced, format, context);
+    await printDryRun(spec, existing, replaced, format, context).catch(rethrow);
     return;
   }
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
@@ -159,7 +158,7 @@ async function bringUp(
       // The rejected option may exist only in code that is not deployed yet.
       if (isRunning && hasErrorCode(error, 'E_CONFIG'))
         await warnOfOutdatedCode(await existing.status(), flags, context);
-      throw error;
+      return rethrow(error);
     },
   );
   // Nodes report their units as they boot, so right after a boot the unit status costs nothing.
@@ -239,15 +238,7 @@ function formatBanner(name: string, { runtime, why: reason }: ChosenRuntime): st
 /** A corrected command must replace the cluster too. */
 async function checkReplacement(spec: ClusterSpec, { home, environment }: Context): Promise<void> {
   await Cluster.check(home, spec, environment).catch((error: unknown) => {
-    if (!(error instanceof ClusterError)) throw error;
-    const command = `corral up ${spec.name} ` as const;
-    throw error.withRemedies(
-      error.remedies.map((remedy): Remedy =>
-        remedy.startsWith(command) && !remedy.includes('--recreate')
-          ? `${command}--recreate ${remedy.slice(command.length)}`
-          : remedy,
-      ),
-    );
+    throw editUpCommands(error, ({ extraArgs }) => ({ extraArgs: ['--recreate', ...extraArgs] }));
   });
 }
 

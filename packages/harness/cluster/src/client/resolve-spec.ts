@@ -1,19 +1,20 @@
 // Turns options into a complete spec, for every command, the fixtures and the library. In order of
 // precedence, a value comes from the request, the cluster file, the environment, the existing
 // cluster or the caller's defaults.
-import { listValues } from '../model/cluster-file/cluster-file.js';
+import { ClusterError } from '@corral/kit';
+import { listValues, locateError } from '../model/cluster-file/cluster-file.js';
 import type { ClusterFile } from '../model/cluster-file/cluster-file.js';
-import { fileKeys } from '../model/cluster-file/keys.js';
 import { readClusterFile } from '../model/cluster-file/read.js';
 import { readCloudConfig } from '../model/plan/cloud-config.js';
 import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
 import { inferNodeCounts, roles } from '../model/plan/node-slots.js';
-import { parseOptions } from '../model/plan/option-texts.js';
+import { omitEqualOptions, parseOptions } from '../model/plan/option-texts.js';
+import type { OptionTexts } from '../model/plan/option-texts.js';
 import { splitEntry } from '../model/plan/option-types.js';
 import { optionList, clusterOptions } from '../model/plan/options.js';
 import type { SpecRequest } from '../model/plan/options.js';
 import { constrainNodeCounts, presetLayouts } from '../model/plan/presets.js';
-import { readStoredOptions } from '../model/planner/up-command.js';
+import { editUpCommands, readStoredOptions } from '../model/planner/up-command.js';
 import type { PartialSpec } from '../model/planner/up-options.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { chooseRuntime, defaultRuntime } from '../nodes/choose-runtime.js';
@@ -87,6 +88,22 @@ export async function resolvePartialSpec(
   return resolveSpec({ caller, request, file, environment });
 }
 
+/**
+ * If `error` rejects a value from the cluster file, returns an error that points there. Otherwise,
+ * removes what the file already says from the suggested commands.
+ */
+export function explainSource(error: unknown, { file, sources }: ResolvedSpec): unknown {
+  if (file === undefined || !(error instanceof ClusterError)) return error;
+  const { flag = '', value = '' } = error.option ?? {};
+  const source = sources.get(flag) ?? sources.get(`${flag} ${splitEntry(value)[0]}`);
+  const entry = file.values[flag]?.findLast(({ text }) => text === value);
+  if (source === 'file' && entry !== undefined) return locateError(file, entry.offset, error);
+  const fileOptions = { store: ['corral'], ...listFileOptions(file) };
+  return editUpCommands(error, ({ config, options }) =>
+    config === file.path ? { options: omitEqualOptions(options, fileOptions) } : {},
+  );
+}
+
 /** Returns undefined if the runtime depends on what the host offers. */
 export function selectRuntime({
   caller,
@@ -129,9 +146,12 @@ function listLayers({
   return layers.set('file', fileRequest).set('request', request);
 }
 
+function listFileOptions(file: ClusterFile): OptionTexts {
+  return Object.fromEntries(Object.keys(file.values).map((key) => [key, listValues(file, key)]));
+}
+
 function parseFile(file: ClusterFile): SpecRequest {
-  const texts = Object.fromEntries(fileKeys.map((key) => [key, listValues(file, key)]));
-  return parseOptions(texts, (entries) =>
+  return parseOptions(listFileOptions(file), (entries) =>
     Object.fromEntries(
       entries.map(splitEntry).map(([target, path]) => [target, readCloudConfig(path)]),
     ),

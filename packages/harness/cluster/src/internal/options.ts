@@ -1,6 +1,6 @@
 // The table of cluster options, without the rest of the package. It may change in any release.
 export {
-  formatOptions,
+  omitEqualOptions,
   parseOptions,
   pickOptions,
   toArguments,

@@ -6,7 +6,7 @@ export { exitCodes, hasErrorCode } from '@corral/kit';
 export type { ClusterErrorCode } from '@corral/kit';
 
 export interface ClusterError
-  extends Error, Omit<KitClusterError, 'remedies' | 'withRemedies' | keyof Error> {
+  extends Error, Pick<KitClusterError, 'code' | 'details' | 'exitCode'> {
   readonly remedies: readonly string[];
   withRemedies(remedies: readonly string[]): ClusterError;
 }

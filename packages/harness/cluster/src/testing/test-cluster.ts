@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { currentUserId } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
-import { attributeToFile } from '../model/cluster-file/cluster-file.js';
 import type { Environment } from '../model/runtime/provider.js';
-import { resolvePartialSpec, selectRuntime } from '../client/resolve-spec.js';
+import { explainSource, resolvePartialSpec, selectRuntime } from '../client/resolve-spec.js';
 import type { PartialSpec } from '../model/planner/up-options.js';
 
 /**
@@ -30,7 +29,7 @@ export async function bootTestCluster(
   environment: Environment,
 ): Promise<Cluster> {
   const name = `test-${randomBytes(4).toString('hex')}`;
-  const { spec, file } = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);
+  const resolved = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);
   await removeAbandonedClusters(testHome);
   return Cluster.up({
     home: testHome,
@@ -41,9 +40,9 @@ export async function bootTestCluster(
       printedWarnings.add(progress.text);
       process.stderr.write(`corral: warning: ${progress.text}\n`);
     },
-    spec,
+    spec: resolved.spec,
   }).catch((error: unknown) => {
-    throw file === undefined ? error : attributeToFile(error, file);
+    throw explainSource(error, resolved);
   });
 }
 

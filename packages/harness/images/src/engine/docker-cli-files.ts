@@ -2,7 +2,7 @@
 // DOCKER_CONFIG and DOCKER_CERT_PATH.
 import { join } from 'node:path';
 import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
-import { processRuntimeRemedy } from './host-system.js';
+import { processRuntimeAdvice } from './host-system.js';
 
 const fileBytesMax = 16 * 1024 * 1024;
 
@@ -22,7 +22,7 @@ export function readDockerCliFile(file: string): string {
     if (!(error instanceof TooLargeError)) throw error;
     throw new ClusterError('E_NO_DOCKER', `cannot read ${file}: ${error.message}`, {
       cause: error,
-      remedies: ['check DOCKER_CONFIG and DOCKER_CERT_PATH', processRuntimeRemedy],
+      remedies: ['check DOCKER_CONFIG and DOCKER_CERT_PATH', processRuntimeAdvice],
     });
   }
 }

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { ClusterError, homeDirectory, currentUserId, systemErrorCode } from '@corral/kit';
 import { dockerConfigDir, readDockerCliFile } from './docker-cli-files.js';
 import { outerDockerHost } from './docker-host.js';
-import { isLinuxHost, processRuntimeRemedy } from './host-system.js';
+import { isLinuxHost, processRuntimeAdvice } from './host-system.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -105,7 +105,7 @@ function selectedContextEndpoint(
       `the Docker context "${name}" (${selectedBy}) ${reason}`,
       {
         details: { context: name },
-        remedies: ['choose another context: docker context use default', processRuntimeRemedy],
+        remedies: ['choose another context: docker context use default', processRuntimeAdvice],
       },
     );
   };

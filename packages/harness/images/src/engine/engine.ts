@@ -15,7 +15,7 @@ import { createHttpsAgent } from '@corral/kit/internal';
 import { readDockerCliFile } from './docker-cli-files.js';
 import { queryMinApiVersion, queryVersions } from './engine-version.js';
 import type { EngineVersions } from './engine-version.js';
-import { isLinuxHost, processRuntimeRemedy } from './host-system.js';
+import { isLinuxHost, processRuntimeAdvice } from './host-system.js';
 import { candidateEndpoints } from './endpoints.js';
 import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 
@@ -130,7 +130,7 @@ function checkMinVersion(address: string, { version, apiVersion }: EngineVersion
       'E_DOCKER_OLD',
       `the Docker daemon at ${address} is version ${version} (API ${apiVersion}), but Corral ` +
         `needs 20.10 (API ${apiVersionMin}) or later for private cgroup namespaces`,
-      { remedies: ['upgrade Docker', processRuntimeRemedy] },
+      { remedies: ['upgrade Docker', processRuntimeAdvice] },
     );
   }
 }
@@ -149,7 +149,7 @@ function checkRequestedApiVersion(
     throw new ClusterError('E_DOCKER_OLD', `DOCKER_API_VERSION=${requested}: ${reason}`, {
       remedies: [
         `set DOCKER_API_VERSION=${apiVersion}, which this daemon supports`,
-        processRuntimeRemedy,
+        processRuntimeAdvice,
       ],
     });
   };
@@ -215,9 +215,9 @@ function createConnectError(
           ? [
               `sudo usermod -aG docker ${shellQuote(user)}  # then log in again`,
               'use rootless Docker',
-              processRuntimeRemedy,
+              processRuntimeAdvice,
             ]
-          : ['start Docker Desktop, Colima or OrbStack as this user', processRuntimeRemedy],
+          : ['start Docker Desktop, Colima or OrbStack as this user', processRuntimeAdvice],
       },
     );
   }
@@ -230,7 +230,7 @@ function createConnectError(
         ? (['unset DOCKER_HOST if it points to a daemon that no longer exists'] as const)
         : []),
       ...(isContext ? (['use another context: docker context use default'] as const) : []),
-      processRuntimeRemedy,
+      processRuntimeAdvice,
     ],
   });
 }

@@ -1,6 +1,7 @@
 // Supervises the runs of a search until the first request reaches Corral's cluster. Until then, it is possible that
 // the tests connect to another address, where the user's own server may be listening.
 import { ClusterError, systemClock } from '@corral/kit';
+import type { Suggestion } from '@corral/kit/internal';
 import { findSkipMessage } from '../runners/output.js';
 import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
@@ -55,10 +56,14 @@ export class ConnectionMonitor implements TestEnvironment {
     return this.#isConnected;
   }
 
-  /** The start of a `corral run` command that serves the same addresses. It does not open the default port by itself. */
-  get runCommand(): string {
-    const portOption = this.#hasDefaultPort ? ` --port ${this.#environment.usualPort?.number}` : '';
-    return `${this.#options.protocol.run}${portOption}`;
+  /** Suggests a `corral run` command that serves the same addresses. It does not open the default port by itself. */
+  suggestBaselineRun(tests: 'it' | 'them', ...args: readonly string[]): Suggestion {
+    const prefix = `make ${tests} pass without faults first: ` as const;
+    const extraArgs = this.#hasDefaultPort
+      ? [`--port ${this.#environment.usualPort?.number}`, ...args]
+      : args;
+    const command = [this.#options.protocol.run, ...extraArgs].join(' ');
+    return { kind: 'rerun', prefix, extraArgs, text: `${prefix}${command} -- COMMAND` };
   }
 
   get hasDefaultPort(): boolean {

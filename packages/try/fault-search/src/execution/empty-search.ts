@@ -46,7 +46,7 @@ export function rejectEmptySearch(
   const excluded = tests.filter(({ exclusion }) => exclusion !== undefined);
   const [first] = excluded;
   if (first?.exclusion !== undefined && excluded.length === tests.length) {
-    throw createExclusionError(first, first.exclusion, monitor.runCommand);
+    throw createExclusionError(first, first.exclusion, monitor);
   }
   if (first === undefined && shard === undefined) throw protocol.unasked(runs);
 }
@@ -79,7 +79,7 @@ function createNoRequestError(
 function createExclusionError(
   state: TestState,
   { reason, shown: run }: Exclusion,
-  runCommand: string,
+  monitor: ConnectionMonitor,
 ): ClusterError {
   const name = getTestName(state);
   const runCount = state.baselines.length;
@@ -87,7 +87,7 @@ function createExclusionError(
     const failedCount = state.baselines.filter(({ code }) => code !== 0).length;
     const message = `${name} failed ${failedCount} of ${runCount} runs without a fault, and it has no concurrent writes that Corral could reorder`;
     return new ClusterError('E_FAILED', message, {
-      remedies: [`make it pass without faults first: ${runCommand} --repeat 20 -- COMMAND`],
+      remedies: [monitor.suggestBaselineRun('it', '--repeat 20')],
     });
   }
   const problem =
@@ -99,7 +99,7 @@ function createExclusionError(
     'E_FAILED',
     `${name} ${problem}:\n${lines.map((line) => `  ${line}`).join('\n')}`,
     {
-      remedies: [`make it pass without faults first: ${runCommand} -- COMMAND`],
+      remedies: [monitor.suggestBaselineRun('it')],
     },
   );
 }

@@ -48,7 +48,7 @@ export function rejectFailingSuite(
   throw new ClusterError('E_FAILED', message, {
     remedies: [
       ...(failure.run.isHung ? (['increase --run-timeout'] as const) : []),
-      `make them pass without faults first: ${monitor.runCommand} -- COMMAND`,
+      monitor.suggestBaselineRun('them'),
       ...(failure.failedCount < tests.length
         ? (['--test ID  # searches one test that you know to pass'] as const)
         : []),

@@ -2,7 +2,7 @@
 // runs.
 import { randomBytes } from 'node:crypto';
 import { Cluster, homeAllowsPrograms } from '@corral/cluster';
-import { isCentral, resolveSpec } from '@corral/cluster/internal';
+import { explainSource, isCentral, resolveSpec } from '@corral/cluster/internal';
 import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
 import { UsageError, readPorts, withUserPath } from '@corral/kit/internal';
 import type { ClusterFile } from '@corral/cluster/internal';
@@ -37,14 +37,8 @@ const sparePorts = { client: 6479, peer: 6480 };
 export function formatBootFlags(flags: BootFlags, options = pickOptions(flags)): readonly string[] {
   return [
     ...(flags.config === undefined ? [] : [`--config ${shellQuote(flags.config)}`]),
+    // The cluster's own ports may differ from those that the user passed.
     ...toArguments({ ...options, port: undefined }),
-    ...formatClientFlags(flags),
-  ];
-}
-
-/** Formats the flags that determine how the tests connect. */
-export function formatClientFlags(flags: BootFlags): readonly string[] {
-  return [
     ...toArguments({ port: flags.port }),
     ...(flags.env ?? []).map((value) => `--env ${shellQuote(value)}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
@@ -139,7 +133,11 @@ export async function bootTemporaryCluster(
       progress.on(
         event.kind === 'warning' ? { ...event, text: withoutCloudConfigAdvice(event.text) } : event,
       ),
-  }).finally(() => progress.close());
+  })
+    .catch((error: unknown) => {
+      throw explainSource(error, resolved);
+    })
+    .finally(() => progress.close());
   const { etcd } = cluster.plan;
   if (etcd !== undefined && flags.quiet !== true) {
     context.printErr(`corral: the members run etcd ${etcd.version} (${etcd.file})\n`);

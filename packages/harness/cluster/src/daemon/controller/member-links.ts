@@ -5,7 +5,7 @@ import { linksAmong } from '@corral/check';
 import type { DirectedLink } from '@corral/check';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Membership } from '../../model/status/membership.js';
-import { nameFlag } from '../../model/status/missing-nodes.js';
+import { suggestFault } from '../../model/status/suggest-fault.js';
 import { isCentral } from '../../model/status/status.js';
 
 /** Throws ClusterError E_FAULT_UNAVAILABLE if a voter runs outside the cluster's nodes, where no link can be cut. */
@@ -29,9 +29,7 @@ export function listMemberLinks({ nodes, name }: ClusterPlan): readonly Directed
     `"${name}" has only one central node, which is the leader whenever it is running`,
     {
       details: { fault: 'no-leader' },
-      remedies: [
-        `corral fault pause ${onlyNode} --for 5s${nameFlag(name)}  # stops all responses for 5 s`,
-      ],
+      remedies: [suggestFault(name, `pause ${onlyNode} --for 5s`, 'stops all responses for 5 s')],
     },
   );
 }

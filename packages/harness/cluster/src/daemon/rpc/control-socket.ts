@@ -17,7 +17,7 @@ import {
   systemErrorCode,
   tryOrUndefined,
 } from '@corral/kit';
-import { isOutOfDescriptors, mayBeListening } from '@corral/kit/internal';
+import { isOutOfDescriptors, mayBeListening, attachSuggestions } from '@corral/kit/internal';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { createSecret } from './revision.js';
@@ -111,7 +111,8 @@ export async function sendControlCall(
     return await sendWhenReachable(state, prepareForVerifiedDaemon, options);
   } catch (error) {
     if (error instanceof CallError) {
-      const { code, message, remedies, details } = error;
+      const { code, message, details } = error;
+      const remedies = attachSuggestions(error);
       throw new ClusterError(code as ClusterErrorCode, message, { remedies, details });
     }
     const errorCode = systemErrorCode(error) ?? '';

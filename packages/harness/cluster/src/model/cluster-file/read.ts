@@ -12,10 +12,10 @@ import {
 import { isCloudConfigTarget } from '../plan/node-slots.js';
 import { formatRule, parseMountRule } from '../plan/rule-syntax.js';
 import { splitEntry } from '../plan/option-types.js';
-import { clusterOptions, namePattern } from '../plan/options.js';
+import { namePattern } from '../plan/options.js';
 import { checkValue } from '../planner/check-spec.js';
 import { toFlagEntries } from '../store-settings/requested-settings.js';
-import { fileError } from './cluster-file.js';
+import { locateError } from './cluster-file.js';
 import type { ClusterFile, FileSource, FileValue } from './cluster-file.js';
 import { fileKeys } from './keys.js';
 
@@ -76,7 +76,7 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
         return { text: resolveValue(key, text, origin), offset };
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
-        throw fileError(source, offset, error.message.replace(/^--/, ''), error.remedies);
+        throw locateError(source, offset, error);
       }
     });
     if (resolved !== undefined) values[key] = resolved;
@@ -84,12 +84,12 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
   return { ...source, path: join(origin.dir, basename(source.file)), values };
 }
 
-/** Checks only what the planner cannot. `attributeToFile` locates the planner's errors. */
+/** Checks only what the planner cannot. `explainSource` locates the planner's errors. */
 function resolveValue(key: string, text: string, origin: Origin): string {
   if (key === 'mount') return resolveMount(text, origin);
   if (key === 'cloud-config') return resolveCloudConfig(text, origin);
   if (key === 'set') return resolveSetting(text, origin);
-  if (key === 'port') checkValue(clusterOptions.ports, text);
+  if (key === 'port') checkValue('ports', text);
   if (key !== 'name' || namePattern.test(text)) return text;
   throw new ClusterError('E_CONFIG', `"${text}" is not a valid cluster name`, {
     remedies: ['use at most 39 characters from a-z, 0-9, - and _'],

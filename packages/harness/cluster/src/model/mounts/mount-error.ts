@@ -2,11 +2,15 @@
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { MountRule } from '../plan/cluster-plan.js';
+import { formatRule } from '../plan/rule-syntax.js';
 
 export function mountError(
-  { source, path }: MountRule,
+  rule: MountRule,
   reason: string,
   ...remedies: readonly Remedy[]
 ): ClusterError {
-  return new ClusterError('E_CONFIG', `cannot mount ${source} at ${path}: ${reason}`, { remedies });
+  return new ClusterError('E_CONFIG', `cannot mount ${rule.source} at ${rule.path}: ${reason}`, {
+    option: { flag: 'mount', value: formatRule(rule), reason },
+    remedies,
+  });
 }

@@ -1,28 +1,25 @@
 // Parses and formats the values of `--publish`, `--mount` and `--load-image`. Does no I/O.
 import { posix } from 'node:path';
-import { ClusterError } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
 import type { ImageRule, MountRule, NodeRule, PublishRule } from './cluster-plan.js';
 import { isCloudConfigTarget } from './node-slots.js';
+import { optionError } from './option-error.js';
 
-/** The flag for each field of a spec that holds rules. */
-export const ruleFlags = { mount: 'mount', loadImage: 'load-image', publish: 'publish' } as const;
+/** The fields of a spec that hold rules. */
+export const ruleFields = ['mount', 'loadImage', 'publish'] as const;
 
-export type RuleField = keyof typeof ruleFlags;
-
-export const ruleFields = Object.keys(ruleFlags) as readonly RuleField[];
+export type RuleField = (typeof ruleFields)[number];
 
 /** Throws ClusterError E_CONFIG, as do the other parsers. */
 export function parsePublishRule(text: string): PublishRule {
   const { value, ...scope } = splitTarget('publish', text);
   const [, hostPort, port] = /^(?:(\d+):)?(\d+)$/.exec(value) ?? [];
   if (port === undefined) {
-    throw ruleError('publish', text, 'expected [ROLE|NODE=][HOST_PORT:]PORT', [
+    throw optionError('publish', text, 'expected [ROLE|NODE=][HOST_PORT:]PORT', [
       'use a value such as w1=8080:8000; it is always a TCP port on 127.0.0.1',
     ]);
   }
   if ([hostPort ?? port, port].map(Number).some((number) => number < 1 || number > 65_535))
-    throw ruleError('publish', text, 'a port must be between 1 and 65535');
+    throw optionError('publish', text, 'a port must be between 1 and 65535');
   return {
     ...scope,
     port: Number(port),
@@ -35,13 +32,13 @@ export function parseMountRule(text: string): MountRule {
   const { value, ...scope } = splitTarget('mount', text);
   const [, source, nodePath, mode] = /^(.+):(\/[^:]*)(?::(r[ow]))?$/.exec(value) ?? [];
   if (source === undefined || nodePath === undefined || /\p{Cc}/u.test(value)) {
-    throw ruleError('mount', text, 'expected [ROLE|NODE=]HOST_PATH:NODE_PATH[:rw]', [
+    throw optionError('mount', text, 'expected [ROLE|NODE=]HOST_PATH:NODE_PATH[:rw]', [
       'use an absolute path on the node, as in worker=./app:/opt/app',
     ]);
   }
   const path = posix.resolve(nodePath);
   if (path === '/') {
-    throw ruleError('mount', text, "a mount cannot replace the node's root directory", [
+    throw optionError('mount', text, "a mount cannot replace the node's root directory", [
       'use a path such as /opt/app',
     ]);
   }
@@ -51,7 +48,7 @@ export function parseMountRule(text: string): MountRule {
 export function parseImageRule(text: string): ImageRule {
   const { value: image, ...scope } = splitTarget('loadImage', text);
   if (/^[a-z\d][\w.:/@-]*$/i.test(image)) return { ...scope, image };
-  throw ruleError('loadImage', text, 'expected [ROLE|NODE=]IMAGE', [
+  throw optionError('loadImage', text, 'expected [ROLE|NODE=]IMAGE', [
     "use the name of an image in the host's Docker, as in worker=myapp:dev",
   ]);
 }
@@ -64,21 +61,12 @@ export function formatRule(rule: PublishRule | MountRule | ImageRule): string {
   return `${prefix}${rule.hostPort === undefined ? '' : `${rule.hostPort}:`}${rule.port}`;
 }
 
-export function ruleError(
-  field: RuleField,
-  text: string,
-  reason: string,
-  remedies: readonly Remedy[] = [],
-): ClusterError {
-  return new ClusterError('E_CONFIG', `--${ruleFlags[field]} ${text}: ${reason}`, { remedies });
-}
-
 /** An equals sign after a slash belongs to a path. */
 export function splitTarget(field: RuleField, text: string): NodeRule & { readonly value: string } {
   const [, target, value = text] = /^([^=/]*)=(.*)$/.exec(text) ?? [];
   if (target === undefined) return { value };
   if (isCloudConfigTarget(target)) return { target, value };
-  throw ruleError(field, text, `"${target}" is not a role or a node`, [
+  throw optionError(field, text, `"${target}" is not a role or a node`, [
     'use central, worker, or the position of a node, such as n1 or w2',
   ]);
 }

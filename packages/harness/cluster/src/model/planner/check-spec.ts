@@ -19,61 +19,56 @@ import {
   roles,
   slotIndex,
 } from '../plan/node-slots.js';
-import { inferPreset, planToSpec, formatUpCommand } from './up-command.js';
+import { inferPreset, planToSpec, formatUpCommand, suggestUp } from './up-command.js';
 import { checkBareSize, linuxRemedies } from '../plan/bare-limits.js';
 import { addNodeWithFileCommand } from '../status/missing-nodes.js';
 import { formatOptions } from '../plan/option-texts.js';
-import { namePattern, optionList } from '../plan/options.js';
-import type { ClusterOption } from '../plan/options.js';
+import { clusterOptions, namePattern, optionList } from '../plan/options.js';
+import type { OptionField } from '../plan/options.js';
+import { optionError } from '../plan/option-error.js';
 
 /** Throws ClusterError E_CONFIG if the spec is invalid. */
 export function checkSpec(spec: ClusterSpec, existing?: ClusterPlan): void {
   const { name, ports = [], preset = 'plain' } = spec;
-  const configError = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
   if (!namePattern.test(name)) {
-    throw configError(
+    throw new ClusterError(
+      'E_CONFIG',
       `"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`,
     );
   }
   const texts = formatOptions(spec);
   for (const option of optionList)
-    for (const text of texts[option.flag] ?? []) checkValue(option, text);
+    for (const text of texts[option.flag] ?? []) checkValue(option.field, text);
   if (spec.isBare === true) checkBareSize(spec);
   const repeatedPort = ports.find((port, i) => ports.indexOf(port) !== i);
-  if (repeatedPort !== undefined) throw configError(`--port ${repeatedPort}: specified twice`);
+  if (repeatedPort !== undefined) throw optionError('ports', repeatedPort, 'specified twice');
   checkFailover(spec);
-  checkSettings(spec, (set) => formatUpCommand({ ...spec, set }), existing);
+  checkSettings(spec, (set) => suggestUp({ ...spec, set }), existing);
   for (const role of ['central', 'workers'] as const) {
     const reason = explainFixedCount(preset, role, spec[role]);
     if (reason === undefined) continue;
-    throw new ClusterError('E_CONFIG', `--${role} ${spec[role]}: ${reason}`, {
-      remedies: [
-        formatUpCommand({ ...spec, ...constrainNodeCounts(preset, spec) }),
-        formatUpCommand({ ...spec, preset: suggestLargerPreset(preset, spec) }),
-      ],
-    });
+    throw optionError(role, spec[role], reason, [
+      suggestUp({ ...spec, ...constrainNodeCounts(preset, spec) }),
+      suggestUp({ ...spec, preset: suggestLargerPreset(preset, spec) }),
+    ]);
   }
   const { runtime } = presetLayouts[preset];
   if (runtime === undefined || spec.runtime === runtime) return;
-  throw new ClusterError(
-    'E_CONFIG',
-    `--preset ${preset} needs container nodes: process nodes have no Docker daemon`,
-    { remedies: [formatUpCommand({ ...spec, runtime })] },
-  );
+  const reason = 'needs container nodes: process nodes have no Docker daemon';
+  throw new ClusterError('E_CONFIG', `--preset ${preset} ${reason}`, {
+    option: { flag: 'preset', value: preset, reason },
+    remedies: [suggestUp({ ...spec, runtime })],
+  });
 }
 
 /** Throws ClusterError E_CONFIG if `text` is outside the option's choices or range. */
-export function checkValue({ flag, schema }: ClusterOption, text: string): void {
-  const { type, enum: choices, minimum = 0, maximum = Infinity } = schema;
+export function checkValue(field: OptionField, text: string): void {
+  const { type, enum: choices, minimum = 0, maximum = Infinity } = clusterOptions[field].schema;
   if (choices?.includes(text) === false)
-    throw new ClusterError('E_CONFIG', `--${flag} ${text}: must be one of ${choices.join(', ')}`);
-  const number = Number(text);
-  if (type.includes('string') || !type.includes('integer')) return;
-  if (!Number.isInteger(number) || number < minimum || number > maximum)
-    throw new ClusterError(
-      'E_CONFIG',
-      `--${flag} ${text}: must be between ${minimum} and ${maximum}`,
-    );
+    throw optionError(field, text, `must be one of ${choices.join(', ')}`);
+  const isInRange = /^\d+$/.test(text) && Number(text) >= minimum && Number(text) <= maximum;
+  if (type.join() === 'integer' && !isInRange)
+    throw optionError(field, text, `must be between ${minimum} and ${maximum}`);
 }
 
 /** Throws ClusterError E_CONFIG if the spec has a file for a node that the cluster will not have. */

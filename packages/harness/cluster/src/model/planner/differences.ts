@@ -25,7 +25,12 @@ import {
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
 import { outsideEtcdCommand } from '../store-settings/outside-etcd.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
-import { readStoredOptions, formatUpCommand, toNewClusterSpec } from './up-command.js';
+import {
+  readStoredOptions,
+  formatUpCommand,
+  suggestRecreate,
+  toNewClusterSpec,
+} from './up-command.js';
 import type {
   CloudConfigFile,
   ClusterPlan,
@@ -364,7 +369,7 @@ export function clusterExistsError(
           : running
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
-        `${formatUpCommand(newSpec, '--recreate')}  # deletes its data`,
+        suggestRecreate(newSpec),
         `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined, clusterFile: undefined })}  # boots a second cluster`,
       ],
     },

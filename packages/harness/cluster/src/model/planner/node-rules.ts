@@ -18,11 +18,11 @@ import {
   parseImageRule,
   parseMountRule,
   parsePublishRule,
-  ruleError,
   splitTarget,
 } from '../plan/rule-syntax.js';
 import type { RuleField } from '../plan/rule-syntax.js';
-import { formatUpCommand } from './up-command.js';
+import { suggestRecreate, suggestUp } from './up-command.js';
+import { optionError } from '../plan/option-error.js';
 
 /** Returns the rules of a new cluster. Throws ClusterError E_CONFIG. */
 export function planNodeRules(spec: ClusterSpec): Pick<ClusterPlan, RuleField> {
@@ -42,7 +42,7 @@ export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly 
     const rule = parseMountRule(text);
     const conflict = rules.find((other) => other.path === rule.path && overlap(other, rule));
     if (conflict !== undefined) {
-      throw ruleError('mount', text, `${conflict.source} is already mounted at ${rule.path}`, [
+      throw optionError('mount', text, `${conflict.source} is already mounted at ${rule.path}`, [
         'use another path on the node, or mount them on different nodes',
       ]);
     }
@@ -67,7 +67,7 @@ export function planAddableRules(
 function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishRule[] {
   const toKey = (rule: PublishRule): number | string => rule.hostPort ?? formatRule(rule);
   const rejectHostPort = (text: string, { hostPort }: PublishRule, owner: string): never => {
-    throw ruleError('publish', text, `host port ${hostPort} is already used by ${owner}`, [
+    throw optionError('publish', text, `host port ${hostPort} is already used by ${owner}`, [
       'use another host port, or omit it to get a free one',
     ]);
   };
@@ -75,7 +75,7 @@ function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishR
   for (const { text, slots } of listRequests('publish', spec, existing)) {
     // A bare node's address is localhost, so a port could forward to itself.
     if (spec.isBare === true || existing?.portBlock !== undefined)
-      throw ruleError('publish', text, 'process nodes on this system run no units', [
+      throw optionError('publish', text, 'process nodes on this system run no units', [
         'use --runtime docker',
       ]);
     const rule = pinToNode(parsePublishRule(text), slots, text);
@@ -99,7 +99,7 @@ function pinToNode(rule: PublishRule, slots: readonly NodeSlot[], text: string):
   const [target = 'n1'] = slots;
   if (slots.length === 1) return { ...rule, target };
   const reason = `a fixed host port needs a single node, but this selects ${slots.join(' ') || 'none'}`;
-  throw ruleError('publish', text, reason, [
+  throw optionError('publish', text, reason, [
     `use ${formatRule({ ...rule, target })} for one node`,
     `use ${formatRule(withFreePort)} to get a free host port for each node`,
   ]);
@@ -112,10 +112,8 @@ export function planImages(spec: ClusterSpec, existing?: ClusterPlan): readonly 
     if ((spec.runtime ?? existing?.runtime) !== 'docker') {
       const reason = 'this needs container nodes, because process nodes have no Docker daemon';
       const containerSpec = { ...spec, runtime: 'docker' } as const;
-      throw ruleError('loadImage', text, reason, [
-        existing === undefined
-          ? formatUpCommand(containerSpec)
-          : `${formatUpCommand(containerSpec, '--recreate')}  # deletes its data`,
+      throw optionError('loadImage', text, reason, [
+        existing === undefined ? suggestUp(containerSpec) : suggestRecreate(containerSpec),
       ]);
     }
     if (!rules.some((other) => formatRule(other) === formatRule(rule))) rules.push(rule);
@@ -130,14 +128,14 @@ function listRequests(
   existing: ClusterPlan | undefined,
 ): readonly { readonly text: string; readonly slots: readonly NodeSlot[] }[] {
   return (spec[field] ?? []).map((text, i, texts) => {
-    if (texts.indexOf(text) !== i) throw ruleError(field, text, 'specified twice');
+    if (texts.indexOf(text) !== i) throw optionError(field, text, 'specified twice');
     const scope = splitTarget(field, text);
     const allSlots = roles.flatMap((role) =>
       listSlots(existing?.nodes ?? [], role, spec[countKeys[role]]),
     );
     const slots = allSlots.filter((target) => overlap(scope, { target }));
     if (slots.length > 0 || scope.target === 'worker') return { text, slots };
-    throw ruleError(field, text, `"${spec.name}" has no node ${scope.target}`, [
+    throw optionError(field, text, `"${spec.name}" has no node ${scope.target}`, [
       `use a role, or one of its nodes: ${allSlots.join(' ')}`,
     ]);
   });
@@ -156,6 +154,6 @@ function resolveSource(source: string, text: string): string {
   } catch (error) {
     const reason =
       systemErrorCode(error) === 'ENOENT' ? `${path} does not exist` : errorMessage(error);
-    throw ruleError('mount', text, reason, ['correct the path, or create it first']);
+    throw optionError('mount', text, reason, ['correct the path, or create it first']);
   }
 }

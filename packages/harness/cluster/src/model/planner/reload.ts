@@ -33,7 +33,7 @@ import {
 import { effectiveFailover } from '../store-settings/failover-setting.js';
 import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
-import { planToSpec, formatUpCommand } from './up-command.js';
+import { planToSpec, suggestRecreate } from './up-command.js';
 import { validateSettings } from '../store-settings/check-settings.js';
 import type { WithValidators } from '../plan/validators.js';
 import { checkMountPaths } from '../mounts/mount-paths.js';
@@ -135,7 +135,7 @@ function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
   const roleFile = node.ownCloudConfig === undefined ? { [node.role]: node.cloudConfig } : {};
   const newSpec = { ...spec, cloudConfigs: { ...spec.cloudConfigs, ...roleFile } };
   throw new ClusterError('E_CLOUD_CONFIG', message, {
-    remedies: [`${formatUpCommand(newSpec, '--recreate')}  # deletes its data`],
+    remedies: [suggestRecreate(newSpec)],
   });
 }
 

@@ -1,6 +1,7 @@
 // Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
 // differently.
-import { shellQuote } from '@corral/kit';
+import { shellQuote, ClusterError, uncheckedRemedy } from '@corral/kit';
+import type { BootCommand, Suggestion } from '@corral/kit/internal';
 import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
@@ -46,14 +47,58 @@ export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
 }
 
 export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
-  const args = [
-    shellQuote(spec.name),
-    ...(extraArgs === '' ? [] : [extraArgs]),
-    ...(spec.clusterFile === undefined ? [] : [`--config ${shellQuote(spec.clusterFile)}`]),
-    ...(spec.devCodeDir === undefined ? [] : ['--dev']),
-    ...toArguments(listUpOptions(spec)),
-  ];
-  return `corral up ${args.join(' ')}`;
+  return formatCommand(toBootCommand(spec, { extraArgs: extraArgs === '' ? [] : [extraArgs] }));
+}
+
+/** Suggests booting `spec`, in a form that `corral run` and a cluster file can adapt. */
+export function suggestUp(spec: ClusterSpec, additions: Partial<BootCommand> = {}): Suggestion {
+  return toSuggestion(toBootCommand(spec, additions));
+}
+
+export function suggestRecreate(spec: ClusterSpec): Suggestion {
+  return suggestUp(spec, { extraArgs: ['--recreate'], suffix: '  # deletes its data' });
+}
+
+export function suggestCorralStore(spec: ClusterSpec, reason = ''): Suggestion {
+  return suggestUp({ ...spec, store: undefined }, { suffix: `  # uses Corral's etcd${reason}` });
+}
+
+/** Changes each `corral up` that `error` suggests. Returns other errors than ClusterError unchanged. */
+export function editUpCommands(
+  error: unknown,
+  edit: (command: BootCommand) => Partial<BootCommand>,
+): unknown {
+  if (!(error instanceof ClusterError)) return error;
+  return error.mapSuggestions((suggestion) =>
+    suggestion.kind === 'boot' ? toSuggestion({ ...suggestion, ...edit(suggestion) }) : suggestion,
+  );
+}
+
+function toBootCommand(
+  spec: ClusterSpec,
+  { extraArgs = [], ...additions }: Partial<BootCommand>,
+): BootCommand {
+  return {
+    name: spec.name,
+    config: spec.clusterFile,
+    options: listUpOptions(spec),
+    extraArgs: spec.devCodeDir === undefined ? extraArgs : [...extraArgs, '--dev'],
+    ...additions,
+  };
+}
+
+function toSuggestion(command: BootCommand): Suggestion {
+  const { prefix = '', suffix = '' } = command;
+  return {
+    ...command,
+    kind: 'boot',
+    text: uncheckedRemedy(`${prefix}${formatCommand(command)}${suffix}`),
+  };
+}
+
+function formatCommand({ name, extraArgs, config, options }: BootCommand): `corral up ${string}` {
+  const configArgs = config === undefined ? [] : ['--config', shellQuote(config)];
+  return `corral up ${[shellQuote(name), ...extraArgs, ...configArgs, ...toArguments(options)].join(' ')}`;
 }
 
 /** Omits default values, except for those that a cluster file may have changed. */

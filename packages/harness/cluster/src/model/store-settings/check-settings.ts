@@ -3,6 +3,8 @@
 import { ClusterError, nearestName } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { resolveSettingName, flagToEnvVar } from '@corral/kv-raft/settings';
+import { advise } from '@corral/kit/internal';
+import type { Suggestion } from '@corral/kit/internal';
 import { getUserData, locateSetting } from '../plan/cloud-config.js';
 import type { ClusterPlan, ClusterSpec, NodePlan, PlanWarning } from '../plan/cluster-plan.js';
 import { installedValidators, selectValidators } from '../plan/validators.js';
@@ -28,8 +30,14 @@ import type { Settings } from './requested-settings.js';
 import { storeFileVariables, storeSettings, storeVariables } from './store-settings.js';
 import { nodeUrls } from './store-urls.js';
 import { servesV3 } from './v3-setting.js';
+import { optionError } from '../plan/option-error.js';
 
 type SettingsSpec = Pick<ClusterSpec, 'set' | 'store' | 'from'> & WithValidators;
+
+const cloudConfigAdvice = advise(
+  'set it in a cloud-config',
+  'omit it: corral run and corral try do not support this setting',
+);
 
 type CheckContext = {
   readonly spec: SettingsSpec;
@@ -96,7 +104,7 @@ function checkEtcdSetting(
     if (result.kind === 'wrong') throw settingError([name, value], `must be ${result.wanted}`);
     if (result.kind === 'own') {
       throw settingError([name, value], 'this setting is different for each member', [
-        'set it in a cloud-config',
+        cloudConfigAdvice,
       ]);
     }
   }
@@ -109,7 +117,7 @@ function checkEtcdSetting(
   }
   if (name === 'enable-v3' && value !== 'true' && store === 'corral') {
     const reason = 'must be true: the v3 API can only be disabled in a cloud-config';
-    throw settingError([name, value], reason, ['set it in a cloud-config']);
+    throw settingError([name, value], reason, [cloudConfigAdvice]);
   }
   if (turnsV2Off([name, value]) && store === 'corral') {
     const reason =
@@ -164,7 +172,7 @@ function checkServiceOption(setting: Setting, { spec, nodes, rejectUnknown }: Ch
     throw settingError(setting, "the cluster's own configuration depends on this option", [
       unit === undefined
         ? 'run a service of your own: discovery-service --help'
-        : 'set it in a cloud-config',
+        : cloudConfigAdvice,
     ]);
   }
   const names = listServiceValidators(service, spec, nodes).flatMap(
@@ -192,7 +200,10 @@ function checkServiceValues(nodes: readonly NodePlan[], spec: SettingsSpec): voi
     );
     if (problems.includes(undefined)) continue;
     const reason = `${service.program} would not start: ${problems[0] ?? ''}`;
-    throw new ClusterError('E_CONFIG', `${formatSetOptions(options).join(' ')}: ${reason}`);
+    const [first = []] = Object.entries(options);
+    throw new ClusterError('E_CONFIG', `${formatSetOptions(options).join(' ')}: ${reason}`, {
+      option: { flag: 'set', value: first.join('='), reason },
+    });
   }
 }
 
@@ -224,7 +235,7 @@ export function checkSettingNames(
   );
 }
 
-type FormatCommand = (set: Settings) => Remedy;
+type FormatCommand = (set: Settings) => Remedy | Suggestion;
 
 function unknownSettingError(
   { set = {} }: SettingsSpec,
@@ -241,8 +252,12 @@ function unknownSettingError(
   return settingError(invalid, `${reason}; did you mean ${nearest}?`, [correctedCommand]);
 }
 
-function settingError([name, value]: Setting, reason: string, remedies: readonly Remedy[] = []) {
-  return new ClusterError('E_CONFIG', `--set ${name}=${value}: ${reason}`, { remedies });
+function settingError(
+  [name, value]: Setting,
+  reason: string,
+  remedies?: readonly (Remedy | Suggestion)[],
+) {
+  return optionError('set', `${name}=${value}`, reason, remedies);
 }
 
 /**

@@ -42,9 +42,10 @@ export function withFailover(node: NodePlan, failover: Failover): NodePlan {
 /** Throws ClusterError E_CONFIG if the failover mode is unsupported by the chosen store. */
 export function checkFailover({ failover, store }: ClusterSpec): void {
   if (failover === 'quick' && store === 'etcd') {
-    const message =
-      "--failover quick only works with Corral's etcd: a real etcd always waits for its election timeout";
-    throw new ClusterError('E_CONFIG', message, {
+    const reason =
+      "only works with Corral's etcd: a real etcd always waits for its election timeout";
+    throw new ClusterError('E_CONFIG', `--failover quick ${reason}`, {
+      option: { flag: 'failover', value: failover, reason },
       remedies: ['omit --failover', 'omit --store etcd'],
     });
   }

@@ -13,7 +13,7 @@ import { clusterNetwork } from '../../model/plan/addresses.js';
 import { publicHost } from '../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { httpProbe } from '../../model/store-adapters/http-probe.js';
-import { formatUpCommand, planToSpec } from '../../model/planner/up-command.js';
+import { suggestRecreate, planToSpec } from '../../model/planner/up-command.js';
 import { discoveryArgs, discoveryVariables } from '../../model/store-settings/discovery-command.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import { caCertLabel, clusterLabels, resourceName } from './engine/labels.js';
@@ -68,7 +68,7 @@ export class DockerDiscovery {
         'the discovery container is from an earlier release, and takes no options',
         {
           remedies: [
-            `${formatUpCommand(planToSpec(this.#options.plan), '--recreate')}  # deletes its data`,
+            suggestRecreate(planToSpec(this.#options.plan)),
             'remove the option with an empty value: --set NAME=',
           ],
         },

@@ -2,8 +2,8 @@
 // Docker, so that a new Corral daemon can take over from a previous one.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type Docker from 'dockerode';
-import { engineStatusCode, processRuntimeRemedy } from '@corral/images/engine';
-import { shortenImageReference } from '@corral/images/internal';
+import { engineStatusCode } from '@corral/images/engine';
+import { shortenImageReference, processRuntimeAdvice } from '@corral/images/internal';
 import {
   viewLogsRemedy,
   notPausableError,
@@ -617,7 +617,7 @@ function exitedDuringBootError(name: string, container: string, code = -1): Clus
     remedies: [
       `docker logs ${container}`,
       'use a container engine that allows the SYS_ADMIN capability and private cgroup namespaces',
-      processRuntimeRemedy,
+      processRuntimeAdvice,
     ],
   });
 }

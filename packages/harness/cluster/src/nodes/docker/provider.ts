@@ -1,8 +1,13 @@
 // Manages container clusters without going through a Corral daemon. The containers outlive that
 // daemon, and are found by their labels. Most Docker code is imported lazily, so that other
 // commands do not wait for it to load.
-import { connectEngine, processRuntimeRemedy } from '@corral/images/engine';
-import { isLinuxHost, readEngineInfo, shortenImageReference } from '@corral/images/internal';
+import { connectEngine } from '@corral/images/engine';
+import {
+  isLinuxHost,
+  readEngineInfo,
+  shortenImageReference,
+  processRuntimeAdvice,
+} from '@corral/images/internal';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
@@ -15,7 +20,7 @@ import type {
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { ClusterState, canonicalPath, readPlans } from '../../model/state/cluster-state.js';
 import { checkSpec } from '../../model/planner/check-spec.js';
-import { formatUpCommand } from '../../model/planner/up-command.js';
+import { suggestCorralStore } from '../../model/planner/up-command.js';
 import { describeEtcd, findEtcd } from '../host/real-etcd.js';
 import { clusterFilter, toClusterKey } from './engine/labels.js';
 import { requireHostImages } from './images/host-images.js';
@@ -124,7 +129,7 @@ export class DockerProvider implements ClusterProvider {
         'E_UNSUPPORTED_SYSTEM',
         `the Docker daemon at ${engine.address} is on another machine: node ports are published ` +
           "on that machine's loopback address, which cannot be reached from here",
-        { remedies: ['use Corral on that machine', processRuntimeRemedy] },
+        { remedies: ['use Corral on that machine', processRuntimeAdvice] },
       );
     });
     return this.#engine;
@@ -136,10 +141,7 @@ function hostEtcdError(spec: ClusterSpec): ClusterError {
     'E_UNSUPPORTED_SYSTEM',
     "--store etcd needs Linux: container nodes run this machine's etcd binary, and can run only Linux programs",
     {
-      remedies: [
-        `${formatUpCommand({ ...spec, store: undefined })}  # uses Corral's etcd`,
-        'use the dev container, which runs Linux',
-      ],
+      remedies: [suggestCorralStore(spec), 'use the dev container, which runs Linux'],
     },
   );
 }

@@ -8,6 +8,7 @@ import {
   systemErrorCode,
   findWildcardConflict,
 } from '@corral/kit';
+import { advise } from '@corral/kit/internal';
 import { findListenerOwner } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
 
@@ -49,7 +50,10 @@ export function localPortError(port: number, cause: unknown): ClusterError {
       details: { port, pid: owner?.pid },
       remedies: [
         owner === undefined ? 'free the port' : `stop pid ${owner.pid}`,
-        'use another port with --port; for a stopped cluster, run corral up NAME --port N',
+        advise(
+          'use another port with --port; for a stopped cluster, run corral up NAME --port N',
+          'use another port with --port',
+        ),
       ],
     },
   );

@@ -10,11 +10,11 @@ import {
   unbracketHost,
   findWildcardConflict,
 } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { isOutOfDescriptors, advise } from '@corral/kit/internal';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
-import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
+import { planToSpec, suggestUp } from '../../model/planner/up-command.js';
 import { findListenerOwner } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
 import { linuxRemedies } from '../../model/plan/bare-limits.js';
@@ -62,7 +62,7 @@ export async function preflight(
       {
         remedies: [
           'corral gc  # removes leftovers of old clusters',
-          `CORRAL_HOME=ELSEWHERE ${formatUpCommand(planToSpec(plan))}`,
+          suggestUp(planToSpec(plan), { prefix: 'CORRAL_HOME=ELSEWHERE ' }),
         ],
       },
     );
@@ -139,7 +139,7 @@ async function requireNodePort(host: string, port: number, messageSuffix: string
       details: { host, port, pid: owner?.pid },
       remedies: [
         ...(owner === undefined ? [] : ([`stop pid ${owner.pid}`] as const)),
-        'use another port in the cloud-config',
+        advise('use another port in the cloud-config', 'free the port, or use --runtime docker'),
       ],
     },
   );

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { ClusterError, errorMessage, etcdShimDirectory } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkSettingNames } from '../../model/store-settings/check-settings.js';
-import { formatUpCommand } from '../../model/planner/up-command.js';
+import { suggestCorralStore, suggestUp } from '../../model/planner/up-command.js';
 import type { Environment } from '../../model/runtime/provider.js';
 
 const versionMin = { major: 3, minor: 4 };
@@ -33,8 +33,11 @@ export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promis
       process.platform === 'darwin'
         ? 'install it with Homebrew: brew install etcd'
         : 'sudo apt-get install etcd-server  # on Debian and Ubuntu',
-      `PATH=/PATH/TO/ETCD:$PATH ${formatUpCommand(spec)}  # uses an etcd from another directory`,
-      `${formatUpCommand({ ...spec, store: undefined })}  # uses Corral's etcd`,
+      suggestUp(spec, {
+        prefix: 'PATH=/PATH/TO/ETCD:$PATH ',
+        suffix: '  # uses an etcd from another directory',
+      }),
+      suggestCorralStore(spec),
     ],
   });
 }
@@ -45,7 +48,7 @@ export async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd)
   const { stdout } = await promisify(execFile)(file, ['--help'], options);
   const flags = [...stdout.matchAll(/^\s+--([\w-]+)/gm)].map(([, name = '']) => name);
   checkSettingNames(spec, { flags, etcdName: `etcd ${version}` }, (set) =>
-    formatUpCommand({ ...spec, set }),
+    suggestUp({ ...spec, set }),
   );
 }
 

@@ -1,21 +1,7 @@
 // Holds localhost ports in this process and forwards them through the fault proxy to a live member.
 import { localPortError, bindLocalPort } from '@corral/cluster';
-import { ClusterError } from '@corral/kit';
 import type { Listener } from '@corral/kit';
 import type { FaultProxy } from '@corral/fault-proxy';
-
-/**
- * Rethrows the error with only the advice to use `--port`. The default advice also says how to move
- * a stopped cluster to another port, which does not apply to `corral run` and `corral try`.
- */
-export function rethrowPortError(error: unknown): never {
-  if (!(error instanceof ClusterError)) throw error;
-  throw error.withRemedies(
-    error.remedies.map((remedy) =>
-      remedy.includes('corral up') ? 'use another port with --port' : remedy,
-    ),
-  );
-}
 
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
@@ -97,7 +83,7 @@ export class LocalPorts {
     this.#suspended.clear();
     for (const [port, listener] of this.#listeners) {
       await listener.reopen().catch((error: unknown) => {
-        rethrowPortError(localPortError(port, error));
+        throw localPortError(port, error);
       });
     }
   }
@@ -109,7 +95,7 @@ export class LocalPorts {
 
   async #add(port: number): Promise<void> {
     if (this.#listeners.has(port)) return;
-    const listener = await bindLocalPort(port).catch(rethrowPortError);
+    const listener = await bindLocalPort(port);
     this.#listeners.set(port, listener);
     if (this.#isClosed) listener.close();
     else this.#serve?.(listener);

@@ -9,7 +9,7 @@ import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetup } from '../../temporary-cluster/protocol.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
-import { LocalPorts, rethrowPortError } from './local-ports.js';
+import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
 import { readOwnCertificate } from './own-certificate.js';
 import { provideCertificates } from './tls.js';
@@ -19,7 +19,7 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
   const ownCertificate = readOwnCertificate(flags, context.folder);
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
-  await requireLocalPorts(ports).catch(rethrowPortError);
+  await requireLocalPorts(ports);
   const isTls = flags.tls === true;
   // With TLS, this process listens on the user's ports and forwards to a plaintext port of the cluster.
   const clusterPorts = isTls && ports.length > 0 ? [await findFreePort()] : ports;

@@ -1,8 +1,8 @@
 // Checks that a container engine provides cgroups, which nodes need. A rootless engine has them
 // only if systemd delegates them.
-import { processRuntimeRemedy } from '@corral/images/engine';
 import type { EngineInfo } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
+import { processRuntimeAdvice } from '@corral/images/internal';
 
 /**
  * Throws ClusterError E_UNSUPPORTED_SYSTEM if the engine has no cgroup driver, because systemd
@@ -18,7 +18,7 @@ export function checkCgroups(address: string, { CgroupDriver: driver }: EngineIn
       remedies: [
         "use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock",
         'start rootless Docker through systemd, on a machine with cgroup v2',
-        processRuntimeRemedy,
+        processRuntimeAdvice,
       ],
     },
   );

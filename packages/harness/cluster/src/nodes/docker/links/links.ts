@@ -3,11 +3,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isLinuxHost } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
+import { advise } from '@corral/kit/internal';
+import type { Suggestion } from '@corral/kit/internal';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
-import { nameFlag } from '../../../model/status/missing-nodes.js';
+import { suggestFault } from '../../../model/status/suggest-fault.js';
 import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';
 import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -157,7 +158,6 @@ export class DockerLinks {
   }
 
   #resetUnavailableError({ from, to }: DirectedLink): ClusterError {
-    const clusterFlag = nameFlag(this.#plan.name);
     return new ClusterError(
       'E_FAULT_UNAVAILABLE',
       `reset is not available here, because ${this.#kernelName} cannot close the connections ` +
@@ -165,8 +165,12 @@ export class DockerLinks {
       {
         details: { fault: 'reset' },
         remedies: [
-          `corral fault partition ${from} / ${to} --for 2s${clusterFlag}  # cuts the link instead`,
-          ...onLinuxOnly('corral up OTHER-NAME --runtime process  # supports resets'),
+          suggestFault(
+            this.#plan.name,
+            `partition ${from} / ${to} --for 2s`,
+            'cuts the link instead',
+          ),
+          ...suggestProcessNodes('resets'),
         ],
       },
     );
@@ -278,8 +282,12 @@ exit $code`;
         remedies: [
           from === undefined
             ? 'stop your containers on the network of the cluster, to slow down only the clients on the host'
-            : `corral fault slow ${from}:${node} --rate 64kbit${nameFlag(this.#plan.name)}  # limits the rate instead`,
-          ...onLinuxOnly('corral up OTHER-NAME --runtime process  # supports delays'),
+            : suggestFault(
+                this.#plan.name,
+                `slow ${from}:${node} --rate 64kbit`,
+                'limits the rate instead',
+              ),
+          ...suggestProcessNodes('delays'),
         ],
       },
     );
@@ -302,8 +310,9 @@ function onlyLoss({ lossRatio }: LinkRule = healthyLinkRule): LinkRule {
   return { ...healthyLinkRule, lossRatio };
 }
 
-function onLinuxOnly(remedy: Remedy): readonly Remedy[] {
-  return isLinuxHost() ? [remedy] : [];
+function suggestProcessNodes(faults: string): readonly Suggestion[] {
+  const option = `--runtime process  # supports ${faults}` as const;
+  return isLinuxHost() ? [advise(`corral up OTHER-NAME ${option}`, option)] : [];
 }
 
 /** Returns undefined for a worker, which only runs a proxy to the members. */

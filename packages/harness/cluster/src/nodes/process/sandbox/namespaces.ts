@@ -15,7 +15,7 @@ import {
 import { isOutOfDescriptors, requireSpawned } from '@corral/kit/internal';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import { planToSpec, formatUpCommand } from '../../../model/planner/up-command.js';
+import { planToSpec, suggestCorralStore } from '../../../model/planner/up-command.js';
 
 /** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
@@ -216,11 +216,10 @@ async function probeNamespaces(
 export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
   const error = await probeNamespaces('unit');
   if (error === undefined) return;
-  const fallbackCommand = formatUpCommand({ ...planToSpec(plan), store: undefined });
   const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
   throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
     cause: error,
-    remedies: [`${fallbackCommand}  # uses Corral's etcd, which needs no namespaces`],
+    remedies: [suggestCorralStore(planToSpec(plan), ', which needs no namespaces')],
   });
 }
 
