@@ -257,6 +257,7 @@ describe('destructive commands', () => {
     expect(JSON.parse(unchanged.stdout)).toMatchObject({
       name: 'ops',
       would: 'leave',
+      changes: [],
       removes: false,
     });
     expect(JSON.parse(fresh.stdout)).toMatchObject({ name: 'new', would: 'boot', central: 3 });

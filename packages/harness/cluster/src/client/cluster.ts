@@ -1,26 +1,22 @@
 // The library's main class, with one instance for each cluster. It holds no cluster state itself
 // and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
-import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Timeline, ClusterWaiter, Workload, parseFault } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
 import type { ApiName, FaultRecord, FaultSpec, WorkloadOptions } from '@corral/check';
-import { ClusterError, backoff, hasErrorCode, identifyProcess, systemClock } from '@corral/kit';
+import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import { checkRemovable } from '@corral/kit/internal';
 import { RecordingClient } from '@corral/check/internal';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
-import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
-import { checkImages, loadImages } from './load-images.js';
+import { seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
-import { adjustRemediesAfterRollback } from '../model/status/boot-errors.js';
 import type { HealTarget, NodeAction, InspectOptions } from '../model/runtime/runtime.js';
-import { installPrograms, withValidators } from './dev/cluster-code.js';
-import { deployCode, deploySettings, fetchUpgradePlan, runUpgrade } from './rollouts.js';
+import { withValidators } from './dev/cluster-code.js';
+import { deployCode, fetchUpgradePlan, runUpgrade } from './rollouts.js';
 import type { DevOptions, UpgradeOptions } from './rollouts.js';
 import type { CodeRolloutReport } from '../daemon/dev/code-rollout.js';
 import type { UpgradePlan } from '../daemon/upgrade/upgrade-plan.js';
@@ -28,15 +24,10 @@ import type { UpgradeReport } from '../daemon/upgrade/upgrade-nodes.js';
 import { describeForExport, withFaults } from './export/describe.js';
 import type { ExportOptions } from './export/describe.js';
 import type { ExportDataOptions, ExportedData } from './export/data.js';
-import {
-  openAccess,
-  createProvider,
-  createProviderFromState,
-  withDefaultRuntime,
-} from '../nodes/choose-runtime.js';
+import { openAccess, createProviderFromState } from '../nodes/choose-runtime.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
-import { requireLocalPorts, requirePublishedPorts } from '../nodes/host/local-port.js';
-import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
+import { requireLocalPorts } from '../nodes/host/local-port.js';
+import { requireEtcd } from '../nodes/host/real-etcd.js';
 import { getStoreAdapter } from '../model/store-adapters/adapters.js';
 import { readStoreContents } from '../model/store-adapters/contents.js';
 import type { StoreContents } from '../model/store-adapters/contents.js';
@@ -46,27 +37,16 @@ import type { ClientOptions, Etcd3ClientOptions } from './store-clients.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
 import { resolveTarget, resolveTargets, listStoreAddresses } from '../model/status/targets.js';
-import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
-import {
-  listChangedFileWarnings,
-  listDifferences,
-  clusterExistsError,
-} from '../model/planner/differences.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning, Role } from '../model/plan/cluster-plan.js';
-import { parsePublishRule } from '../model/plan/rule-syntax.js';
-import { withAddedRules } from '../model/planner/node-rules.js';
-import { checkPlan, preparePlan } from '../model/planner/prepare-plan.js';
 import {
   dashboardUrl,
   readDashboardAddress,
   writeRedirectFile,
 } from '../model/state/dashboard-address.js';
-import { checkHome } from '../model/state/directory-errors.js';
 import { explainFullDisk } from '../model/status/disk-check.js';
 import { readMembership } from '../model/status/membership-file.js';
 import { withMembership, withoutRemovedNodes } from '../model/status/membership.js';
-import { checkChangedSettings, withCloudConfigs } from '../model/planner/reload.js';
-import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './daemon-client.js';
+import { DaemonClient, waitForTeardown } from './daemon-client.js';
 import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
 import { fetchMetrics, moveLeader, sumMetric } from './member-requests.js';
@@ -88,11 +68,17 @@ import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/s
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
 import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
-import { formatUpCommand } from '../model/planner/up-command.js';
-import type { AddNodeOptions, Progress, UpOptions } from '../model/planner/up-options.js';
+import type {
+  AddNodeOptions,
+  PartialSpec,
+  Progress,
+  UpOptions,
+} from '../model/planner/up-options.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
-import { findChangedSettings } from '../model/store-settings/requested-settings.js';
 import { requireMounts } from '../model/mounts/check-mounts.js';
+import { checkNewCluster, createCluster } from './create-cluster.js';
+import { explainSource, resolvePartialSpec } from './resolve-spec.js';
+import { applyUp, planUp, requireApplicable } from './up-changes.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -133,60 +119,23 @@ export class Cluster extends FaultShorthands {
     super();
     this.name = name;
     this.#state = new ClusterState(home, name);
-    this.#daemon = new DaemonClient(this.#state, () => this.#provider);
+    this.#daemon = new DaemonClient(this.#state);
     this.#eventReader = new EventReader(this.#daemon, this.timeline);
     this.requests = new RequestFaultClient(this.#daemon);
   }
 
-  /** Resolves after a test write to the new cluster has succeeded. Throws ClusterError. */
-  static async up(options: UpOptions): Promise<Cluster> {
-    const { home, signal, pull, onProgress = () => undefined } = options;
-    const spec = await withValidators(withDefaultRuntime(options.spec));
-    checkHome(home);
-    mkdirSync(home, { recursive: true, mode: 0o700 });
-    const cluster = new Cluster(home, spec.name);
-    const state = cluster.#state;
-    state.rejectForeignDir('create');
-    if (state.exists) throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
-    await waitForPreviousDaemon(state);
-    await cluster.#checkPorts(spec);
-    const data = await DataImport.read(spec, onProgress);
-    const provider = createProvider(spec, options.environment);
-    try {
-      const plan = await preparePlan(provider, { home, spec, onProgress, signal, pull });
-      const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;
-      if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid, owner)) {
-        state.rejectForeignDir('create');
-        throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
-      }
-      try {
-        await data?.copyTo(state);
-        if (spec.devCodeDir !== undefined) installPrograms(spec.devCodeDir, state, plan);
-      } catch (error) {
-        state.remove();
-        throw error;
-      }
-      await startDaemon(state, 'up');
-    } catch (error) {
-      throw explainFullDisk(error, state.dir);
-    } finally {
-      provider.release?.();
-    }
-    try {
-      await cluster.#daemon.boot(onProgress, signal, options.keepOnFailure === true);
-    } catch (error) {
-      // The daemon exits after a failed boot. Wait for the exit, so that the next `up` with this
-      // name does not connect to the old daemon. If waiting fails, still report the boot error.
-      await cluster.#daemon.waitForExit().catch(() => undefined);
-      const explained = explainFullDisk(error, state.dir);
-      // `corral up` cannot boot a bare cluster.
-      const retryCommand =
-        spec.isBare === true ? undefined : formatUpCommand(spec, '--keep-on-failure');
-      throw options.keepOnFailure === true
-        ? explained
-        : adjustRemediesAfterRollback(explained, retryCommand);
-    }
-    return cluster;
+  /**
+   * Resolves after a test write to the new cluster has succeeded. The name and the node counts
+   * default as for `corral up`. Throws ClusterError.
+   */
+  static async up(
+    options: Omit<UpOptions, 'spec'> & { readonly spec?: PartialSpec },
+  ): Promise<Cluster> {
+    const resolved = await resolvePartialSpec('library', options.spec ?? {});
+    await createCluster({ ...options, spec: resolved.spec }).catch((error: unknown) => {
+      throw explainSource(error, resolved);
+    });
+    return new Cluster(options.home, resolved.spec.name);
   }
 
   /**
@@ -197,80 +146,21 @@ export class Cluster extends FaultShorthands {
   static async ensure(
     options: UpOptions,
   ): Promise<{ readonly cluster: Cluster; readonly was: 'absent' | 'stopped' | 'running' }> {
-    const { home, signal, onProgress = () => undefined } = options;
-    const cluster = new Cluster(home, options.spec.name);
-    const clusterExists = (): boolean => cluster.#state.exists;
-    if (!clusterExists()) {
-      try {
-        return { cluster: await Cluster.up(options), was: 'absent' };
-      } catch (error) {
-        // Another command may have created the cluster in the meantime.
-        if (!hasErrorCode(error, 'E_CLUSTER_EXISTS') || !clusterExists()) throw error;
-      }
-    }
-    const running = await cluster.isRunning();
-    const spec = await withValidators(options.spec, cluster.#state);
-    await cluster.#checkSame(spec, running);
-    const { plan, warnings } = running
-      ? { plan: undefined, warnings: listChangedFileWarnings(spec, cluster.plan) }
-      : withCloudConfigs(cluster.plan, spec);
-    await cluster.#checkPorts(spec);
-    await checkImages(cluster.plan, spec.loadImage ?? []);
-    // `start` prints the warnings about kept addresses.
-    const startWarnings = keptAddressWarnings(plan ?? cluster.plan);
-    for (const text of warnings)
-      if (!startWarnings.includes(text)) onProgress({ kind: 'warning', text });
-    try {
-      if (plan !== undefined) cluster.#state.writePlan(plan);
-    } catch (error) {
-      throw explainFullDisk(error, cluster.folder);
-    }
-    await cluster.start(onProgress, signal);
-    if (running) {
-      await cluster.#addRules(spec);
-      await loadImages(cluster, spec.loadImage ?? [], options);
-      await deploySettings(cluster.#state, cluster.#daemon, { ...options, spec });
-    }
-    return { cluster, was: running ? 'running' : 'stopped' };
+    const cluster = new Cluster(options.home, options.spec.name);
+    const { was } = await applyUp(cluster, options, await planUp(cluster, options));
+    return { cluster, was };
   }
 
   /**
    * Validates `spec` without creating a cluster, and returns the warnings about its plan. Throws
    * ClusterError. See `checkPlan`.
    */
-  static async check(
+  static check(
     home: string,
     spec: ClusterSpec,
     environment: Environment = {},
   ): Promise<readonly PlanWarning[]> {
-    checkHome(home);
-    const cluster = new Cluster(home, spec.name);
-    cluster.#state.rejectForeignDir('create');
-    await cluster.#checkPorts(spec);
-    await DataImport.read(spec);
-    const fullSpec = await withValidators(withDefaultRuntime(spec));
-    const provider = createProvider(fullSpec, environment);
-    return checkPlan(provider, home, fullSpec).finally(() => provider.release?.());
-  }
-
-  /** The daemon is only called for a change, because the call waits for any rollout in progress. */
-  async #addRules(spec: ClusterSpec): Promise<void> {
-    const { plan } = this;
-    if (isDeepStrictEqual(withAddedRules(plan, spec), plan)) return;
-    await this.#daemon.call('addRules', { publish: spec.publish, loadImage: spec.loadImage });
-  }
-
-  /** Throws ClusterError if a port in `spec` is in use, unless this cluster holds it. */
-  async #checkPorts(spec: ClusterSpec): Promise<void> {
-    if (spec.ports === undefined && spec.publish === undefined) return;
-    if (spec.ports !== undefined) checkSpec({ ...spec, set: undefined });
-    const hostPorts = (spec.publish ?? []).flatMap((text) => parsePublishRule(text).hostPort ?? []);
-    const { ports = [], publishedPorts = [] } =
-      this.#state.exists && (await this.isRunning()) ? this.plan : {};
-    const isNew = (port: number): boolean =>
-      !ports.includes(port) && !publishedPorts.some(({ hostPort }) => hostPort === port);
-    await requireLocalPorts(spec.ports?.filter(isNew));
-    await requirePublishedPorts(hostPorts.filter(isNew));
+    return checkNewCluster({ home, spec, environment });
   }
 
   /**
@@ -278,25 +168,11 @@ export class Cluster extends FaultShorthands {
    * next start or a rollout of settings would apply are allowed.
    */
   async checkSame(spec: ClusterSpec): Promise<void> {
-    await this.#checkSame(await withValidators(spec, this.#state), await this.isRunning());
-  }
-
-  async #checkSame(spec: ClusterSpec, running: boolean): Promise<void> {
-    checkSpec(spec, this.plan);
-    checkCloudConfigTargets(spec, this.plan.nodes);
-    if (running) checkChangedSettings(this.plan, spec);
-    const { etcd } = this.plan;
-    const newValues = findChangedSettings(spec.set ?? {}, this.plan).filter(
-      ({ value }) => value !== '',
+    await requireApplicable(
+      await withValidators(spec, this.#state),
+      this.plan,
+      await this.isRunning(),
     );
-    if (etcd !== undefined && newValues.length > 0) {
-      requireEtcd(this.plan);
-      await checkFlags(spec, etcd);
-    }
-    if (listDifferences(spec, this.plan, running).length === 0) return;
-    // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
-    withCloudConfigs(this.plan, spec);
-    throw clusterExistsError(spec, this.plan, running);
   }
 
   /** Throws ClusterError E_UNKNOWN_CLUSTER if the cluster does not exist. */
@@ -445,8 +321,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Whether the cluster's daemon or any of its nodes is running. */
-  async isRunning(): Promise<boolean> {
-    return (await this.#daemon.isListening()) || this.#provider.hasRunningNodes(this.#state);
+  isRunning(): Promise<boolean> {
+    return this.#daemon.isClusterRunning();
   }
 
   /**

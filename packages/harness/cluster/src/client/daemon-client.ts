@@ -12,12 +12,13 @@ import { isDaemonListening, foreignListenerError } from '../daemon/rpc/control-s
 import { joinedEvent } from '../daemon/rpc/shared-boot.js';
 import type { JoinedEvent } from '../daemon/rpc/shared-boot.js';
 import { startDaemon } from '../daemon/start-daemon.js';
+import { createProviderFromState } from '../nodes/choose-runtime.js';
 
 export class DaemonClient {
   readonly #state: ClusterState;
   readonly #provider: () => ClusterProvider;
 
-  constructor(state: ClusterState, provider: () => ClusterProvider) {
+  constructor(state: ClusterState, provider = () => createProviderFromState(state)) {
     this.#state = state;
     this.#provider = provider;
   }
@@ -48,6 +49,10 @@ export class DaemonClient {
 
   isListening(): Promise<boolean> {
     return isDaemonListening(this.#state);
+  }
+
+  async isClusterRunning(): Promise<boolean> {
+    return (await this.isListening()) || this.#provider().hasRunningNodes(this.#state);
   }
 
   /**

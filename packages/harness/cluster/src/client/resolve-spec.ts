@@ -28,6 +28,7 @@ export type SpecInputs = {
   readonly environment?: Environment | undefined;
   /** The cluster that the spec will change. */
   readonly existing?: ClusterPlan | undefined;
+  readonly isRunning?: boolean | undefined;
   /** Replaces `chooseRuntime`. */
   readonly detectRuntime?: (() => Promise<ChosenRuntime>) | undefined;
 };
@@ -127,18 +128,27 @@ export function selectRuntime({
 }
 
 /** Later layers override earlier ones. */
-function listLayers({
-  caller,
-  request,
-  file,
-  existing,
-  environment,
-}: SpecInputs): ReadonlyMap<Source, SpecRequest> {
+function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
+  const { caller, request, file, existing, isRunning, environment } = inputs;
   const fileRequest = file === undefined ? {} : parseFile(file);
   const { preset, runtime } = { ...fileRequest, ...request };
   const variable = environment?.['CORRAL_RUNTIME'] ?? '';
   const layers = new Map<Source, SpecRequest>();
-  if (existing !== undefined) layers.set('cluster', inheritOptions(existing, preset !== undefined));
+  if (existing !== undefined) {
+    // The counts and the runtime are only defaults, because other options may imply different ones.
+    const {
+      central: _central,
+      workers: _workers,
+      runtime: _runtime,
+      ...stored
+    } = readStoredOptions(existing);
+    layers.set('cluster', {
+      ...stored,
+      ...(preset && { cloudConfigs: {} }),
+      // Repeating the stored settings of a running cluster could undo those of a concurrent command.
+      ...(isRunning === true && { set: {} }),
+    });
+  }
   if ((caller === 'up' || caller === 'check') && runtime === undefined && variable !== '')
     layers.set('environment', {
       runtime: clusterOptions.runtime.parse([variable], 'CORRAL_RUNTIME'),
@@ -156,17 +166,6 @@ function parseFile(file: ClusterFile): SpecRequest {
       entries.map(splitEntry).map(([target, path]) => [target, readCloudConfig(path)]),
     ),
   );
-}
-
-/** The counts and the runtime are left out, because other options may imply different ones. */
-function inheritOptions(plan: ClusterPlan, hasPreset: boolean): SpecRequest {
-  const {
-    central: _central,
-    workers: _workers,
-    runtime: _runtime,
-    ...stored
-  } = readStoredOptions(plan);
-  return hasPreset ? { ...stored, cloudConfigs: {} } : stored;
 }
 
 /** A value replaces a whole list, but only its own entry of a map. */

@@ -70,7 +70,7 @@ export async function deployCode(
 export async function deploySettings(
   state: ClusterState,
   daemon: DaemonClient,
-  { spec, onProgress, signal }: UpOptions,
+  { spec, onProgress, signal }: Omit<UpOptions, 'home'>,
 ): Promise<void> {
   const plan = state.readPlan();
   const changes = findChangedSettings(spec.set ?? {}, plan);

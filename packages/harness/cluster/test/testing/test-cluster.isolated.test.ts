@@ -7,6 +7,7 @@ import { defaultRuntime } from '../../src/nodes/choose-runtime.js';
 import { bootTestCluster } from '../../src/testing/test-cluster.js';
 import type { TestSpec } from '../../src/testing/test-cluster.js';
 import { createTempDir } from '../support/temp-dir.js';
+import { Cluster } from '../../src/client/cluster.js';
 
 vi.mock('../../src/model/planner/prepare-plan.js', () => ({
   preparePlan(_provider: unknown, { spec }: { readonly spec: ClusterSpec }) {
@@ -49,3 +50,17 @@ it.each<[spec: TestSpec, file: string, variable: string, expected: object]>([
     await expect(boot).rejects.toMatchObject({ spec: expected });
   },
 );
+
+it.each<[spec: TestSpec, file: string, expected: object]>([
+  [{}, '', { name: 'default', central: 3, workers: 2, runtime: defaultRuntime() }],
+  [{ preset: 'laptop' }, '', { central: 1, workers: 0, runtime: 'docker' }],
+  [{ workers: 1 }, 'name: b\ncentral: 5\nworkers: 4', { name: 'b', central: 5, workers: 1 }],
+])('Cluster.up with %j and the file %j', async (spec, file, expected) => {
+  const boot = Cluster.up({
+    home: createTempDir(),
+    spec: { ...spec, ...writeConfig(file) },
+    environment: { CORRAL_RUNTIME: 'docker' },
+  });
+
+  await expect(boot).rejects.toMatchObject({ spec: expected });
+});

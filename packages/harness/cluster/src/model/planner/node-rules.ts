@@ -35,6 +35,15 @@ export function withAddedRules(plan: ClusterPlan, spec: ClusterSpec): ClusterPla
   return { ...plan, ...planAddableRules(spec, plan) };
 }
 
+/** Describes what `withAddedRules` adds. */
+export function listAddedRules(plan: ClusterPlan, spec: ClusterSpec): readonly string[] {
+  const describe = ({ publish = [], loadImage = [] }: ClusterPlan): readonly string[] => [
+    ...publish.map((rule) => `publish ${formatRule(rule)}`),
+    ...loadImage.map((rule) => `add the image ${formatRule(rule)}`),
+  ];
+  return describe(withAddedRules(plan, spec)).filter((text) => !describe(plan).includes(text));
+}
+
 /** Throws ClusterError E_CONFIG. */
 export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly MountRule[] {
   const rules: MountRule[] = [];

@@ -1,10 +1,12 @@
 // Chooses and checks the plan of a new cluster, before any part of the cluster is created.
-import { ClusterError, systemClock } from '@corral/kit';
+import { ClusterError, unbracketHost, systemClock } from '@corral/kit';
 import { checkCentralNodes } from './check-central-nodes.js';
 import type { UpOptions } from './up-options.js';
 import type { ClusterProvider } from '../runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import { ClusterState } from '../state/cluster-state.js';
+import { nodeUrls } from '../store-settings/store-urls.js';
+import { findExistingDir } from '../status/disk-check.js';
 
 /** Throws ClusterError, or the abort reason if `signal` aborts. */
 export async function preparePlan(
@@ -33,8 +35,8 @@ type WithSignal = { readonly signal: AbortSignal | undefined };
 
 /**
  * Checks `spec` before an existing cluster is replaced, or as a dry run. Returns the same warnings
- * as `preparePlan`, or throws ClusterError. Builds no image. Runs the preflight check only if a
- * cluster of the same name exists, and ignores problems that removing it would fix.
+ * as `preparePlan`, or throws ClusterError. Builds no image. Ignores the problems that removing
+ * a cluster of the same name would fix.
  */
 export async function checkPlan(
   provider: ClusterProvider,
@@ -43,18 +45,29 @@ export async function checkPlan(
 ): Promise<readonly PlanWarning[]> {
   const { plan, warnings } = await provider.choose(home, spec);
   checkCentralNodes(plan);
-  if (!new ClusterState(home, spec.name).exists) return warnings;
   try {
-    await provider.preflight(plan, home);
+    await provider.preflight(plan, findExistingDir(home));
   } catch (error) {
-    if (!isFixedByRemoval(error)) throw error;
+    if (!isFixedByRemoval(error, new ClusterState(home, spec.name))) throw error;
   }
   return warnings;
 }
 
-/** Removing the existing cluster frees its ports and its disk space. */
-function isFixedByRemoval(error: unknown): boolean {
-  if (!(error instanceof ClusterError)) return false;
-  const isPortTaken = error.code === 'E_PORT_TAKEN' && error.details.port !== undefined;
-  return isPortTaken || error.code === 'E_DISK_LOW';
+/**
+ * Removing the existing cluster frees its disk space. Of its ports, the new plan can only need those
+ * that are not tied to the cluster's own addresses.
+ */
+function isFixedByRemoval(error: unknown, state: ClusterState): boolean {
+  if (!(error instanceof ClusterError) || !state.exists) return false;
+  if (error.code !== 'E_PORT_TAKEN') return error.code === 'E_DISK_LOW';
+  const { host, port } = error.details;
+  const { nodes, discoveryPort } = state.readPlan();
+  const urls = nodes
+    .map(nodeUrls)
+    .flatMap(({ client, peer }) => [...client, ...peer])
+    .map((url) => new URL(url));
+  return (
+    port === discoveryPort ||
+    urls.some((url) => unbracketHost(url.hostname) === host && Number(url.port) === port)
+  );
 }

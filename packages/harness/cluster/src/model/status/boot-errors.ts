@@ -1,7 +1,8 @@
 // Builds the errors for a node that fails to come up. They name the node and the reason, and
 // include the end of its log.
-import { ClusterError, joinRemedies, uncheckedRemedy } from '@corral/kit';
+import { ClusterError, uncheckedRemedy } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import type { Suggestion } from '@corral/kit/internal';
 import { nameFlag, replaceNodeCommand } from './missing-nodes.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
 import { isResponding } from '../store-adapters/http-probe.js';
@@ -104,10 +105,13 @@ async function findBlockingNode(
 
 /**
  * After a rollback, the cluster or node is gone and cannot be inspected. So this prefixes the first
- * remedy with `retryCommand`, which should boot again and keep the cluster on failure. Without
- * `retryCommand`, it removes the remedies.
+ * remedy with the command from `suggestRetry`, which should boot again and keep the cluster on failure.
+ * Without `suggestRetry`, it removes the remedies.
  */
-export function adjustRemediesAfterRollback(error: unknown, retryCommand?: Remedy): unknown {
+export function adjustRemediesAfterRollback(
+  error: unknown,
+  suggestRetry?: (suffix: string) => Suggestion,
+): unknown {
   if (!(error instanceof ClusterError)) return error;
   const [inspectRemedy, ...otherRemedies] = error.remedies;
   const isAboutNode = 'node' in error.details || 'container' in error.details;
@@ -118,9 +122,7 @@ export function adjustRemediesAfterRollback(error: unknown, retryCommand?: Remed
   )
     return error;
   return error.withRemedies(
-    retryCommand === undefined
-      ? []
-      : [joinRemedies([retryCommand, inspectRemedy], '; '), ...otherRemedies],
+    suggestRetry === undefined ? [] : [suggestRetry(`; ${inspectRemedy}`), ...otherRemedies],
   );
 }
 

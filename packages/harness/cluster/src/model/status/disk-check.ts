@@ -49,6 +49,6 @@ export function explainFullDisk(error: unknown, dir: string): unknown {
   return new ClusterError('E_DISK_LOW', message, { cause: error, remedies: [diskRemedy(disk)] });
 }
 
-function findExistingDir(dir: string): string {
+export function findExistingDir(dir: string): string {
   return existsSync(dir) || dir === dirname(dir) ? dir : findExistingDir(dirname(dir));
 }

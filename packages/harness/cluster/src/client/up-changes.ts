@@ -1,0 +1,181 @@
+// Works out what `up` must do to make a cluster match a spec. A dry run prints the result, and a real
+// run applies the same result.
+import { hasErrorCode } from '@corral/kit';
+import { requireMounts } from '../model/mounts/check-mounts.js';
+import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
+import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
+import {
+  clusterExistsError,
+  listChangedFileWarnings,
+  listDifferences,
+} from '../model/planner/differences.js';
+import { listAddedRules } from '../model/planner/node-rules.js';
+import { checkChangedSettings, withCloudConfigs } from '../model/planner/reload.js';
+import { editUpCommands } from '../model/planner/up-command.js';
+import type { UpOptions } from '../model/planner/up-options.js';
+import { ClusterState } from '../model/state/cluster-state.js';
+import { explainFullDisk } from '../model/status/disk-check.js';
+import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
+import {
+  findChangedSettings,
+  settingsWithOwnFlag,
+} from '../model/store-settings/requested-settings.js';
+import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
+import { checkNewCluster, checkPorts, createCluster } from './create-cluster.js';
+import { DaemonClient } from './daemon-client.js';
+import { withValidators } from './dev/cluster-code.js';
+import { checkImages, loadImages } from './load-images.js';
+import { deploySettings } from './rollouts.js';
+
+type Observer = Pick<UpOptions, 'onProgress' | 'signal'>;
+
+/** The part of `Cluster` that `up` needs. */
+type TargetCluster = Parameters<typeof loadImages>[0] & {
+  isRunning(): Promise<boolean>;
+  start(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
+};
+
+type Step = {
+  /** One imperative phrase for each change, such as `publish w1=8000`. The boot or start itself is not listed. */
+  readonly changes: readonly string[];
+  readonly apply: (observer: Observer) => Promise<unknown>;
+};
+
+export type UpChanges = {
+  /** `absent` also stands for a cluster that is recreated. */
+  readonly was: 'absent' | 'stopped' | 'running';
+  readonly steps: readonly Step[];
+  readonly warnings: readonly string[];
+};
+
+/**
+ * Changes nothing. With `recreate`, the caller removes the existing cluster before it applies the
+ * result. Throws ClusterError if the spec is invalid, or differs in a way that needs a new cluster.
+ */
+export async function planUp(
+  cluster: TargetCluster,
+  options: UpOptions,
+  { recreate = false, dryRun = false } = {},
+): Promise<UpChanges> {
+  const state = new ClusterState(options.home, options.spec.name);
+  if (state.exists && !recreate) return planUpdate(cluster, state, options);
+  // A boot runs the same checks and prints their warnings, but too late to save a replaced cluster.
+  const checking = dryRun || recreate ? checkNewCluster(options) : Promise.resolve([]);
+  const warnings = await checking.catch((error: unknown) => {
+    throw editUpCommands(error, ({ extraArgs }) =>
+      recreate ? { extraArgs: ['--recreate', ...extraArgs] } : {},
+    );
+  });
+  const steps: Step[] = [
+    { changes: [], apply: (observer) => createCluster({ ...options, ...observer }) },
+  ];
+  return { was: 'absent', steps, warnings: dryRun ? warnings.map(({ text }) => text) : [] };
+}
+
+/** Returns `changes`, or what it applied instead if another command has created the cluster in the meantime. */
+export async function applyUp(
+  cluster: TargetCluster,
+  options: UpOptions,
+  changes: UpChanges,
+): Promise<UpChanges> {
+  for (const text of changes.warnings) options.onProgress?.({ kind: 'warning', text });
+  try {
+    for (const { apply } of changes.steps) await apply(options);
+    return changes;
+  } catch (error) {
+    const state = new ClusterState(options.home, options.spec.name);
+    const hasLostRace =
+      changes.was === 'absent' && hasErrorCode(error, 'E_CLUSTER_EXISTS') && state.exists;
+    if (!hasLostRace || cluster.plan.clusterFile !== options.spec.clusterFile)
+      throw explainFullDisk(error, state.dir);
+    return applyUp(cluster, options, await planUpdate(cluster, state, options));
+  }
+}
+
+/** Throws ClusterError E_CLUSTER_EXISTS if `plan` differs from `spec` in a way that `up` cannot apply. */
+export async function requireApplicable(
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+  isRunning: boolean,
+): Promise<void> {
+  checkSpec(spec, plan);
+  checkCloudConfigTargets(spec, plan.nodes);
+  if (isRunning) checkChangedSettings(plan, spec);
+  const hasNewValue = findChangedSettings(spec.set ?? {}, plan).some(({ value }) => value !== '');
+  if (plan.etcd !== undefined && hasNewValue) {
+    requireEtcd(plan);
+    await checkFlags(spec, plan.etcd);
+  }
+  if (listDifferences(spec, plan, isRunning).length === 0) return;
+  // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
+  withCloudConfigs(plan, spec);
+  throw clusterExistsError(spec, plan, isRunning);
+}
+
+async function planUpdate(
+  cluster: TargetCluster,
+  state: ClusterState,
+  options: UpOptions,
+): Promise<UpChanges> {
+  const isRunning = await cluster.isRunning();
+  const { plan } = cluster;
+  const spec = await withValidators(options.spec, state);
+  await requireApplicable(spec, plan, isRunning);
+  await checkPorts(state, spec);
+  await checkImages(plan, spec.loadImage ?? []);
+  return isRunning ? planRollout(cluster, state, spec) : planStart(cluster, state, spec, plan);
+}
+
+function planStart(
+  cluster: TargetCluster,
+  state: ClusterState,
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+): UpChanges {
+  const { plan: newPlan, warnings } = withCloudConfigs(plan, spec);
+  requireEtcd(newPlan);
+  requireMounts(newPlan);
+  const start: Step = {
+    // A start applies what a running cluster would reject as a difference.
+    changes: [
+      ...listDifferences(spec, plan, true).map((text) => `update ${text}`),
+      ...listAddedRules(plan, spec),
+      ...listNewSettings(plan, spec),
+    ],
+    apply({ onProgress, signal }) {
+      state.writePlan(newPlan);
+      return cluster.start(onProgress, signal);
+    },
+  };
+  // `start` prints the warnings about kept addresses.
+  const startWarnings = keptAddressWarnings(newPlan);
+  return {
+    was: 'stopped',
+    steps: [start],
+    warnings: warnings.filter((text) => !startWarnings.includes(text)),
+  };
+}
+
+function planRollout(cluster: TargetCluster, state: ClusterState, spec: ClusterSpec): UpChanges {
+  const { plan } = cluster;
+  const { publish, loadImage = [] } = spec;
+  const daemon = new DaemonClient(state);
+  const steps: Step[] = [
+    { changes: [], apply: ({ onProgress, signal }) => cluster.start(onProgress, signal) },
+  ];
+  const addStep = (changes: Step['changes'], apply: Step['apply']): void => {
+    if (changes.length > 0) steps.push({ changes, apply });
+  };
+  addStep(listAddedRules(plan, spec), () => daemon.call('addRules', { publish, loadImage }));
+  steps.push({ changes: [], apply: (observer) => loadImages(cluster, loadImage, observer) });
+  addStep(listNewSettings(plan, spec), (observer) =>
+    deploySettings(state, daemon, { ...observer, spec }),
+  );
+  return { was: 'running', steps, warnings: listChangedFileWarnings(spec, plan) };
+}
+
+function listNewSettings(plan: ClusterPlan, { set = {} }: ClusterSpec): readonly string[] {
+  return findChangedSettings(set, plan)
+    .filter(({ name }) => !settingsWithOwnFlag.includes(name))
+    .map(({ name, value }) => (value === '' ? `unset ${name}` : `set ${name}=${value}`));
+}
