@@ -55,6 +55,7 @@ describe('a corral.yaml in the current directory', () => {
     'mount: [./app:/opt/app:rw]',
     'mount: [../project.yaml:/opt/app]',
     'mount: [link:/opt/app]',
+    'mount: [~/:/opt/app]',
     'cloud-config: { w1: link }',
     'set: { fleet.fence_file: fence }',
   ])('must be named to have %s', async (text) => {

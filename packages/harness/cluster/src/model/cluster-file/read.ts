@@ -10,7 +10,7 @@ import {
   systemErrorCode,
 } from '@corral/kit';
 import { isCloudConfigTarget } from '../plan/node-slots.js';
-import { formatRule, parseMountRule } from '../plan/rule-syntax.js';
+import { expandHome, formatRule, parseMountRule } from '../plan/rule-syntax.js';
 import { splitEntry } from '../plan/option-types.js';
 import { namePattern } from '../plan/options.js';
 import { checkValue } from '../planner/check-spec.js';
@@ -105,7 +105,7 @@ function resolveMount(text: string, origin: Origin): string {
 
 function resolveCloudConfig(text: string, origin: Origin): string {
   const [target, path] = splitEntry(text);
-  if (isCloudConfigTarget(target)) return `${target}=${resolvePath(path, origin)}`;
+  if (isCloudConfigTarget(target)) return `${target}=${resolvePath(expandHome(path), origin)}`;
   throw new ClusterError('E_CONFIG', `cloud-config: "${target}" is not a role or a node`, {
     remedies: ['use central, worker, or the position of a node, such as n1 or w2'],
   });

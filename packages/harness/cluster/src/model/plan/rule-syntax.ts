@@ -1,4 +1,5 @@
 // Parses and formats the values of `--publish`, `--mount` and `--load-image`. Does no I/O.
+import { homedir } from 'node:os';
 import { posix } from 'node:path';
 import type { ImageRule, MountRule, NodeRule, PublishRule } from './cluster-plan.js';
 import { isCloudConfigTarget } from './node-slots.js';
@@ -12,7 +13,9 @@ export type RuleField = (typeof ruleFields)[number];
 /** Throws ClusterError E_CONFIG, as do the other parsers. */
 export function parsePublishRule(text: string): PublishRule {
   const { value, ...scope } = splitTarget('publish', text);
-  const [, hostPort, port] = /^(?:(\d+):)?(\d+)$/.exec(value) ?? [];
+  // Docker's spelling may name the address and the protocol, and leave the host port empty.
+  const ports = value.replace(/^(127\.0\.0\.1|localhost):(:(?=\d+(\/|$))|(?=\d+:))|\/tcp$/gi, '');
+  const [, hostPort, port] = /^(?:(\d+):)?(\d+)$/.exec(ports) ?? [];
   if (port === undefined) {
     throw optionError('publish', text, 'expected [ROLE|NODE=][HOST_PORT:]PORT', [
       'use a value such as w1=8080:8000; it is always a TCP port on 127.0.0.1',
@@ -27,7 +30,7 @@ export function parsePublishRule(text: string): PublishRule {
   };
 }
 
-/** Leaves the source as it is written, so it may be relative. */
+/** The source may be relative. `~` is expanded, because a cluster file has no shell to do that. */
 export function parseMountRule(text: string): MountRule {
   const { value, ...scope } = splitTarget('mount', text);
   const [, source, nodePath, mode] = /^(.+):(\/[^:]*)(?::(r[ow]))?$/.exec(value) ?? [];
@@ -42,7 +45,11 @@ export function parseMountRule(text: string): MountRule {
       'use a path such as /opt/app',
     ]);
   }
-  return { ...scope, source, path, isWritable: mode === 'rw' };
+  return { ...scope, source: expandHome(source), path, isWritable: mode === 'rw' };
+}
+
+export function expandHome(path: string): string {
+  return path.replace(/^~(?=\/|$)/, () => homedir());
 }
 
 export function parseImageRule(text: string): ImageRule {

@@ -1,4 +1,5 @@
 import { realpathSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { listDifferences } from '../../../src/model/planner/differences.js';
@@ -28,10 +29,27 @@ describe('the ports, mounts and images of a new cluster', () => {
     });
   });
 
+  it.each([
+    ['w1=8080:80/tcp', 'w1=8080:80'],
+    ['w1=127.0.0.1:8080:80', 'w1=8080:80'],
+    ['127.0.0.1::80/tcp', '80'],
+  ])("accept Docker's %s for %s", (spelling, plain) => {
+    expect(createPlan({ publish: [spelling] })).toEqual(createPlan({ publish: [plain] }));
+  });
+
+  it('expand ~ in the source of a mount', () => {
+    expect(createPlan({ mount: ['w1=~/.:/app'] }).mount).toMatchObject([
+      { source: realpathSync(homedir()) },
+    ]);
+  });
+
   it.each<[Partial<ClusterSpec>, string]>([
     [{ publish: ['w3=80'] }, 'has no node w3'],
     [{ publish: ['workers=80'] }, 'not a role or a node'],
     [{ publish: ['53/udp'] }, 'expected'],
+    [{ publish: ['w1=0.0.0.0:8080:80'] }, 'expected'],
+    [{ publish: ['w1=127.0.0.1:80'] }, 'expected'],
+    [{ mount: ['~other:/app'] }, '/~other does not exist'],
     [{ publish: ['w1=0:80'] }, 'between 1 and 65535'],
     [{ publish: ['worker=8080:80'] }, 'needs a single node'],
     [{ publish: ['80', '80'] }, 'specified twice'],
