@@ -28,3 +28,15 @@ test('makes the member that receives the matching request the leader, then kills
   expect(nodesAfterKill[followerIndex]?.state).toBe('killed');
   expect((await put(url)).ok).toBe(true);
 });
+
+test('is canceled by healing all faults, which also ends an outage', async ({ cluster }) => {
+  const [url = ''] = await cluster.witnessed();
+  await cluster.failNext('Put jobs/*', 'unavailable');
+  await expect(put(url)).rejects.toThrow('fetch failed');
+  const pending = await cluster.failNext('Put jobs/*', 'leader-killed');
+
+  await cluster.heal();
+
+  expect((await put(url)).ok).toBe(true);
+  await expect(pending.hit()).rejects.toThrow('healed before a matching request arrived');
+});

@@ -437,10 +437,12 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Heals one fault, the faults of some nodes (such as `n1,n2`), or all faults. Killed nodes are
-   * restarted and paused nodes resume.
+   * restarted and paused nodes resume. Healing all faults includes those of `failNext`.
    */
   async heal(target: HealTarget = {}): Promise<ClusterStatus> {
-    const { node } = target;
+    const { node, id } = target;
+    // This comes first, so that a leader that a request fault is killing gets healed too.
+    if (node === undefined && id === undefined) await this.#faultProxy.heal();
     const names =
       node === undefined || node === clientEndpoint ? [node] : await this.#namesOf(node);
     // The calls run concurrently, because a member that starts waits for a quorum.

@@ -2,11 +2,9 @@
 // application. The proxy's package is loaded on first use.
 import { ClusterError, toMilliseconds, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import type {
-  RequestFaultKind as ProxyFaultKind,
-  RecordedRequest,
-  FaultProxy,
-} from '@corral/fault-proxy';
+import type { RequestFaultKind as ProxyFaultKind, FaultProxy } from '@corral/fault-proxy';
+import type { RequestFaultOutcome } from '../model/runtime/request-faults.js';
+import { PendingFaults } from '../nodes/client-proxy/pending-faults.js';
 
 export type RequestFaultKind = ProxyFaultKind<'etcd'>;
 
@@ -14,7 +12,7 @@ export type PendingRequestFault = {
   /**
    * Resolves when the fault has been injected, with the request's name and the member's response.
    * Throws ClusterError E_TIMEOUT if no matching request arrives in time (15 s by default), and
-   * E_FAILED if the fault could not be injected.
+   * E_FAILED if the fault could not be injected, or was healed first.
    */
   hit(options?: { readonly within?: Duration }): Promise<{
     readonly request: string;
@@ -25,6 +23,7 @@ export type PendingRequestFault = {
 
 export class LazyFaultProxy {
   readonly #killLeader: (url: string) => Promise<unknown>;
+  readonly #pending = new PendingFaults();
   #proxy: Promise<FaultProxy> | undefined;
   #leaderKill: Promise<unknown> = Promise.resolve();
 
@@ -49,9 +48,17 @@ export class LazyFaultProxy {
     }
   }
 
-  /** Cancels pending faults, and waits for a leader kill that is in progress. */
+  /** Like `heal`, but also closes the application's connections. */
   async reset(): Promise<void> {
     (await this.#proxy)?.begin();
+    await this.heal();
+  }
+
+  /** Cancels pending faults, ends those that have started, and waits for a leader kill that is in progress. */
+  async heal(): Promise<void> {
+    const proxy = await this.#proxy;
+    this.#pending.cancelAll();
+    await proxy?.endOngoingFaults();
     // Ignore a failed kill here. It is already reported on the request that triggered it.
     await this.#leaderKill.catch(() => undefined);
   }
@@ -72,7 +79,7 @@ export class LazyFaultProxy {
         },
       );
     }
-    const { came: requestArrival } = (await this.#proxy).failNext(request, kind, count);
+    const outcome = this.#pending.inject(await this.#proxy, { name: request, kind, count });
     return {
       async hit({ within = 15_000 } = {}) {
         const timeoutMs = toMilliseconds(within);
@@ -80,10 +87,8 @@ export class LazyFaultProxy {
         const timeout = systemClock
           .sleep(timeoutMs, { signal: timeoutAbort.signal })
           .then(() => undefined);
-        const recorded = await Promise.race([requestArrival, timeout]).finally(() =>
-          timeoutAbort.abort(),
-        );
-        return toHitResult(recorded, `${request}=${kind}`, timeoutMs);
+        const result = await Promise.race([outcome, timeout]).finally(() => timeoutAbort.abort());
+        return toHitResult(result, `${request}=${kind}`, timeoutMs);
       },
     };
   }
@@ -96,18 +101,17 @@ export class LazyFaultProxy {
 }
 
 function toHitResult(
-  recorded: RecordedRequest | undefined,
+  outcome: RequestFaultOutcome | undefined,
   faultText: string,
   timeoutMs: number,
 ): { readonly request: string; readonly answer: string | null } {
-  if (recorded === undefined) {
+  if (outcome === undefined) {
     const message = `no matching request arrived within ${timeoutMs / 1_000} s: ${faultText}`;
     throw new ClusterError('E_TIMEOUT', message);
   }
-  const { text: request, answer, failure, problem } = recorded;
-  if (failure !== undefined) return { request, answer: answer ?? null };
+  if (outcome.hit !== null) return outcome.hit;
   throw new ClusterError(
     'E_FAILED',
-    `${request} arrived, but the fault ${faultText} could not be injected: ${problem}`,
+    `the fault ${faultText} could not be injected: ${outcome.problem}`,
   );
 }

@@ -175,6 +175,12 @@ export class FaultProxy {
     await this.ready();
   }
 
+  /** Ends an outage, and forwards the requests that `overtaken` delays. Connections stay open. */
+  endOngoingFaults(): Promise<void> {
+    this.#run.endOngoingFaults();
+    return this.end();
+  }
+
   /**
    * Injects a fault into the `count`th upcoming request of this run that matches `name`. A `*` in
    * `name` matches any text.
