@@ -1,7 +1,15 @@
 // Tests that the current version opens data that earlier releases stored, without losing any of it.
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,6 +28,7 @@ const releases = [
   'f94488f1',
   'fcbbe3ce',
   'b3d9be71',
+  '24f4c606',
 ] as const;
 type Release = (typeof releases)[number];
 
@@ -138,6 +147,7 @@ describe.each([
   ['f94488f1', '3a1fa5a19c41fe10'],
   ['fcbbe3ce', '07ac0ab29bbc357d'],
   ['b3d9be71', '2a3aa27e7790fcd4'],
+  ['24f4c606', '23f4027211383247'],
 ] as const)('v3 data stored by release %s', (release, lease) => {
   const parseKvs = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
   const readRecordedKvs = (name: string): unknown =>
@@ -166,6 +176,7 @@ describe.each([
   ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
   ['fcbbe3ce', /^500 .*(not enough started members|unhealthy cluster)/m],
   ['b3d9be71', /^500 .*(not enough started members|unhealthy cluster)/m],
+  ['24f4c606', /^500 .*(not enough started members|unhealthy cluster)/m],
 ] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
   it('a member starts from it with the same v2 keys', async () => {
     const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
@@ -242,6 +253,7 @@ describe.each([
   ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
   ['fcbbe3ce', ['--test', 'jobs.test.js > each letter is sent']],
   ['b3d9be71', ['--test', 'jobs.test.js > each letter is sent']],
+  ['24f4c606', ['--test', 'jobs.test.js > each letter is sent']],
 ] as const)('corral-try.json written by release %s', (release, testFlags) => {
   it('still marks its finding as accepted', async () => {
     const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
@@ -265,6 +277,121 @@ describe.each([
   });
 });
 
+describe('a project stored by release 24f4c606', () => {
+  it('`corral up` starts its cluster with its keys and its mount', async () => {
+    const dir = realpathSync(extractReleasedData('24f4c606', 'project'));
+    // The plan has absolute paths. Without this change, the project would count as moved.
+    const planFile = join(dir, 'home/clusters/myapp/plan.json');
+    const plan = readFileSync(planFile, 'utf8');
+    writeFileSync(planFile, plan.replaceAll('/tmp/corral-24f4c606/project', dir));
+    const corral = await createCorralRunner(join(dir, 'home'), 'myapp', join(dir, 'myapp'));
+
+    const status: unknown = JSON.parse(await corral('up', '-o', 'json'));
+
+    expect(status).toMatchObject({ name: 'myapp', state: 'healthy' });
+    expect(await corral('etcdctl', 'get', 'kept', '--print-value-only')).toBe('v1\n');
+    expect(await corral('exec', 'w1', '--', 'cat', '/opt/app/greeting')).toBe('hello\n');
+  });
+});
+
+describe('cluster files accepted by release 24f4c606', () => {
+  /** Boots process nodes from a copy of `file`, with free ports in place of 23791 to 23793. */
+  async function boot(file: string, ...flags: string[]) {
+    const root = realpathSync(mkdtempSync(join(tmpdir(), 'corral-stored-')));
+    onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+    const [dir, home] = [join(root, 'project'), join(root, 'home')];
+    cpSync(join(repoRoot, 'e2e/corpus/released/24f4c606-cluster-files'), dir, { recursive: true });
+    const ports = await freePorts(3);
+    const path = join(dir, file);
+    const text = readFileSync(path, 'utf8');
+    writeFileSync(
+      path,
+      text.replace(/2379\d/g, (port) => String(ports[Number(port) - 23_791])),
+    );
+    const corral = (...args: string[]) =>
+      promisify(execFile)(join(repoRoot, 'packages/cli/bin/corral'), args, {
+        env: { ...process.env, CORRAL_HOME: home },
+      });
+    const { stdout } = await corral('up', '--config', path, '-o', 'json', ...flags);
+    const { name } = JSON.parse(stdout) as { readonly name: string };
+    onTestFinished(async () => {
+      await corral('down', name);
+    });
+    const plan: unknown = JSON.parse(
+      readFileSync(join(home, 'clusters', name, 'plan.json'), 'utf8'),
+    );
+    return { plan, dir, ports };
+  }
+
+  it('every key and spelling has the same effect', async () => {
+    const { plan, dir, ports } = await boot('corral.yaml');
+
+    const workerFile = join(dir, 'worker.yaml');
+    expect(plan).toMatchObject({
+      name: 'every_key-1',
+      runtime: 'process',
+      nodes: [
+        {
+          cloudConfig: { file: 'built-in easy central.yaml' },
+          environment: {
+            ETCD_FAILOVER: 'quick',
+            ETCD_MAX_TXN_OPS: '64',
+            ETCD_SNAPSHOT_COUNT: '5000',
+            ETCD_QUOTA_BACKEND_BYTES: '16777216',
+            ETCD_MAX_WALS: '7',
+            ETCD_MAX_SNAPSHOTS: '6',
+            ETCD_STRICT_RECONFIG_CHECK: 'false',
+          },
+        },
+        {
+          cloudConfig: { path: workerFile },
+          options: {
+            'proxy-failure-wait': '4000',
+            'proxy-dial-timeout': '900',
+            'fleet.agent-ttl': '10s',
+            'fleet.engine-reconcile-interval': '1.50',
+          },
+        },
+      ],
+      roleCloudConfigs: { worker: { path: workerFile } },
+      ports: ports.slice(0, 2),
+      mount: [
+        { source: dir, path: '/opt/all', isWritable: false },
+        { target: 'central', source: dir, path: '/opt/central', isWritable: false },
+        { target: 'worker', source: dir, path: '/opt/worker', isWritable: true },
+        { target: 'n1', source: workerFile, path: '/opt/file', isWritable: false },
+      ],
+      publishedPorts: [
+        { node: 'n1', port: 8000 },
+        { node: 'w1', port: 8000 },
+        { node: 'w1', port: 8001 },
+        { node: 'w1', port: 8002, hostPort: ports[2] },
+      ],
+    });
+  });
+
+  it('a single value stands for a list, and an empty one for the default', async () => {
+    const { plan, dir, ports } = await boot('single-values.yaml', '--runtime', 'process');
+
+    expect(plan).toMatchObject({
+      nodes: [{ cloudConfig: { file: 'built-in central.yaml' } }],
+      ports: [ports[0]],
+      mount: [{ source: dir, path: '/opt/all' }],
+      publishedPorts: [{ node: 'n1', port: 8000, hostPort: ports[1] }],
+    });
+  });
+
+  // This error follows the syntax checks, and needs neither Docker nor the images.
+  it.each(['image-all.yaml', 'image-role.yaml', 'image-node.yaml'])(
+    '%s is rejected only because of process nodes',
+    async (file) => {
+      await expect(boot(file, '--runtime', 'process', '--store', 'corral')).rejects.toMatchObject({
+        stdout: expect.stringContaining('this needs container nodes') as string,
+      });
+    },
+  );
+});
+
 /**
  * Returns a function that runs `corral` in a released cluster's CORRAL_HOME. The cluster is removed
  * when the test finishes.
@@ -272,13 +399,14 @@ describe.each([
 async function createCorralRunner(
   home: string,
   name: string,
+  cwd?: string,
 ): Promise<(...args: string[]) => Promise<string>> {
   const plan = readFileSync(join(home, 'clusters', name, 'plan.json'), 'utf8');
   await lockAddresses((JSON.parse(plan) as { readonly number: number }).number);
   const env = { ...process.env, CORRAL_HOME: home };
   const corral = async (...args: string[]): Promise<string> => {
     const bin = join(repoRoot, 'packages/cli/bin/corral');
-    return (await promisify(execFile)(bin, args, { env })).stdout;
+    return (await promisify(execFile)(bin, args, { env, cwd })).stdout;
   };
   onTestFinished(async () => {
     await corral('down', name);

@@ -1,0 +1,2 @@
+runtime: docker
+load-image: myapp

@@ -1,0 +1,4 @@
+runtime: docker
+preset: production
+store: etcd
+load-image: [worker=myapp:dev]

@@ -1,0 +1,4 @@
+#cloud-config
+write_files:
+  - path: /etc/greeting
+    content: hello
