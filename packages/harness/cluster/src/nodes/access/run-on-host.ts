@@ -53,8 +53,8 @@ export function runWithStdio(
     });
     // Ignore write errors, because a program may exit before it has read all its input.
     if (stdin !== undefined && child.stdin !== null) pipeline(stdin, child.stdin, () => undefined);
-    child.stdout?.pipe(stdout, { end: false });
-    child.stderr?.pipe(stderr, { end: false });
+    if (child.stdout !== null) forwardOutput(child.stdout, stdout);
+    if (child.stderr !== null) forwardOutput(child.stderr, stderr);
     if (options.isAlone === true) child.once('exit', () => closeOutputsWhenDrained(child));
     child.once('error', (error) => {
       unsubscribe?.();
@@ -136,6 +136,14 @@ export function captureOutput(): { readonly stdio: Stdio; readonly text: () => s
   let output = '';
   const sink = new PassThrough().on('data', (data: Buffer) => (output += data.toString()));
   return { stdio: { stdin: undefined, stdout: sink, stderr: sink }, text: () => output.trim() };
+}
+
+/** Closes `output` when `sink` closes, so that the program's next write fails instead of blocking forever. */
+function forwardOutput(output: Readable, sink: Writable): void {
+  const closeOutput = (): void => void output.destroy();
+  sink.once('close', closeOutput);
+  output.once('close', () => sink.off('close', closeOutput));
+  output.pipe(sink, { end: false });
 }
 
 /** A child can inherit a stream that has a file descriptor: a file, pipe or terminal of this process. */

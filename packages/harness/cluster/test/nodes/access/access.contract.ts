@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
+import { Readable, Writable } from 'node:stream';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { LogSource, NodeAccess } from '../../../src/nodes/access/access.js';
@@ -126,6 +126,29 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       stdio.signal('SIGTERM');
 
       expect(await running).toBe(143);
+    });
+
+    it.each([
+      ['stdout', 'yes'],
+      ['stderr', 'yes >&2'],
+      ['stdout', 'trap "" PIPE; yes'],
+    ])('ends the command when its %s is closed: %s', async (stream, script) => {
+      const closedPipe = new Writable({
+        write: (_data, _encoding, done) =>
+          done(Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })),
+      }).on('error', () => undefined);
+      const stdio = { ...captureStdio(), [stream]: closedPipe };
+
+      expect(await getFixture().access.run(['sh', '-c', script], stdio)).not.toBe(0);
+    });
+
+    it('ends the command when its stdout is destroyed during a write', async () => {
+      const stdout: Writable = new Writable({
+        highWaterMark: 1,
+        write: () => void stdout.destroy(),
+      });
+
+      expect(await getFixture().access.run(['yes'], { ...captureStdio(), stdout })).not.toBe(0);
     });
 
     it('rejects the command if the node is not running', async () => {

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import type Docker from 'dockerode';
-import { poll, systemClock } from '@corral/kit';
+import { poll, systemClock, systemErrorCode } from '@corral/kit';
 import type { Stdio } from '../../access/access.js';
 
 export type StreamingExecOptions = {
@@ -22,6 +22,8 @@ const execIdVariable = 'CORRAL_EXEC';
 const detachKeys = 'ctrl-@,ctrl-^,ctrl-_,ctrl-@';
 const frameHeaderBytes = 8;
 const stderrStreamType = 2;
+/** How long a program may keep writing to a closed output before it gets the next signal. */
+const closedOutputGraceMs = 2_000;
 
 /**
  * Runs a program as root, and returns the exit code that Docker reports (128 plus the signal number
@@ -51,12 +53,13 @@ export async function execStreaming(
     stdin: stdin !== undefined,
     Tty: options.tty,
   });
-  const unsubscribe = onSignal?.((signal) => void signalExec(container, execId, signal));
+  const sendSignal = (signal: NodeJS.Signals): void => void signalExec(container, execId, signal);
+  const unsubscribe = onSignal?.(sendSignal);
   const restoreTerminal = options.tty ? attachTerminal(exec, stdio) : undefined;
   const stopInput = stdin === undefined ? undefined : forwardInput(stdin, stream);
   try {
     if (options.tty) await forwardOutput(stream, stdout);
-    else await demultiplex(stream, stdout, stderr);
+    else await demultiplex(stream, stdout, stderr, createPipeWriter(sendSignal));
     return await waitForExitCode(exec);
   } finally {
     stopInput?.();
@@ -130,6 +133,7 @@ async function demultiplex(
   stream: NodeJS.ReadableStream,
   stdout: Writable,
   stderr: Writable,
+  writeFrame: typeof write,
 ): Promise<void> {
   let buffered: Buffer = Buffer.alloc(0);
   for await (const chunk of stream) {
@@ -138,7 +142,7 @@ async function demultiplex(
     while (buffered.length >= frameHeaderBytes) {
       const end = frameHeaderBytes + buffered.readUInt32BE(4);
       if (buffered.length < end) break;
-      await write(
+      await writeFrame(
         buffered[0] === stderrStreamType ? stderr : stdout,
         buffered.subarray(frameHeaderBytes, end),
       );
@@ -147,8 +151,38 @@ async function demultiplex(
   }
 }
 
+/**
+ * Returns a `write` that ends the program once the reader of a sink has gone, as in `| head`. Docker
+ * cannot close one output of an exec, so the program's writes never fail. A program that ignores
+ * SIGPIPE, as Node and Python do, therefore needs stronger signals if it keeps writing.
+ */
+function createPipeWriter(sendSignal: (signal: NodeJS.Signals) => void): typeof write {
+  const closedSinks = new Set<Writable>();
+  const gracefulSignals: NodeJS.Signals[] = ['SIGPIPE', 'SIGTERM'];
+  let nextSignalAt = -Infinity;
+  return async (sink, data) => {
+    if (!closedSinks.has(sink) && !sink.destroyed) {
+      try {
+        await write(sink, data);
+        return;
+      } catch (error) {
+        if (systemErrorCode(error) !== 'EPIPE') throw error;
+        // `process.stdout` does not stay destroyed after an error.
+        closedSinks.add(sink);
+      }
+    }
+    if (systemClock.now() < nextSignalAt) return;
+    nextSignalAt = systemClock.now() + closedOutputGraceMs;
+    sendSignal(gracefulSignals.shift() ?? 'SIGKILL');
+  };
+}
+
 async function write(sink: Writable, data: Buffer): Promise<void> {
-  if (!sink.write(data)) await once(sink, 'drain');
+  if (sink.write(data)) return;
+  // A sink that is destroyed without an error never drains.
+  const waiting = new AbortController();
+  const events = ['drain', 'close'].map((event) => once(sink, event, { signal: waiting.signal }));
+  await Promise.race(events).finally(() => waiting.abort());
 }
 
 /** The output may end just before Docker notices the exit. */
