@@ -12,6 +12,8 @@ export class TestAgent {
    * its unit stops.
    */
   readonly outcomes = new Map<string, Partial<UnitState>>();
+  /** The states to report for loaded units instead of "inactive dead", as if systemd had started them. */
+  readonly loadedStates = new Map<string, Partial<UnitState>>();
   /** Units that the fake engine leaves unscheduled. */
   readonly unplaced = new Set<string>();
   /** The actions taken, such as "start a.service". */
@@ -82,7 +84,11 @@ export class TestAgent {
     const agent = this.#cluster.agent(this.machineId);
     if (isLaunched && !isLaunchedHere) await agent.setLaunched(name);
     if (!isLaunched && isLaunchedHere) await agent.clearLaunched(name);
-    const stoppedState = { activeState: 'inactive', subState: 'dead' };
+    const stoppedState = {
+      activeState: 'inactive',
+      subState: 'dead',
+      ...this.loadedStates.get(name),
+    };
     const running = { activeState: 'active', subState: 'running' };
     const state = isLaunched ? { ...running, ...this.outcomes.get(name) } : stoppedState;
     const expected = { ...state, hash: job.file.hash };
@@ -94,6 +100,7 @@ export class TestAgent {
   #markStopped(unit: string): void {
     this.#running.delete(unit);
     this.outcomes.delete(unit);
+    this.loadedStates.delete(unit);
   }
 
   async #drop(unit: string): Promise<void> {

@@ -3,7 +3,7 @@
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
 import type { CommandContext } from '../cli/context.js';
-import { UnitCheckers } from './unit-checkers.js';
+import { UnitCheckers, runningStates } from './unit-checkers.js';
 import { submitUnits } from './submission.js';
 import { waitForUnits } from './wait-for-units.js';
 import { relaunch } from './start.js';
@@ -45,8 +45,18 @@ async function restart(context: CommandContext, unit: UnitView): Promise<boolean
   }
   const checkers = new UnitCheckers(context);
   if (targetState === 'loaded') {
-    checkers.recordStateBeforeStart(name, (await fleet.states(name))[0]);
+    const [state] = await fleet.states(name);
+    checkers.recordStateBeforeStart(name, state);
     await fleet.setTargetState(name, 'launched');
+    // systemd may have started the unit as a dependency. Its agent can stop it only once it is launched.
+    if (state !== undefined && runningStates.includes(state.activeState)) {
+      const isLaunched = await waitForUnits(
+        context,
+        [name],
+        new UnitCheckers(context).checkStarted,
+      );
+      if (!isLaunched || !(await relaunch(context, name, checkers))) return false;
+    }
   } else if (!(await relaunch(context, name, checkers))) return false;
   if (!flags.isOn('no-block')) return waitForUnits(context, [name], checkers.checkStarted);
   stdout(`Triggered unit ${name} restart\n`);

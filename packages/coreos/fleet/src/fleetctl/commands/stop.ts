@@ -29,6 +29,11 @@ export async function run(context: CommandContext): Promise<number> {
   const checkers = new UnitCheckers(context);
   const checker = command === 'stop' ? checkers.checkStopped : checkers.checkUnloaded;
   if (!(await waitUnlessNoBlock(context, changed, checker)) || !isSuccess) return 1;
+  if (command === 'stop') {
+    // Check these last, because they may stop together with a changed unit, through BindsTo=.
+    const loaded = units.filter((unit) => unit.targetState === 'loaded').map(({ name }) => name);
+    if (!(await waitForUnits(context, loaded, checkers.checkAlreadyStopped))) return 1;
+  }
   const verb = command === 'stop' ? 'stopped' : 'unloaded';
   stderr(`Successfully ${verb} units [${changed.join(' ')}].\n`);
   return 0;

@@ -9,8 +9,8 @@ import { doneResult } from './wait-for-units.js';
 import type { UnitChecker, UnitObservation, CheckResult } from './wait-for-units.js';
 
 /**
- * How long an "inactive" or "failed" state must last before it counts as the result of a start.
- * Machines report once per second, so the effect of a start shows up with a delay.
+ * How long an unwanted state must last before it counts as the result of a start or a stop.
+ * Machines report once per second, so the effect of a command shows up with a delay.
  */
 const settleTimeMs = 3_000;
 export const runningStates = ['active', 'reloading'];
@@ -18,6 +18,7 @@ const transitionalStates = ['activating', 'deactivating', 'maintenance'];
 
 export class UnitCheckers {
   readonly #fleet: CommandContext['fleet'];
+  readonly #flags: CommandContext['flags'];
   readonly #names: MachineNameResolver;
   readonly #clock: Clock;
   readonly #stdout: (text: string) => void;
@@ -26,7 +27,8 @@ export class UnitCheckers {
   /** The current active state of each launched unit, and when it was first observed. */
   readonly #stateSince = new Map<string, { readonly state: string; readonly observedAt: number }>();
 
-  constructor({ fleet, clock, stdout }: Pick<CommandContext, 'fleet' | 'clock' | 'stdout'>) {
+  constructor({ fleet, flags, clock, stdout }: CommandContext) {
+    this.#flags = flags;
     this.#fleet = fleet;
     this.#names = new MachineNameResolver(fleet);
     this.#clock = clock;
@@ -83,6 +85,26 @@ export class UnitCheckers {
     this.recordStateBeforeStart(name, state);
     await this.#printState(unit);
     return doneResult;
+  };
+
+  /**
+   * Checks a unit whose target state was "loaded" before the stop. systemd may have started it as a
+   * dependency, and agents stop only the units that they launched.
+   */
+  readonly checkAlreadyStopped: UnitChecker = async (name, { unit, states }) => {
+    const state = states.find(({ activeState }) => !['inactive', 'failed'].includes(activeState));
+    if (unit === undefined || state === undefined) return doneResult;
+    const machine = await this.#names.format(state.machineId);
+    const reason = `is still ${state.activeState} (${state.subState}) on ${machine}`;
+    const isStopping = unit.currentState === 'launched' || state.activeState === 'deactivating';
+    if (isStopping) return this.#flags.isOn('no-block') ? doneResult : waitingResult(reason);
+    if (this.#timeInStateMs(name, 'running') < settleTimeMs) return waitingResult(reason);
+    return {
+      kind: 'failed',
+      reason:
+        `${reason}, although fleet has not launched it. Another unit may have started it with Wants= ` +
+        `or Requires=. To stop it, run fleetctl start ${name}, then fleetctl stop ${name}`,
+    };
   };
 
   readonly checkLoaded: UnitChecker = async (name, observation) => {

@@ -183,6 +183,51 @@ describe('stop', () => {
   });
 });
 
+describe('a loaded unit that systemd has started as a dependency', () => {
+  async function loadWithState(activeState: string, subState: string): Promise<void> {
+    await fixture.run('load ./a.service');
+    fixture.agent.loadedStates.set('a.service', { activeState, subState });
+    await fixture.agent.waitUntilIdle();
+  }
+
+  it.each([
+    ['stop a', 'active', 'running', ''],
+    ['stop a', 'activating', 'auto-restart', ''],
+    ['stop --no-block a', 'active', 'running', ''],
+    ['stop a', 'active', 'exited', globalUnit],
+  ])('makes `%s` fail while it is %s (%s)', async (line, activeState, subState, extraLines) => {
+    fixture.writeUnit('a.service', '/bin/a', extraLines);
+    await loadWithState(activeState, subState);
+
+    const { code, stderr } = await fixture.run(line, { clock: fastClock });
+
+    expect(stderr).toContain(`Unit a.service is still ${activeState} (${subState}) on m1`);
+    expect(stderr).not.toContain('Successfully');
+    expect(code).toBe(1);
+  });
+
+  it('makes `stop` wait while it is deactivating', async () => {
+    await loadWithState('deactivating', 'stop-sigterm');
+    const { loadedStates } = fixture.agent;
+
+    const { code } = await fixture.run('stop a', {
+      clock: fastClock,
+      stderr: (text) => {
+        if (text.includes('deactivating')) loadedStates.clear();
+      },
+    });
+
+    expect([code, loadedStates.size]).toEqual([0, 0]);
+  });
+
+  it('is stopped and started by `restart`', async () => {
+    await loadWithState('active', 'running');
+
+    expect((await fixture.run('restart a')).code).toBe(0);
+    expect(fixture.agent.actions.slice(-2)).toEqual(['stop a.service', 'start a.service']);
+  });
+});
+
 it('stops a unit that is still waiting for a machine', async () => {
   fixture.agent.unplaced.add('a.service');
   await fixture.run('start --no-block ./a.service');
