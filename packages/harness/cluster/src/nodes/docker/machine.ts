@@ -130,7 +130,8 @@ export class ContainerMachine extends Machine {
     const { clock, run } = this.#options;
     let output = '';
     await waitAtMost(clock, queryTimeoutMs, async () => {
-      output = (await run(script)).stdout;
+      const { code, stdout } = await run(script);
+      if (code === 0) output = stdout;
     });
     return output;
   }

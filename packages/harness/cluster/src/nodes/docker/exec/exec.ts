@@ -7,6 +7,7 @@ import type { Engine } from '@corral/images/engine';
 
 export type ExecResult = {
   readonly code: number;
+  /** Check `code` first: if the command cannot start, Docker prints its own error here. */
   readonly stdout: string;
   readonly stderr: string;
 };

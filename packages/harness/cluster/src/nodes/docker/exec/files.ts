@@ -45,7 +45,9 @@ export class DockerFiles implements FileAccess {
       'elif [ -f "$1" ]; then echo file; elif [ -e "$1" ]; then echo other; fi';
     const output = collectOutput(messageBytesMax);
     const { stream } = output;
-    await this.#exec(['sh', '-c', script, 'sh', path, follow ? 'follow' : ''], stream, stream);
+    const args = ['sh', '-c', script, 'sh', path, follow ? 'follow' : ''];
+    const code = await this.#exec(args, stream, stream);
+    if (code !== 0) throw this.#wrapError(new Error(output.text().trim() || `exit code ${code}`));
     const kinds: readonly FileKind[] = ['file', 'folder', 'link', 'other'];
     return kinds.find((kind) => kind === output.text().trim());
   }

@@ -135,8 +135,8 @@ export class UnitCache {
   }
 
   /**
-   * Queries the node if the cache has expired. If the node does not respond in time, for example
-   * because it was just paused, `text` keeps its previous value.
+   * Queries the node if the cache has expired. If the query fails or times out, for example
+   * because the node was just paused, `text` keeps its previous value.
    */
   async refresh(): Promise<void> {
     if (
@@ -145,7 +145,8 @@ export class UnitCache {
     ) {
       const number = ++this.#lastNumber;
       const done = this.#query().then(
-        ({ stdout }) => {
+        ({ code, stdout }) => {
+          if (code !== 0) return;
           // A slow query must not replace the result of a later one.
           if (number < this.#textNumber) return;
           [this.#text, this.#textNumber] = [stdout, number];
