@@ -132,7 +132,8 @@ export class DockerNode implements NodeHandle {
 
   async listStoppingUnits(): Promise<readonly string[]> {
     const flags = ['--state=deactivating', '--plain', '--no-legend', '--no-pager'];
-    const { stdout } = await this.exec(['systemctl', 'list-units', ...flags]);
+    const { code, stdout } = await this.exec(['systemctl', 'list-units', ...flags]);
+    if (code !== 0) return [];
     return stdout.split('\n').flatMap((line) => line.split(' ', 1).filter(Boolean));
   }
 
@@ -282,7 +283,8 @@ export class DockerNode implements NodeHandle {
     let text = '';
     // Limit the wait, because a node that is paused in the meantime only responds once it resumes.
     await waitAtMost(this.#options.clock, logTimeoutMs, async () => {
-      text = (await this.exec(args)).stdout;
+      const { code, stdout } = await this.exec(args);
+      if (code === 0) text = stdout;
     });
     return text.split('\n').filter((line) => line !== '');
   }

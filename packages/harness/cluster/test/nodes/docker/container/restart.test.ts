@@ -173,3 +173,11 @@ it('reports a failure to run a script on a node that stays up', async () => {
 
   await expect(node.runIfUp('true')).rejects.toThrow('no memory');
 });
+
+it("does not take Docker's error for stopping units or log lines", async () => {
+  const exec = (): Promise<ExecResult> =>
+    Promise.resolve({ code: 126, stdout: 'cannot exec in a stopped container\r\n', stderr: '' });
+  const node = Object.assign(new DockerNode(createNodeOptions({ Running: true }, {})), { exec });
+
+  expect([await node.listStoppingUnits(), await node.lastLogLines(5)]).toEqual([[], []]);
+});
