@@ -19,6 +19,13 @@ import {
 import { errorFields, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { Controller } from './controller/controller.js';
+import {
+  changeCode,
+  changeSettings,
+  changeSystem,
+  createRolloutEnvironment,
+} from './controller/rollouts.js';
+import { addNode, removeNode } from './controller/scaling.js';
 import { needsRepair } from './controller/node-damage.js';
 import { findComponent } from './dev/components.js';
 import { ExitLog } from './exit-log.js';
@@ -55,12 +62,14 @@ const monitor = new ClusterMonitor({
   logger,
   since: mode === 'adopt' ? 0 : systemClock.wallTime(),
   source: {
-    status: (options) => controller.status(options),
+    status: (options) => controller.nodes.status(options),
     faults: () => controller.faults.list(),
     isChanging: () =>
-      bootCallerSignal !== undefined || shutdownPromise !== undefined || controller.isChanging,
+      bootCallerSignal !== undefined ||
+      shutdownPromise !== undefined ||
+      controller.changes.isChanging,
     isInjecting: (node) => controller.faults.isInjecting(node),
-    logLines: (node, count) => controller.storeLog(node, count),
+    logLines: async (node, count) => controller.nodes.getHandle(node).lastLogLines(count),
     metrics: async (url) => (await httpProbe(`${url}/metrics`))?.body,
   },
 });
@@ -187,7 +196,7 @@ const handlers: CallHandlers = {
   },
   status: ({ units = true, asTold = false, fresh = false, caller }) => {
     if (statusCallers.size < 2) statusCallers.add(caller);
-    return controller.status({ units, asTold, fresh });
+    return controller.nodes.status({ units, asTold, fresh });
   },
   hasClients: ({ caller }) =>
     [...statusCallers].some((pid) => pid !== caller) || controller.hasClients(),
@@ -198,8 +207,8 @@ const handlers: CallHandlers = {
   events: ({ after = 0, elections = false }) => monitor.history(after, elections),
   async act({ node, action }, context) {
     monitor.record({ kind: 'order', node, action });
-    await controller.act(node, action, warningEmitter(context));
-    return controller.status();
+    await controller.lifecycle.act(node, action, warningEmitter(context));
+    return controller.nodes.status();
   },
   inject: ({ spec, forMs }) => controller.inject(spec, forMs),
   async checkFault({ spec }) {
@@ -209,11 +218,11 @@ const handlers: CallHandlers = {
   faults: () => controller.faults.list(),
   async heal(target) {
     await controller.heal(target);
-    return controller.status();
+    return controller.nodes.status();
   },
   async reset({ user }, { signal }) {
     await controller.reset(signal, user);
-    return controller.status();
+    return controller.nodes.status();
   },
   async watchRequests() {
     await controller.requestFaults.watch();
@@ -227,17 +236,21 @@ const handlers: CallHandlers = {
     return undefined;
   },
   addNode: ({ role, user }, context) =>
-    controller.addNode(role, context.signal, user, { warn: warningEmitter(context) }),
+    addNode(controller, role, context.signal, user, { warn: warningEmitter(context) }),
   addNodeWithCloudConfig: ({ role, user, ...ownFile }, context) =>
-    controller.addNode(role, context.signal, user, { ownFile, warn: warningEmitter(context) }),
+    addNode(controller, role, context.signal, user, { ownFile, warn: warningEmitter(context) }),
   async removeNode({ node, user }, context) {
-    await controller.removeNode(node, warningEmitter(context), user);
-    return controller.status();
+    await removeNode(controller, node, warningEmitter(context), user);
+    return controller.nodes.status();
   },
   dev: (params, context) => deployCode(params, context, false),
   devWithInspector: (params, context) => deployCode(params, context, true),
   async set({ settings }, context) {
-    await controller.set(Object.entries(settings), withRolloutEvent('new settings', context));
+    await changeSettings(
+      controller,
+      Object.entries(settings),
+      withRolloutEvent('new settings', context),
+    );
     return undefined;
   },
   async addRules(rules) {
@@ -245,11 +258,16 @@ const handlers: CallHandlers = {
     return undefined;
   },
   upgrade: (request, context) =>
-    controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
-  upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),
+    changeSystem(controller, request, withRolloutEvent('a system upgrade', context)),
+  upgradePlan: ({ system }, context) =>
+    controller.upgrades.plan(
+      system,
+      controller.nodes.plan,
+      createRolloutEnvironment(controller, context),
+    ),
   upgradeProgress: () => controller.upgrades.current,
   async idle() {
-    await controller.idle();
+    await controller.changes.idle();
     return undefined;
   },
   async shutdown({ remove, orderly }, context) {
@@ -287,7 +305,7 @@ function deployCode(
   const sourceMap = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
   const text = code === undefined ? undefined : `${code}${sourceMap}`;
   const request = { component: findComponent(component), text, names: nodes, bootLater, inspect };
-  return controller.dev(request, withRolloutEvent(`new code for ${component}`, context));
+  return changeCode(controller, request, withRolloutEvent(`new code for ${component}`, context));
 }
 
 async function handleCall({ method, params }: Call, context: CallContext): Promise<unknown> {

@@ -4,6 +4,7 @@ import { seededPrng, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
+import { addNode, removeNode } from '../../../src/daemon/controller/scaling.js';
 import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import type { ClusterPlan, RealEtcd } from '../../../src/model/plan/cluster-plan.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
@@ -36,7 +37,7 @@ describe('Controller', () => {
   it('reports every planned node as stopped before the boot', async () => {
     const { controller } = createFixture();
 
-    const status = await controller.status();
+    const status = await controller.nodes.status();
 
     expect(status.nodes.map(({ name, state }) => `${name} ${state}`)).toEqual([
       'n1 stopped',
@@ -101,9 +102,9 @@ describe('Controller', () => {
     await controller.inject({ kind: 'kill', node: 'n1' }, 0);
     await controller.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
 
-    await controller.act('n1', 'start');
+    await controller.lifecycle.act('n1', 'start');
 
-    const [n1] = (await controller.status()).nodes;
+    const [n1] = (await controller.nodes.status()).nodes;
     expect(n1).toMatchObject({ state: 'running', faults: ['cut:n1>n2'] });
   });
 
@@ -111,7 +112,7 @@ describe('Controller', () => {
     const { controller, runtime } = createFixture();
     await runtime.nodes.get('n1')!.start();
 
-    const [n1, n2] = (await controller.status()).nodes;
+    const [n1, n2] = (await controller.nodes.status()).nodes;
 
     expect(n1?.units).toEqual([{ name: 'etcd2.service', state: 'active' }]);
     expect(n2?.units).toEqual([{ name: 'etcd2.service', state: 'skipped', reason: 'stopped' }]);
@@ -133,7 +134,7 @@ describe('Controller', () => {
       await node.start();
     }
 
-    const { state, nodes } = await controller.status();
+    const { state, nodes } = await controller.nodes.status();
 
     expect(nodes.map((node) => [node.state, node.slowToAnswer])).toEqual([
       ['running', true],
@@ -147,7 +148,7 @@ describe('Controller', () => {
   it('lists the existing nodes when given an unknown node', async () => {
     const { controller } = createFixture();
 
-    await expect(controller.act('n9', 'stop')).rejects.toMatchObject({
+    await expect(controller.lifecycle.act('n9', 'stop')).rejects.toMatchObject({
       code: 'E_UNKNOWN_NODE',
       message: expect.stringContaining('no node "n9" in "m". Nodes: n1 n2 n3 w1') as string,
     });
@@ -162,8 +163,8 @@ describe('Controller', () => {
       return node;
     };
 
-    await expect(controller.addNode('worker')).rejects.toThrow('no such program');
-    await expect(controller.addNode('worker')).rejects.toThrow('no such program');
+    await expect(addNode(controller, 'worker')).rejects.toThrow('no such program');
+    await expect(addNode(controller, 'worker')).rejects.toThrow('no such program');
 
     const names = plans.map(({ nodes }) => nodes.map((node) => node.name).join(' '));
     expect(names).toEqual(['n1 n2 n3 w1 w2', 'n1 n2 n3 w1', 'n1 n2 n3 w1 w2', 'n1 n2 n3 w1']);
@@ -176,10 +177,14 @@ describe('Controller', () => {
     await controller.inject({ kind: 'kill', node: 'w1' }, 0);
     await controller.inject({ kind: 'cut', links: [{ from: 'w1', to: 'n1' }] }, 0);
 
-    await controller.removeNode('w1');
+    await removeNode(controller, 'w1');
 
     expect(controller.faults.list()).toEqual([]);
-    expect((await controller.status()).nodes.map((node) => node.name)).toEqual(['n1', 'n2', 'n3']);
+    expect((await controller.nodes.status()).nodes.map((node) => node.name)).toEqual([
+      'n1',
+      'n2',
+      'n3',
+    ]);
   });
 
   it('starts stopped nodes, but starts killed nodes only if the whole cluster is down', async () => {
@@ -245,7 +250,7 @@ describe('Controller', () => {
     node.slowUnits = ['db.service'];
     const messages: string[] = [];
 
-    const reboot = controller.act('n1', 'reboot', (text) => messages.push(text));
+    const reboot = controller.lifecycle.act('n1', 'reboot', (text) => messages.push(text));
     await expect.poll(() => node.isStopping).toBe(true);
     await clock.advance(10 * 60_000);
     node.finishStop(cleanStop);

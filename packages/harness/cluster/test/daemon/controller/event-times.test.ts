@@ -4,6 +4,7 @@ import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
+import { addNode, removeNode } from '../../../src/daemon/controller/scaling.js';
 import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { testPlan } from '../../support/plan.js';
@@ -116,7 +117,7 @@ it('timestamps the addition of a node with the start of the operation', async ()
     return node;
   };
 
-  await controller.addNode('worker');
+  await addNode(controller, 'worker');
 
   expect(clock.wallTime()).toBeGreaterThan(1_000);
   expect(events).toEqual([
@@ -127,7 +128,7 @@ it('timestamps the addition of a node with the start of the operation', async ()
 it('timestamps the removal of a node with the start of the operation', async () => {
   const { controller, clock, events, node } = await createFixture();
 
-  const removing = controller.removeNode('w1');
+  const removing = removeNode(controller, 'w1');
   await clock.advance(300);
   node.finishStop(cleanStop);
   await removing;

@@ -70,7 +70,7 @@ describe('disk and clock faults', () => {
 
     // A node whose cloud-config has changed gets a new handle, which has no rule.
     node('n1').machine.rule = healthyMachineRule;
-    await controller.act('n1', 'restart');
+    await controller.lifecycle.act('n1', 'restart');
 
     expect(controller.faults.listLabels('n1')).toEqual(['clock']);
     expect(node('n1').machine.rule.clockOffsetMs).toBe(5);
@@ -94,7 +94,7 @@ describe('disk and clock faults', () => {
   it('restart only a member that exited when they are healed', async () => {
     const { controller, inject, node } = await createFixture();
     await inject({ kind: 'disk', node: 'n1,n2', error: true });
-    await controller.act('n1', 'restart');
+    await controller.lifecycle.act('n1', 'restart');
     expect((await node('n1').inspect()).pid).toBeNull();
     const { pid } = node('n2');
 
@@ -113,7 +113,7 @@ describe('disk and clock faults', () => {
       new Promise((resolve) => (finishStart = resolve)),
     );
 
-    await expect(controller.act('n1', 'start')).resolves.toBeUndefined();
+    await expect(controller.lifecycle.act('n1', 'start')).resolves.toBeUndefined();
     finishStart();
   });
 
@@ -122,9 +122,9 @@ describe('disk and clock faults', () => {
     await inject({ kind: 'disk', node: 'n1', error: true });
     await inject({ kind: 'disk', node: 'n2', full: true });
     await inject({ kind: 'disk', node: 'n3', delayMs: 10 });
-    await controller.act('n1', 'restart');
+    await controller.lifecycle.act('n1', 'restart');
 
-    const status = await controller.status();
+    const status = await controller.nodes.status();
 
     expect(reportDisks(status.nodes).map(({ location, remedy }) => [location, remedy])).toEqual([
       ['injected by fault #1', 'corral fault heal 1 -n m'],
@@ -167,7 +167,7 @@ describe('a power loss', () => {
     const kill = node('n3').kill.bind(node('n3'));
     let starting = Promise.resolve();
     node('n3').kill = async () => {
-      starting = controller.act('n1', 'start');
+      starting = controller.lifecycle.act('n1', 'start');
       await new Promise(setImmediate);
       await kill();
     };
@@ -225,11 +225,11 @@ describe('a power loss', () => {
 it('does not wait for a node to become ready while its disk is stalled', async () => {
   const { controller, inject, node } = await createFixture();
   await inject({ kind: 'disk', node: 'n1', delayMs: 3_600_000 });
-  await controller.act('n1', 'stop');
+  await controller.lifecycle.act('n1', 'stop');
   const start = node('n1').start.bind(node('n1'));
   node('n1').start = () => start().then(() => new Promise(() => undefined));
 
-  await controller.act('n1', 'start');
+  await controller.lifecycle.act('n1', 'start');
 
   expect(node('n1').state).toBe('running');
 });

@@ -1,0 +1,63 @@
+// Serializes the changes to a cluster's nodes, their code and their system.
+import { errorFields } from '@corral/kit/internal';
+import type { InspectorRelays } from '../dev/inspector-relays.js';
+import { listInspectorTargets } from '../dev/inspector-targets.js';
+import type { Warn } from '../../model/runtime/stop-node.js';
+import type { NodeSet } from './node-set.js';
+import type { NodeSetOptions } from './node-set.js';
+
+export class ChangeQueue {
+  readonly #options: NodeSetOptions;
+  readonly #nodes: NodeSet;
+  readonly #inspectors: InspectorRelays;
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #pendingChanges = 0;
+
+  constructor(options: NodeSetOptions, nodes: NodeSet, inspectors: InspectorRelays) {
+    this.#options = options;
+    this.#nodes = nodes;
+    this.#inspectors = inspectors;
+  }
+
+  /** Whether a change to the nodes, their code or their system is running or queued. */
+  get isChanging(): boolean {
+    return this.#pendingChanges > 0;
+  }
+
+  /** Resolves when the changes that are running or queued have finished. */
+  async idle(): Promise<void> {
+    await this.#lastChange;
+  }
+
+  /** Runs changes one at a time, because each builds on the plan that the previous one left. */
+  run<T>(change: () => Promise<T>): Promise<T> {
+    this.#pendingChanges += 1;
+    const result = this.#lastChange.then(change).finally(async () => {
+      await this.updateInspectors();
+      this.#pendingChanges -= 1;
+    });
+    this.#lastChange = result.catch(() => undefined);
+    return result;
+  }
+
+  /**
+   * A reset does not wait for a debugger. Paused programs are resumed before it joins the queue,
+   * because a rollout ahead of it may be waiting for them.
+   */
+  runReset<T>(
+    reset: () => Promise<T>,
+    warn: Warn = (text) => this.#options.logger.warn(text),
+  ): Promise<T> {
+    return this.#inspectors.whileResumed(() => this.run(reset), warn);
+  }
+
+  /** Offers the inspector of each program whose code opens one. A failure is only logged. */
+  async updateInspectors(): Promise<void> {
+    const { runtime, logger } = this.#options;
+    try {
+      await this.#inspectors.update(listInspectorTargets(this.#nodes.handles, runtime.discovery));
+    } catch (error) {
+      logger.error('cannot offer an inspector', errorFields(error));
+    }
+  }
+}

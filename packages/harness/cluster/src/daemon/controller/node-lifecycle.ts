@@ -1,0 +1,187 @@
+// Starts, stops and reboots single nodes.
+import { explainTimeout, removedNodeError } from '../../model/status/boot-errors.js';
+import type { BootContext } from './boot.js';
+import type { InspectorRelays } from '../dev/inspector-relays.js';
+import { loadValidators } from '../../model/installation/load-validators.js';
+import type { FaultManager } from './faults.js';
+import { isStartFailure, withRepairRemedy } from './node-damage.js';
+import { waitUnlessDiskFails } from './node-disks.js';
+import type { DiskFault } from './node-disks.js';
+import { withCurrentMembers } from '../../model/planner/current-members.js';
+import type { NodeAction, NodeStopResult, NodeHandle } from '../../model/runtime/runtime.js';
+import { reloadNodeConfig } from '../../model/planner/reload.js';
+import { withoutProblems } from '../../model/status/status.js';
+import { stopWithProgress } from '../../model/runtime/stop-node.js';
+import type { Warn } from '../../model/runtime/stop-node.js';
+import { cleanStop } from '../../model/runtime/runtime.js';
+import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
+import type { NodeSet } from './node-set.js';
+import type { NodeSetOptions } from './node-set.js';
+
+export class NodeLifecycle {
+  /** How often each node has been started or stopped deliberately, by node name. */
+  readonly actionCounts = new Map<string, number>();
+  readonly #options: NodeSetOptions;
+  readonly #nodes: NodeSet;
+  readonly #faults: FaultManager;
+  readonly #inspectors: InspectorRelays;
+
+  constructor(
+    options: NodeSetOptions,
+    nodes: NodeSet,
+    faults: FaultManager,
+    inspectors: InspectorRelays,
+  ) {
+    this.#options = options;
+    this.#nodes = nodes;
+    this.#faults = faults;
+    this.#inspectors = inspectors;
+    options.runtime.watchPowerActions?.((name) => this.countAction(name));
+  }
+
+  /**
+   * Starts, stops, restarts or reboots a node. This ends a fault that keeps the node down, but not
+   * faults on its disk, clock or links. Throws ClusterError.
+   */
+  async act(name: string, action: NodeAction, warn?: Warn): Promise<void> {
+    const run = (): Promise<void> => this.runAction(name, action, warn);
+    if (action === 'stop') await run();
+    else if (await this.startUnlessRemoved(name, run))
+      throw removedNodeError(this.#nodes.getHandle(name));
+  }
+
+  /** Like `act`, but does not check whether the node's member was removed. */
+  async runAction(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
+    const handle = this.#nodes.getHandle(name);
+    this.countAction(name);
+    if (action === 'reboot') {
+      await this.#inspectors.whileDetached(name, () => this.#reboot(handle, warn));
+      this.#faults.forgetNode(name);
+      return;
+    }
+    // A damaged node may be up already, and only a new boot shows whether it has been repaired.
+    if (action !== 'start' || this.#nodes.damage.has(name)) await this.stop(handle, warn);
+    this.#faults.forgetNode(name);
+    if (action !== 'stop') await this.start(name);
+    this.#nodes.collector.markDisturbed();
+  }
+
+  /**
+   * Runs `start`, unless the node's member was removed and would only exit again. Resolves to
+   * whether it was removed. A paused node is always resumed.
+   */
+  async startUnlessRemoved(name: string, start: () => Promise<void>): Promise<boolean> {
+    if (this.#nodes.membership.isRemoved(name)) {
+      // Read the member list again, because the user may have added the member back.
+      const { nodes } = await this.#nodes.status({ units: false });
+      const node = nodes.find((candidate) => candidate.name === name);
+      if (node?.removed === true && node.state !== 'paused') return true;
+    }
+    try {
+      await start();
+      return false;
+    } catch (error) {
+      if (await this.#nodes.detectRemoval(name).catch(() => false)) return true;
+      throw isStartFailure(error)
+        ? withRepairRemedy(error, await this.#nodes.status({ units: false }))
+        : error;
+    }
+  }
+
+  async start(name: string, signal: AbortSignal = new AbortController().signal): Promise<void> {
+    this.countAction(name);
+    await this.reloadCloudConfig(name);
+    await this.#faults.prepareStart(name);
+    await this.#waitForBoot(name, this.#nodes.getHandle(name).start(), 'start', signal);
+  }
+
+  async stop(handle: NodeHandle, warn: Warn): Promise<void> {
+    const stop = (): Promise<NodeStopResult> =>
+      this.#inspectors.whileDetached(handle.plan.name, () => handle.stop());
+    await stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
+    await this.#nodes.publisher.refresh();
+  }
+
+  countAction(name: string): void {
+    this.#nodes.collector.markDisturbed();
+    this.actionCounts.set(name, (this.actionCounts.get(name) ?? 0) + 1);
+  }
+
+  /**
+   * Rereads the cloud-config of a node that is down, so that it boots with the file's current
+   * contents and the cluster's current members. See `reloadNodeConfig`.
+   */
+  async reloadCloudConfig(name: string): Promise<void> {
+    const shared = await loadValidators(this.#nodes.getHandle(name).devDir, ['coreos-cloudinit']);
+    const { state } = await this.#nodes.getHandle(name).inspect({ units: false });
+    if (state !== 'stopped' && state !== 'killed') return;
+    const before = this.#nodes.getHandle(name).plan;
+    const { node: reloaded, warnings } = reloadNodeConfig(this.#nodes.plan, before, {
+      validators: { shared },
+    });
+    const node = withCurrentMembers(this.#nodes.plan, this.#nodes.membership.current, reloaded);
+    this.#nodes.warnings.set(name, warnings);
+    if (node === before) return;
+    this.#nodes.handles.set(name, this.#options.runtime.create(node));
+    const nodes = this.#nodes.plan.nodes.map((other) => (other.name === name ? node : other));
+    await this.#nodes.setPlan({ ...this.#nodes.plan, nodes });
+  }
+
+  bootContext(signal: AbortSignal): Omit<BootContext, 'steps' | 'emit'> {
+    return {
+      ...this.#options,
+      plan: this.#nodes.plan,
+      store: this.#nodes.store,
+      getHandle: (name) => this.#nodes.getHandle(name),
+      start: (name) => this.#recordStart(name, this.#nodes.getHandle(name).start()),
+      status: () => this.#nodes.status({ units: false }).then(withoutProblems),
+      hasUnstartedMember: this.#nodes.membership.current.others.some(({ name }) => name === ''),
+      isRemoved: (name) => this.#nodes.membership.isUnlisted(name),
+      detectRemoval: (name) => this.#nodes.detectRemoval(name),
+      signal,
+    };
+  }
+
+  /** The boot timeout does not include the time that the node takes to stop. */
+  async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
+    const { clock } = this.#options;
+    let booted = Promise.resolve();
+    const stopped = new Promise<NodeStopResult>((resolve) => {
+      booted = handle.reboot(resolve);
+      // Also resolve `stopped` if the reboot fails early. `#waitForBoot` then throws the error.
+      booted.finally(() => resolve(cleanStop)).catch(() => undefined);
+    });
+    await stopWithProgress(handle, () => stopped, { clock, warn });
+    void this.#nodes.publisher.refresh();
+    await this.#waitForBoot(handle.plan.name, booted, 'reboot');
+  }
+
+  async #waitForBoot(
+    name: string,
+    booted: Promise<void>,
+    verb: string,
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<void> {
+    const { clock } = this.#options;
+    const recorded = this.#recordStart(name, booted);
+    const wait = (bootSignal: AbortSignal): Promise<void> =>
+      withBootTimeout(clock, recorded, `${name} to ${verb}`, bootSignal).catch(
+        async (error: unknown) => {
+          throw await explainTimeout(error, [this.#nodes.getHandle(name)]);
+        },
+      );
+    const findFault = (): DiskFault | undefined => this.#nodes.findDiskFault(name);
+    const ready = this.#nodes.watchDisks(signal, wait, name);
+    await waitUnlessDiskFails(ready, { handle: this.#nodes.getHandle(name), findFault, clock });
+  }
+
+  /** Remembers why `starting` fails, for the status. */
+  async #recordStart(name: string, starting: Promise<void>): Promise<void> {
+    this.#nodes.damage.forget(name);
+    await starting.catch(async (error: unknown) => {
+      await this.#nodes.damage.recordFailedStart(this.#nodes.getHandle(name), error);
+      throw error;
+    });
+    await this.#nodes.publisher.refresh();
+  }
+}

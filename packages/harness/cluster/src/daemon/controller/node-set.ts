@@ -1,0 +1,172 @@
+// Holds a cluster's current plan and the handles of its nodes, and reports their status.
+import { ClusterError } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
+import type { Clock, Logger, Prng } from '@corral/kit';
+import { hasLoggedRemoval } from '../../model/status/boot-errors.js';
+import { joinNames } from './boot.js';
+import { PortPublisher } from '../publish/port-publisher.js';
+import type { RecordEvent } from '../../model/events/events.js';
+import type { FaultManager } from './faults.js';
+import { DamageTracker } from './node-damage.js';
+import { findDiskFault, withDiskWatch } from './node-disks.js';
+import type { DiskFault } from './node-disks.js';
+import { StatusCollector } from './status-collector.js';
+import { MembershipTracker } from '../../model/status/membership-tracker.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import type {
+  InspectOptions,
+  NodeInfo,
+  NodeHandle,
+  NodeRuntime,
+} from '../../model/runtime/runtime.js';
+import { isCentral } from '../../model/status/status.js';
+import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+import { getStoreAdapter } from '../../model/store-adapters/adapters.js';
+import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+
+export type NodeSetOptions = {
+  readonly plan: ClusterPlan;
+  readonly runtime: NodeRuntime;
+  readonly writePlan: (plan: ClusterPlan) => void;
+  /** The path at which the last known member list is saved. */
+  readonly membershipFile?: string;
+  /** Whether an earlier daemon has booted the cluster successfully. */
+  readonly hasBooted?: boolean;
+  /** Records an event when a fault is injected or healed, and when a node is added or removed. */
+  readonly recordEvent?: RecordEvent | undefined;
+  readonly clock: Clock;
+  readonly prng: Prng;
+  readonly logger: Logger;
+};
+
+export class NodeSet {
+  readonly handles = new Map<string, NodeHandle>();
+  readonly store: StoreAdapter;
+  readonly collector: StatusCollector;
+  readonly membership: MembershipTracker;
+  readonly damage: DamageTracker;
+  readonly publisher: PortPublisher;
+  /** From each node's last start, by node name. */
+  readonly warnings = new Map<string, readonly string[]>();
+  /** The leader according to the last status. */
+  leader: string | null = null;
+  timings: ClusterStatus['timings'] = { total: 0, steps: [] };
+  readonly #options: NodeSetOptions;
+  readonly #faults: FaultManager;
+  #plan: ClusterPlan;
+
+  constructor(options: NodeSetOptions, faults: FaultManager) {
+    this.#faults = faults;
+    this.#options = options;
+    this.#plan = options.plan;
+    this.store = getStoreAdapter(options.plan);
+    const { runtime, clock, logger } = options;
+    this.membership = new MembershipTracker(clock, this.store, options.membershipFile);
+    this.damage = new DamageTracker(clock);
+    this.publisher = new PortPublisher({
+      runtime,
+      clock,
+      logger,
+      getPlan: () => this.#plan,
+      setPlan: (plan) => this.setPlan(plan),
+      findHandle: (name) => this.handles.get(name),
+    });
+    this.collector = new StatusCollector({
+      runtime,
+      clock,
+      store: this.store,
+      membership: this.membership,
+      damage: this.damage,
+      getPlan: () => this.#plan,
+      getTimings: () => this.timings,
+      listWarnings: (name) => this.warnings.get(name) ?? [],
+      listFaults: (name) => this.#faults.listLabels(name),
+      findDiskFault: (name) => this.findDiskFault(name),
+      findPortProblem: (port) => this.publisher.findProblem(port),
+    });
+    runtime.watchStores?.((node) => this.#recordObservation(node));
+    for (const node of this.#plan.nodes) this.handles.set(node.name, runtime.create(node));
+  }
+
+  get plan(): ClusterPlan {
+    return this.#plan;
+  }
+
+  list(): readonly NodeHandle[] {
+    return [...this.handles.values()];
+  }
+
+  /** Throws ClusterError E_UNKNOWN_NODE. */
+  getHandle(name: string): NodeHandle {
+    const handle = this.handles.get(name);
+    if (handle !== undefined) return handle;
+    throw new ClusterError(
+      'E_UNKNOWN_NODE',
+      `no node "${name}" in "${this.#plan.name}". Nodes: ${joinNames(this.#plan.nodes)}`,
+    );
+  }
+
+  async setPlan(plan: ClusterPlan): Promise<void> {
+    this.#plan = plan;
+    this.#options.writePlan(plan);
+    await this.#options.runtime.setPlan(plan);
+  }
+
+  /** Pass `units: false` for a status that is cheap enough to poll. */
+  status(options?: InspectOptions): Promise<ClusterStatus> {
+    return this.collectStatus((handle) => handle.inspect(options), options?.units !== false);
+  }
+
+  async collectStatus(
+    inspect: (handle: NodeHandle) => Promise<NodeInfo>,
+    isThorough = false,
+  ): Promise<ClusterStatus> {
+    const status = await this.collector.collect(this.list(), inspect, isThorough);
+    this.leader = status.leader;
+    return status;
+  }
+
+  /** Watches the disk of `node`, or of all nodes, while `work` runs. See `withDiskWatch`. */
+  watchDisks<T>(
+    signal: AbortSignal,
+    work: (signal: AbortSignal) => Promise<T>,
+    node?: string,
+  ): Promise<T> {
+    const nodes = async (): Promise<readonly NodeStatus[]> =>
+      (await this.status({ units: false })).nodes.filter(({ name, removed }) =>
+        node === undefined ? removed !== true : name === node,
+      );
+    const getHandle = (name: string): NodeHandle => this.getHandle(name);
+    return withDiskWatch({ nodes, getHandle, clock: this.#options.clock, signal }, work);
+  }
+
+  findDiskFault(name: string): DiskFault | undefined {
+    return findDiskFault(this.#faults.list(), name, this.#plan.name);
+  }
+
+  /** The log covers a removal while no daemon was watching, when the other members may not be up yet. */
+  async detectRemoval(name: string): Promise<boolean> {
+    const handle = this.getHandle(name);
+    if (!isCentral(handle.plan)) return false;
+    await this.status({ units: false });
+    if (await hasLoggedRemoval(handle)) this.membership.markRemoved(name);
+    return this.membership.isRemoved(name);
+  }
+
+  /** Saves a node's observed role and settings, which then apply to its links and while it is down. */
+  async #recordObservation(node: NodePlan): Promise<void> {
+    const { runtime, writePlan, logger } = this.#options;
+    const nodes = this.#plan.nodes.map((other) => (other.name === node.name ? node : other));
+    this.#plan = { ...this.#plan, nodes };
+    try {
+      // Start this first, so that the links follow even if the disk is full.
+      const applied = runtime.setPlan(this.#plan);
+      await Promise.all([applied, Promise.resolve().then(() => writePlan(this.#plan))]);
+    } catch (error) {
+      logger.error('cannot apply the observed settings', {
+        node: node.name,
+        ...errorFields(error),
+      });
+    }
+  }
+}
