@@ -173,6 +173,20 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
     },
   );
 
+  it.for([
+    'node restart n1',
+    'node reboot n1',
+    'dev cloudinit',
+    ...(runtime === 'docker' ? ['upgrade', 'fault power-loss n1'] : []),
+  ])('rejects `%s` before it stops a node whose source is gone', async (command) => {
+    await cluster.corral('node', 'start', 'n1');
+    renameSync(join(dir, 'my app'), join(dir, 'moved'));
+    onTestFinished(() => renameSync(join(dir, 'moved'), join(dir, 'my app')));
+
+    await expect(cluster.corral(...command.split(' '))).rejects.toThrow('no longer exists');
+    expect((await Cluster.attach(cluster.home, 'default').resolve('n1')).state).toBe('running');
+  });
+
   it('does not start a node whose source is gone', async () => {
     await cluster.corral('node', 'stop', 'n1');
     renameSync(join(dir, 'my app'), join(dir, 'moved'));

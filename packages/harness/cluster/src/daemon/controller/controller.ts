@@ -34,6 +34,7 @@ import { NodeLifecycle } from './node-lifecycle.js';
 import { ChangeQueue } from './change-queue.js';
 import { createRolloutEnvironment } from './rollouts.js';
 import type { ControllerParts } from './parts.js';
+import { requireMounts } from '../../model/mounts/check-mounts.js';
 
 export class Controller implements ControllerParts {
   readonly options: NodeSetOptions;
@@ -257,6 +258,11 @@ export class Controller implements ControllerParts {
   /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     requireRelayedLinks(this.nodes.plan, spec);
+    if (spec.kind === 'power-loss' && this.nodes.plan.runtime === 'docker') {
+      // The killed container must start once to drop its unsynced writes.
+      const targets = getAffectedNodes(spec).map((name) => this.nodes.getHandle(name).plan);
+      requireMounts(this.nodes.plan, targets);
+    }
     if (spec.kind === 'no-leader') {
       await this.nodes.status({ units: false });
       const { current } = this.nodes.membership;

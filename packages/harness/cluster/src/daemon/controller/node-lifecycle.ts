@@ -17,6 +17,7 @@ import { cleanStop } from '../../model/runtime/runtime.js';
 import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import type { NodeSet } from './node-set.js';
 import type { NodeSetOptions } from './node-set.js';
+import { requireMounts } from '../../model/mounts/check-mounts.js';
 
 export class NodeLifecycle {
   /** How often each node has been started or stopped deliberately, by node name. */
@@ -53,14 +54,16 @@ export class NodeLifecycle {
   /** Like `act`, but does not check whether the node's member was removed. */
   async runAction(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
     const handle = this.#nodes.getHandle(name);
+    // A damaged node may be up already, and only a new boot shows whether it has been repaired.
+    const needsStop = action !== 'start' || this.#nodes.damage.has(name);
+    if (needsStop && action !== 'stop') requireMounts(this.#nodes.plan, [handle.plan]);
     this.countAction(name);
     if (action === 'reboot') {
       await this.#inspectors.whileDetached(name, () => this.#reboot(handle, warn));
       this.#faults.forgetNode(name);
       return;
     }
-    // A damaged node may be up already, and only a new boot shows whether it has been repaired.
-    if (action !== 'start' || this.#nodes.damage.has(name)) await this.stop(handle, warn);
+    if (needsStop) await this.stop(handle, warn);
     this.#faults.forgetNode(name);
     if (action !== 'stop') await this.start(name);
     this.#nodes.collector.markDisturbed();

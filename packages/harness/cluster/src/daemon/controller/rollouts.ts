@@ -10,6 +10,7 @@ import type { NodeInfo, NodeHandle } from '../../model/runtime/runtime.js';
 import { withoutProblems } from '../../model/status/status.js';
 import type { UpgradeReport, UpgradeRequest } from '../upgrade/upgrade-nodes.js';
 import type { ControllerParts } from './parts.js';
+import { requireMounts } from '../../model/mounts/check-mounts.js';
 
 /** Deploys code from a working tree, or removes such code. See `rollOutCode`. */
 export async function changeCode(
@@ -92,6 +93,7 @@ export function createRolloutEnvironment(
         .then(withoutProblems),
     isServing: serves,
     actionCount: (name) => lifecycle.actionCounts.get(name) ?? 0,
+    requireBootable: (name) => requireMounts(nodes.plan, [nodes.getHandle(name).plan]),
     debuggers: inspectors,
     emit,
     clock: options.clock,

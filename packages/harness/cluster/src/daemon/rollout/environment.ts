@@ -35,6 +35,8 @@ export type RolloutEnvironment = {
    * fault. Those restarts do not count against the change.
    */
   readonly actionCount: (node: string) => number;
+  /** Throws ClusterError E_CONFIG if the node could not boot again, because a mount's source is gone. */
+  readonly requireBootable: (node: string) => void;
   readonly debuggers: Debuggers;
   readonly emit: (event: RolloutEvent) => void;
   readonly clock: Clock;

@@ -42,7 +42,7 @@ export type RolloutScope = {
 };
 
 /**
- * Throws ClusterError E_FAILED or E_NO_QUORUM if it fails before changing a node, and
+ * Throws ClusterError E_CONFIG, E_FAILED or E_NO_QUORUM if it fails before changing a node, and
  * `change.errorCode` afterwards.
  */
 export async function runRollout(
@@ -60,6 +60,10 @@ export async function runRollout(
   for (const { node, why: reason } of skipped)
     emit({ kind: 'warning', text: `${node} ${reason}: skipped` });
   const nodesToChange = nodes.filter(({ name }) => !change.isAppliedTo(rolloutEnv.getHandle(name)));
+  const nodesToReboot = rebootsNode(change)
+    ? nodesToChange.filter(({ state }) => state === 'running')
+    : [];
+  for (const { name } of nodesToReboot) rolloutEnv.requireBootable(name);
   const outageWarning =
     change.unit === storeUnit ? describeWriteOutage(baseline, nodesToChange) : undefined;
   if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
@@ -67,10 +71,16 @@ export async function runRollout(
   for (const node of nodes) {
     await waitForDebuggers(rolloutEnv);
     if (signal.aborted) break;
+    // A build may have removed a source while the previous nodes rebooted.
+    if (nodesToReboot.includes(node)) rolloutEnv.requireBootable(node.name);
     if (!nodesToChange.includes(node)) rollout.recordUnchanged(node);
     else if (!(await rollout.changeNode(node))) break;
   }
   return { nodes: rollout.results, skipped, ms: Math.round(clock.now() - startedAt) };
+}
+
+function rebootsNode(change: NodeChange): boolean {
+  return change.rebootsNode ?? change.bootUnit !== undefined;
 }
 
 /** First waits for slow members to respond, or the baseline would look less healthy than the cluster is. */
@@ -152,9 +162,10 @@ class Rollout {
   }
 
   #whileDetached<T>({ plan }: NodeHandle, work: () => Promise<T>): Promise<T> {
-    const { unit, bootUnit, rebootsNode = bootUnit !== undefined } = this.#change;
+    const { unit } = this.#change;
     if (unit === undefined) return work();
-    return this.#env.debuggers.whileDetached(plan.name, work, rebootsNode ? undefined : unit);
+    const detachedUnit = rebootsNode(this.#change) ? undefined : unit;
+    return this.#env.debuggers.whileDetached(plan.name, work, detachedUnit);
   }
 
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {

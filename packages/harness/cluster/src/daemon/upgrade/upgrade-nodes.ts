@@ -44,7 +44,7 @@ export type UpgradeContext = {
 };
 
 /**
- * Throws ClusterError E_FAILED or E_NO_QUORUM if it fails before changing a node, and
+ * Throws ClusterError E_CONFIG, E_FAILED or E_NO_QUORUM if it fails before changing a node, and
  * E_UPGRADE_WORSE afterwards.
  */
 export async function upgradeNodes(
@@ -107,6 +107,7 @@ async function recoverInterruptedUpgrade(
 ): Promise<void> {
   const { name } = node.plan;
   if (hasUnverifiedSystem(node)) {
+    rolloutEnv.requireBootable(name);
     const text = `an earlier upgrade of ${name} was interrupted: rolling it back to its previous system`;
     rolloutEnv.emit({ kind: 'warning', text });
     const before = await rolloutEnv.status();

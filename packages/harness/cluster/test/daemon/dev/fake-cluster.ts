@@ -127,6 +127,7 @@ export class FakeCluster {
         return { ...status, nodes };
       },
       isServing: ({ plan }) => Promise.resolve(!this.unresponsiveWorkers.has(plan.name)),
+      requireBootable: () => undefined,
       actionCount: (name) => this.commandCounts.get(name) ?? 0,
       debuggers: {
         listPaused: () => [...this.pausedNodes],
