@@ -119,7 +119,7 @@ describe.runIf(canRun).concurrent('a machine', () => {
 
     await cluster.kill(machine);
     writeFileSync(path, edited);
-    await cluster.heal();
+    await cluster.act(machine, 'start');
     expect(await readState(cluster), 'with reboots on again').toEqual({ facts, starts });
     expect(await client.via(machine).get('color')).toBe('red');
   });

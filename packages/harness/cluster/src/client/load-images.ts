@@ -4,13 +4,13 @@ import { connectEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { systemClock } from '@corral/kit';
 import { engineVariables } from '../model/plan/cluster-plan.js';
-import type { ClusterPlan, ImageRule } from '../model/plan/cluster-plan.js';
+import type { ClusterPlan, ImageRule, NodePlan } from '../model/plan/cluster-plan.js';
 import { selectRules } from '../model/plan/node-rules.js';
 import { planImages } from '../model/planner/node-rules.js';
 import { planToSpec } from '../model/planner/up-command.js';
 import type { UpOptions } from '../model/planner/up-options.js';
 import type { ClusterStatus } from '../model/status/status.js';
-import { copyImage } from '../nodes/docker/images/copy-image.js';
+import { copyImage, prepareCopy } from '../nodes/docker/images/copy-image.js';
 import { requireHostImages } from '../nodes/docker/images/host-images.js';
 
 export type ImageLoad = {
@@ -29,6 +29,33 @@ export async function checkImages(plan: ClusterPlan, requests: readonly string[]
   if (requests.length === 0) return;
   const rules = parseRequests(plan, requests);
   await requireHostImages(await connect(plan), rules);
+}
+
+/** Lists the running nodes to which `loadImages` would copy each image. Throws as `checkImages` does. */
+export async function listOutdatedImages(
+  cluster: RunningCluster,
+  requests: readonly string[],
+): Promise<readonly { readonly image: string; readonly nodes: readonly string[] }[]> {
+  if (requests.length === 0) return [];
+  const { plan } = cluster;
+  const rules = parseRequests(plan, requests);
+  const engine = await connect(plan);
+  await requireHostImages(engine, rules);
+  const { nodes } = await cluster.status({ units: false });
+  const isOutdated = async (image: string, node: NodePlan): Promise<boolean> => {
+    if (!selectRules(rules, node).some((rule) => rule.image === image)) return false;
+    const { state, container } = nodes.find(({ name }) => name === node.name) ?? {};
+    if (state !== 'running' || typeof container !== 'string') return false;
+    return (await prepareCopy({ engine, node: node.name, container }, image)) !== undefined;
+  };
+
+  const outdatedImages = [];
+  for (const image of new Set(rules.map((rule) => rule.image))) {
+    const results = await Promise.all(plan.nodes.map((node) => isOutdated(image, node)));
+    const names = plan.nodes.filter((_, i) => results[i] === true).map(({ name }) => name);
+    if (names.length > 0) outdatedImages.push({ image, nodes: names });
+  }
+  return outdatedImages;
 }
 
 /** Checks all requests first, as `checkImages` does. Does not change the cluster's plan. */

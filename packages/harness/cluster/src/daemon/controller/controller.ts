@@ -57,7 +57,9 @@ export class Controller implements ControllerParts {
       logger,
       getHandle: (name) => this.nodes.getHandle(name),
       start: async (name) => {
-        await this.lifecycle.startUnlessRemoved(name, () => this.lifecycle.start(name));
+        await this.lifecycle.startUnlessRemoved(name, () =>
+          this.lifecycle.start(name, { isHealing: true }),
+        );
       },
       store: options.plan.etcd === undefined ? 'corral' : 'etcd',
       hasRecovered: async (name) => hasWorkingDisk(await this.nodes.status({ units: false }), name),
@@ -84,7 +86,7 @@ export class Controller implements ControllerParts {
     await this.nodes.publisher.publish();
     await this.upgrades.revertUnverified(this.nodes.list());
     for (const { name } of this.nodes.plan.nodes) {
-      await this.lifecycle.reloadCloudConfig(name);
+      await this.lifecycle.refreshPlan(name);
       for (const text of this.nodes.warnings.get(name) ?? []) emit({ kind: 'warning', text });
     }
     const total = await this.nodes.watchDisks(signal, (bootSignal) =>
@@ -139,19 +141,22 @@ export class Controller implements ControllerParts {
 
   /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
   reset(signal: AbortSignal, user?: string): Promise<void> {
+    let healedFaults: readonly FaultRecord[] = [];
     return this.changes.runReset(() =>
       this.nodes.watchDisks(signal, (resetSignal) =>
         resetCluster({
           ...this.lifecycle.bootContext(resetSignal),
           hasBooted: true,
           healAll: () => {
+            healedFaults = this.faults.list();
             // The reset starts the nodes itself, so that it can go on without a damaged one.
             for (const name of this.nodes.handles.keys()) this.faults.forgetNode(name);
             return this.heal({});
           },
           start: async (name) => {
+            const isHealing = healedFaults.some(({ spec }) => takesDown(spec, name));
             await this.lifecycle.startUnlessRemoved(name, () =>
-              this.lifecycle.runAction(name, 'start'),
+              this.lifecycle.runAction(name, 'start', { isHealing }),
             );
           },
           user,

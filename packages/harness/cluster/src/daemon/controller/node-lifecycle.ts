@@ -8,7 +8,12 @@ import { isStartFailure, withRepairRemedy } from './node-damage.js';
 import { waitUnlessDiskFails } from './node-disks.js';
 import type { DiskFault } from './node-disks.js';
 import { withCurrentMembers } from '../../model/planner/current-members.js';
-import type { NodeAction, NodeStopResult, NodeHandle } from '../../model/runtime/runtime.js';
+import type {
+  NodeAction,
+  NodeStartOptions,
+  NodeStopResult,
+  NodeHandle,
+} from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
 import { withoutProblems } from '../../model/status/status.js';
 import { stopWithProgress } from '../../model/runtime/stop-node.js';
@@ -45,14 +50,21 @@ export class NodeLifecycle {
    * faults on its disk, clock or links. Throws ClusterError.
    */
   async act(name: string, action: NodeAction, warn?: Warn): Promise<void> {
-    const run = (): Promise<void> => this.runAction(name, action, warn);
+    const run = (): Promise<void> => this.runAction(name, action, { warn });
     if (action === 'stop') await run();
     else if (await this.startUnlessRemoved(name, run))
       throw removedNodeError(this.#nodes.getHandle(name));
   }
 
   /** Like `act`, but does not check whether the node's member was removed. */
-  async runAction(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
+  async runAction(
+    name: string,
+    action: NodeAction,
+    {
+      warn = () => undefined,
+      ...startOptions
+    }: NodeStartOptions & { readonly warn?: Warn | undefined },
+  ): Promise<void> {
     const handle = this.#nodes.getHandle(name);
     // A damaged node may be up already, and only a new boot shows whether it has been repaired.
     const needsStop = action !== 'start' || this.#nodes.damage.has(name);
@@ -65,7 +77,7 @@ export class NodeLifecycle {
     }
     if (needsStop) await this.stop(handle, warn);
     this.#faults.forgetNode(name);
-    if (action !== 'stop') await this.start(name);
+    if (action !== 'stop') await this.start(name, startOptions);
     this.#nodes.collector.markDisturbed();
   }
 
@@ -91,11 +103,15 @@ export class NodeLifecycle {
     }
   }
 
-  async start(name: string, signal: AbortSignal = new AbortController().signal): Promise<void> {
+  async start(
+    name: string,
+    { signal, isHealing = false }: NodeStartOptions & { readonly signal?: AbortSignal } = {},
+  ): Promise<void> {
     this.countAction(name);
-    await this.reloadCloudConfig(name);
+    await this.refreshPlan(name, { isHealing });
     await this.#faults.prepareStart(name);
-    await this.#waitForBoot(name, this.#nodes.getHandle(name).start(), 'start', signal);
+    const booted = this.#nodes.getHandle(name).start({ isHealing });
+    await this.#waitForBoot(name, booted, 'start', signal);
   }
 
   async stop(handle: NodeHandle, warn: Warn): Promise<void> {
@@ -111,19 +127,20 @@ export class NodeLifecycle {
   }
 
   /**
-   * Rereads the cloud-config of a node that is down, so that it boots with the file's current
-   * contents and the cluster's current members. See `reloadNodeConfig`.
+   * Updates the plan of a node that is down, so that it boots with the cluster's current members
+   * and, unless it is being healed, the current contents of its cloud-config. See `reloadNodeConfig`.
    */
-  async reloadCloudConfig(name: string): Promise<void> {
+  async refreshPlan(name: string, { isHealing = false }: NodeStartOptions = {}): Promise<void> {
     const shared = await loadValidators(this.#nodes.getHandle(name).devDir, ['coreos-cloudinit']);
     const { state } = await this.#nodes.getHandle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
+    const { plan, membership, warnings } = this.#nodes;
     const before = this.#nodes.getHandle(name).plan;
-    const { node: reloaded, warnings } = reloadNodeConfig(this.#nodes.plan, before, {
-      validators: { shared },
-    });
-    const node = withCurrentMembers(this.#nodes.plan, this.#nodes.membership.current, reloaded);
-    this.#nodes.warnings.set(name, warnings);
+    const reloaded = isHealing
+      ? undefined
+      : reloadNodeConfig(plan, before, { validators: { shared } });
+    if (reloaded !== undefined) warnings.set(name, reloaded.warnings);
+    const node = withCurrentMembers(plan, membership.current, reloaded?.node ?? before);
     if (node === before) return;
     this.#nodes.handles.set(name, this.#options.runtime.create(node));
     const nodes = this.#nodes.plan.nodes.map((other) => (other.name === name ? node : other));

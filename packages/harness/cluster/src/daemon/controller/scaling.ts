@@ -58,7 +58,7 @@ export function addNode(
       await nodes.setPlan({ ...nodes.plan, nodes: [...nodes.plan.nodes, plan] });
       await nodes.publisher.publish();
       code.copyTo(nodes.getHandle(plan.name));
-      await lifecycle.start(plan.name, signal);
+      await lifecycle.start(plan.name, { signal });
       const handle = nodes.getHandle(plan.name);
       const warning = await nodes.watchDisks(
         signal,

@@ -56,6 +56,11 @@ export type InspectOptions = {
   readonly asTold?: boolean;
 };
 
+export type NodeStartOptions = {
+  /** Set if the start only ends an outage. The node then keeps its cloud-config and its builds of loaded images. */
+  readonly isHealing?: boolean;
+};
+
 export type NodeStopResult = {
   /** The units that were killed because they exceeded their stop timeout. */
   readonly killedUnits: readonly string[];
@@ -119,7 +124,7 @@ export interface NodeHandle {
    * is serving, or when the boot is done if the config does not start etcd. Throws ClusterError
    * E_FAILED with the end of the log.
    */
-  start(): Promise<void>;
+  start(options?: NodeStartOptions): Promise<void>;
   /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
   stop(): Promise<NodeStopResult>;
   /** The list is empty if the node does not report its stopping units. */

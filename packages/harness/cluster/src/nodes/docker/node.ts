@@ -18,6 +18,7 @@ import { selectRules } from '../../model/plan/node-rules.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
   InspectOptions,
+  NodeStartOptions,
   NodeStopResult,
   NodeInfo,
   NodeHandle,
@@ -114,15 +115,16 @@ export class DockerNode implements NodeHandle {
     return clientProxyUrls(this.#options.plan, this.plan);
   }
 
-  start(): Promise<void> {
+  start({ isHealing = false }: NodeStartOptions = {}): Promise<void> {
     this.#isStopRequested = false;
-    return this.#starts.join((throwIfCanceled) => this.#startNow(throwIfCanceled));
+    return this.#starts.join((throwIfCanceled) => this.#startNow(throwIfCanceled, isHealing));
   }
 
   /** Docker does not guarantee to restart containers with the `on-failure` policy after its daemon restarts. */
   async restartIfLeftDown(): Promise<void> {
     const info = await this.#inspectContainer();
-    if (info !== undefined && isLeftDown(info) && !this.#isStopRequested) await this.start();
+    if (info !== undefined && isLeftDown(info) && !this.#isStopRequested)
+      await this.start({ isHealing: true });
   }
 
   stop(): Promise<NodeStopResult> {
@@ -356,7 +358,7 @@ export class DockerNode implements NodeHandle {
     });
   }
 
-  async #startNow(throwIfCanceled: () => void): Promise<void> {
+  async #startNow(throwIfCanceled: () => void, isHealing = false): Promise<void> {
     // Wait for an image change that may be in progress.
     await this.#waitForContainer();
     // Pass `false` so that an interrupted image change is always recovered. Even a node that has
@@ -384,7 +386,7 @@ export class DockerNode implements NodeHandle {
       const { engine } = this.#options;
       const destination = { engine, node: this.plan.name, container: this.containerName };
       this.#imageWarnings = [];
-      await loadBootImages(destination, images)
+      await loadBootImages({ ...destination, keepsExisting: isHealing }, images)
         .catch((error: unknown) => {
           if (info === undefined) throw error;
           // A missing image must not keep the user from the node's data.

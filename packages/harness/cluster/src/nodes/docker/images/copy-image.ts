@@ -15,6 +15,8 @@ export type ImageDestination = {
   readonly container: string;
   /** The socket of a Docker daemon in the node. Defaults to that of docker.service. */
   readonly socket?: string;
+  /** Whether the node keeps its build of an image even if the host has another. */
+  readonly keepsExisting?: boolean;
 };
 
 /**
@@ -37,10 +39,21 @@ docker image inspect --format '{{.Id}}' -- "$1" >"${idMapDir}/$2"`;
 
 /** Returns false if there was nothing to copy. Throws ClusterError. */
 export async function copyImage(
-  { engine, node, container, socket = '/run/docker.sock' }: ImageDestination,
+  destination: ImageDestination,
   image: string,
   signal?: AbortSignal,
 ): Promise<boolean> {
+  const copy = await prepareCopy(destination, image, signal);
+  await copy?.();
+  return copy !== undefined;
+}
+
+/** Returns a function that copies the image, or undefined if there is nothing to copy. Throws ClusterError. */
+export async function prepareCopy(
+  { engine, node, container, socket = '/run/docker.sock', keepsExisting = false }: ImageDestination,
+  image: string,
+  signal?: AbortSignal,
+): Promise<(() => Promise<void>) | undefined> {
   const id = await findHostImageId(engine, image);
   const fail = (error: unknown): never => {
     signal?.throwIfAborted();
@@ -61,9 +74,11 @@ export async function copyImage(
   const comparison = await run(compareScript);
   if (id === undefined && comparison === 'absent') throw missingImageError(engine, image);
   // A node must still be able to restart after the image was removed from the host.
-  if (id === undefined || comparison === 'same') return false;
-  // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
-  const archive = (await engine.docker.getImage(id).get().catch(fail)) as ArchiveStream;
-  await run(loadScript, archive).finally(() => archive.destroy());
-  return true;
+  if (id === undefined || comparison === 'same') return undefined;
+  if (keepsExisting && comparison === 'different') return undefined;
+  return async () => {
+    // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
+    const archive = (await engine.docker.getImage(id).get().catch(fail)) as ArchiveStream;
+    await run(loadScript, archive).finally(() => archive.destroy());
+  };
 }
