@@ -1,6 +1,7 @@
 // Tests `corral up --mount`: what the nodes see, and that Corral leaves the sources alone.
 import { execFileSync } from 'node:child_process';
 import {
+  cpSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -145,6 +146,29 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
       docker run --rm --network none -v /opt/app:/app cat /bin/cat /app/env`;
 
     expect(await exec('n1', script)).toBe(files['my app/env']);
+  });
+
+  it('reports replaced and missing sources, and repairs them with `up`', async () => {
+    const readStatus = async (): Promise<string> =>
+      (await cluster.run(['corral', 'status'])).stdout;
+    const [app, conf, copy] = [join(dir, 'my app'), join(dir, 'app.conf'), join(dir, 'copy')];
+    expect(await readStatus()).toContain('HEALTHY');
+    cpSync(app, copy, { recursive: true });
+    rmSync(app, { recursive: true });
+    expect.soft(await readStatus()).toContain(`${app} no longer exists`);
+    cpSync(copy, app, { recursive: true });
+    renameSync(conf, `${conf}~`);
+    writeFileSync(conf, 'replaced\n');
+    if (runtime === 'docker') await killDaemon(Cluster.attach(cluster.home, 'default').folder);
+
+    const status = await readStatus();
+    expect(status).toContain('DEGRADED');
+    expect(status.match(/(?<=is stale: ).*(?= was replaced)/g)).toEqual([app, app, conf]);
+    expect(status).toContain('fix: corral up default');
+    await cluster.corral('up', 'default');
+
+    expect(await readStatus()).toContain('HEALTHY');
+    await expect.poll(() => read('out/log'), eventually).toContain('hello second replaced run\n');
   });
 
   it('gives an added node its mounts, and keeps the sources when it is removed', async () => {

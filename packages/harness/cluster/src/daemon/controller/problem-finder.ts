@@ -1,4 +1,4 @@
-// Finds what does not work on nodes that are running: their stack services, a worker's proxy, and
+// Finds what does not work on nodes that are running: their stack services and mounts, a worker's proxy, and
 // members that are stalled or lead another cluster. It leaves out the consequences of a boot, a
 // fault or a lost quorum, which pass by themselves.
 import type { Clock } from '@corral/kit';
@@ -14,6 +14,7 @@ import type { NodeProblem, NodeStatus, OtherMember } from '../../model/status/st
 import { httpProbeWithReason, parseErrorMessage } from '../../model/store-adapters/http-probe.js';
 import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
+import { findMountProblems } from './mount-problems.js';
 
 export type Observation = {
   readonly handle: NodeHandle;
@@ -120,7 +121,9 @@ export class ProblemFinder {
         node.name,
         problems.flatMap(({ service, isLimit }) => (isLimit === true ? [] : service)),
       );
-    return problems;
+    if (node.removed === true) return problems;
+    const plan = this.#options.getPlan();
+    return [...problems, ...(await findMountProblems(plan, handle, survey.isThorough))];
   }
 
   async #checkMember(

@@ -5,7 +5,13 @@ import type { Duplex, Readable, Writable } from 'node:stream';
 import type { DirectedLink } from '@corral/check';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
-import type { ClusterPlan, NodePlan, NodeSettings, RuntimeKind } from '../plan/cluster-plan.js';
+import type {
+  ClusterPlan,
+  MountRule,
+  NodePlan,
+  NodeSettings,
+  RuntimeKind,
+} from '../plan/cluster-plan.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
 
@@ -168,6 +174,11 @@ export interface NodeHandle {
    * omit the units and the PID.
    */
   inspect(options?: InspectOptions): Promise<NodeInfo>;
+  /**
+   * Lists the mounts in which the running node still sees a source that the host has replaced.
+   * Without `isThorough`, the call is cheap enough to poll, but may miss a recent replacement.
+   */
+  listReplacedMounts?(isThorough: boolean): Promise<readonly MountRule[]>;
   /** Returns the last lines of a unit's log, oldest first. The unit defaults to etcd. */
   lastLogLines(count: number, unit?: string): Promise<readonly string[]>;
 }

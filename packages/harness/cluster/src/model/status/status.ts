@@ -28,15 +28,17 @@ export type DiskProblem = {
   readonly remedy?: Remedy;
 };
 
-/** Why a stack service on a running node does not do its job. */
+/** Why a stack service or a mount on a running node does not do its job. */
 export type NodeProblem = {
-  /** The service's unit, such as `fleet.service`. */
+  /** The service's unit, such as `fleet.service`, or `mount PATH`. */
   readonly service: string;
   /** For example "is stopped". */
   readonly cause: string;
   readonly remedy?: Remedy;
   /** Set for a documented limit of the runtime or of the chosen etcd. It leaves the cluster `healthy`. */
   readonly isLimit?: true;
+  /** Set for a `--mount` whose source was replaced or removed on the host. */
+  readonly mount?: { readonly source: string; readonly path: string };
 };
 
 /** Why a node's etcd cannot start. */

@@ -13,7 +13,12 @@ import {
 import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
-import type { NodePlan, NodeSettings, ClusterPlan } from '../../model/plan/cluster-plan.js';
+import type {
+  MountRule,
+  NodePlan,
+  NodeSettings,
+  ClusterPlan,
+} from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
@@ -59,6 +64,7 @@ import {
 import { nameFlag, replaceNodeCommand } from '../../model/status/missing-nodes.js';
 import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
+import { MountProbe } from './exec/mount-probe.js';
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
@@ -77,6 +83,7 @@ export class DockerNode implements NodeHandle {
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
   readonly #unitCache: UnitCache;
+  readonly #mountProbe: MountProbe;
   readonly #starts = new StartCoordinator(this);
   /** The pending creation, start or image change of the container. Stopping the node waits for it. */
   #containerOperation: Promise<unknown> = Promise.resolve();
@@ -87,6 +94,12 @@ export class DockerNode implements NodeHandle {
   constructor(options: DockerNodeOptions) {
     this.#options = options;
     this.#unitCache = new UnitCache(options.clock, () => this.exec(['/usr/lib/corral/units']));
+    this.#mountProbe = new MountProbe({
+      mounts: selectRules(options.plan.mount, options.node),
+      isEngineInVm: options.plan.isEngineInVm === true,
+      exec: (args) => this.exec(args),
+      clock: options.clock,
+    });
     this.stateCache = new RunningStateCache(options.clock, () => this.#readState());
     this.cluster = options.key.name;
     this.plan = options.node;
@@ -277,6 +290,11 @@ export class DockerNode implements NodeHandle {
     const warnings = parseConfigFailures(text).map((failure) => prefixWithFile(file, failure));
     warnings.push(...this.#imageWarnings);
     return { state, ...info, pid, root: null, units: parseUnits(text), warnings };
+  }
+
+  async listReplacedMounts(isThorough: boolean): Promise<readonly MountRule[]> {
+    const { state, startedAt } = await this.stateCache.read();
+    return state === 'running' ? this.#mountProbe.listReplaced(startedAt, isThorough) : [];
   }
 
   async lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
@@ -523,7 +541,7 @@ export class DockerNode implements NodeHandle {
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
     const state = this.machine.powerLoss === undefined ? toNodeState(info.State) : 'killed';
-    return { state, container: info.Id, image, code };
+    return { state, container: info.Id, image, code, startedAt: info.State.StartedAt };
   }
 
   async #runIfPresent(action: string, operation: () => Promise<unknown>): Promise<void> {

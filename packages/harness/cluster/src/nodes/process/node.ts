@@ -266,6 +266,10 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
+  listReplacedMounts(): Promise<readonly MountRule[]> {
+    return Promise.resolve(this.#mounts.filter((mount) => this.#sandbox.isStale(mount)));
+  }
+
   lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
     const path = join(this.#options.logDir, `${unit}.log`);
     return Promise.resolve(lastLines(path, count, { accepts: (line) => !isSupervisorLine(line) }));

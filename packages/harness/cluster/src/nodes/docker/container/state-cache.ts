@@ -3,7 +3,10 @@
 import type { Clock } from '@corral/kit';
 import type { NodeInfo } from '../../../model/runtime/runtime.js';
 
-export type ContainerState = Pick<NodeInfo, 'state' | 'container' | 'isGone' | 'image' | 'code'>;
+export type ContainerState = Pick<NodeInfo, 'state' | 'container' | 'isGone' | 'image' | 'code'> & {
+  /** Identifies the container's last boot. */
+  readonly startedAt?: string;
+};
 
 /** Limits how long a change goes unnoticed if Docker's event about it is lost. */
 const ageMaxMs = 1_000;

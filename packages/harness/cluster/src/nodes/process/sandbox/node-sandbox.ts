@@ -2,8 +2,11 @@
 // needs it, and destroyed when the node stops.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, tryOrUndefined } from '@corral/kit';
 import { readMountTable } from '@corral/kit/internal';
+import { resolveInRoot } from '@corral/units';
+import { isReplaced, tryStat } from '../../../model/mounts/mount-identity.js';
+import type { MountRule } from '../../../model/plan/cluster-plan.js';
 import { unitDeviceMounts } from './devices.js';
 import { formatFstab } from '../../../model/state/mounts.js';
 import { createNamespaces, hasFullIdRange, NamespacesDeniedError } from './namespaces.js';
@@ -108,6 +111,15 @@ export class NodeSandbox {
   /** If a shim rejected a call from this invocation of a unit, returns the reason and clears it. */
   takeRejection(invocationId: string): string | undefined {
     return takeRejection(this.#options.plan().nodeDir, invocationId);
+  }
+
+  /** Whether the host has replaced the mount's source since the sandbox was created. */
+  isStale(mount: MountRule): boolean {
+    const pid = this.current?.pid;
+    if (pid === undefined) return false;
+    const mounted = tryOrUndefined(() => tryStat(resolveInRoot(`/proc/${pid}/root`, mount.path)));
+    const source = tryStat(mount.source);
+    return mounted !== undefined && source !== undefined && isReplaced(mounted, source);
   }
 
   /** Kills all processes in the sandbox. A new sandbox is created when the next program needs one. */

@@ -1,0 +1,37 @@
+// Reports the mounts of a running node whose source was replaced or removed on the host.
+import { statSync } from 'node:fs';
+import { systemErrorCode } from '@corral/kit';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { selectRules } from '../../model/plan/node-rules.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import type { NodeProblem } from '../../model/status/status.js';
+
+export async function findMountProblems(
+  plan: ClusterPlan,
+  handle: NodeHandle,
+  isThorough: boolean,
+): Promise<readonly NodeProblem[]> {
+  const mounts = selectRules(plan.mount, handle.plan);
+  if (mounts.length === 0) return [];
+  const replaced = (await handle.listReplacedMounts?.(isThorough)) ?? [];
+  return mounts.flatMap(({ source, path }): NodeProblem[] => {
+    const isGone = isMissing(source);
+    if (!isGone && !replaced.some((mount) => mount.path === path)) return [];
+    return [
+      {
+        service: `mount ${path}`,
+        cause: `is stale: ${source} ${isGone ? 'no longer exists' : 'was replaced on the host'}`,
+        remedy: `corral up ${plan.name}  # ${isGone ? 'after you have put the source back' : 'reboots the nodes with stale mounts'}`,
+        mount: { source, path },
+      },
+    ];
+  });
+}
+
+function isMissing(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch (error) {
+    return systemErrorCode(error) === 'ENOTDIR';
+  }
+}
