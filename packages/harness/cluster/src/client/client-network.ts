@@ -1,10 +1,19 @@
-// Tells a container of the user how to reach a cluster of container nodes.
+// Tells a container of the user how to reach a cluster of container nodes, and reconnects the
+// container when the cluster's network is recreated.
+import type Docker from 'dockerode';
+import { connectEngine, engineErrorMessage } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
-import { hasIsolatedNetwork } from '../model/plan/cluster-plan.js';
+import { engineVariables, hasIsolatedNetwork } from '../model/plan/cluster-plan.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import { nameFlag } from '../model/status/missing-nodes.js';
 import { currentUrls } from '../model/store-settings/observed-store.js';
-import { resourceName, toClusterKey } from '../nodes/docker/engine/labels.js';
+import {
+  clusterLabel,
+  planFromLabels,
+  resourceName,
+  toClusterKey,
+} from '../nodes/docker/engine/labels.js';
+import type { UpOptions } from '../model/planner/up-options.js';
 
 export type ClientNetwork = {
   /** The name of the Docker network. */
@@ -12,6 +21,16 @@ export type ClientNetwork = {
   readonly endpoints: readonly string[];
   /** Whether the client URLs in the member list work in the container. See member-routes.ts. */
   readonly canSync: boolean;
+};
+
+/** A container of the user on a cluster's network. */
+export type JoinedContainer = {
+  readonly name: string;
+  readonly aliases: readonly string[];
+  /** The address that the user chose with `--ip`, if any. */
+  readonly address: string | undefined;
+  /** The plan of the cluster that the container had joined. */
+  readonly plan: ClusterPlan;
 };
 
 /** The endpoints are in the order of `nodeNames`. Throws ClusterError E_CONFIG for process nodes. */
@@ -39,4 +58,88 @@ export function describeClientNetwork(
       .flatMap((node) => currentUrls(node).client.slice(0, 1)),
     canSync: !hasIsolatedNetwork(plan),
   };
+}
+
+/** Includes stopped containers. The list is empty for process nodes, and if Docker is unreachable. */
+export async function listJoinedContainers(plan: ClusterPlan): Promise<readonly JoinedContainer[]> {
+  try {
+    const { docker, network } = await findNetwork(plan);
+    const joined: JoinedContainer[] = [];
+    for (const { Id, Labels, NetworkSettings } of await docker.listContainers({ all: true })) {
+      if (!(network in NetworkSettings.Networks) || Labels[clusterLabel] === plan.name) continue;
+      // The list omits the aliases. A container may have been removed since it was listed.
+      const info = await docker
+        .getContainer(Id)
+        .inspect()
+        .catch(() => undefined);
+      if (info === undefined) continue;
+      const endpoint: Docker.EndpointSettings | undefined = info.NetworkSettings.Networks[network];
+      joined.push({
+        name: info.Name.replace(/^\//, ''),
+        aliases: endpoint?.Aliases ?? [],
+        address: endpoint?.IPAMConfig?.IPv4Address,
+        plan,
+      });
+    }
+    return joined;
+  } catch {
+    return [];
+  }
+}
+
+/** Warns about each container that cannot be reconnected, or whose endpoints have changed. Never throws. */
+export async function rejoinContainers(
+  plan: ClusterPlan,
+  containers: readonly JoinedContainer[],
+  onProgress?: UpOptions['onProgress'],
+): Promise<void> {
+  const endpoints = listClientUrls(plan);
+  for (const container of containers) {
+    const warn = (text: string): void =>
+      onProgress?.({ kind: 'warning', text: `the container ${container.name} ${text}` });
+    try {
+      await reconnect(plan, container);
+      if (listClientUrls(container.plan).every((url) => endpoints.includes(url))) continue;
+      warn(
+        `was reconnected, but the endpoints have changed: see "corral env --container${nameFlag(plan.name)}"`,
+      );
+    } catch (error) {
+      warn(`was disconnected, and cannot be reconnected: ${engineErrorMessage(error)}`);
+    }
+  }
+}
+
+/** Searches by label, because the network's name depends on the Corral home, which a plan lacks. */
+async function findNetwork(
+  plan: ClusterPlan,
+): Promise<{ readonly docker: Docker; readonly network: string }> {
+  if (plan.runtime === 'docker') {
+    const { docker } = await connectEngine(engineVariables(plan) ?? {});
+    const filters = JSON.stringify({ label: [`${clusterLabel}=${plan.name}`] });
+    for (const { Name: network, Labels: labels = {} } of await docker.listNetworks({ filters })) {
+      const { number, createdAt } = planFromLabels(labels, []);
+      if (number === plan.number && createdAt === plan.createdAt) return { docker, network };
+    }
+  }
+  throw new Error(`"${plan.name}" has no Docker network`);
+}
+
+function listClientUrls({ nodes }: ClusterPlan): readonly string[] {
+  return nodes.flatMap((node) => currentUrls(node).client.slice(0, 1));
+}
+
+async function reconnect(plan: ClusterPlan, container: JoinedContainer): Promise<void> {
+  const { name, aliases, address } = container;
+  const { docker, network: networkName } = await findNetwork(plan);
+  const network = docker.getNetwork(networkName);
+  // A stopped container still refers to the removed network, and could not start.
+  await network.disconnect({ Container: name, Force: true }).catch(() => undefined);
+  const keepsAddress = address !== undefined && plan.number === container.plan.number;
+  await network.connect({
+    Container: name,
+    EndpointConfig: {
+      Aliases: [...aliases],
+      ...(keepsAddress && { IPAMConfig: { IPv4Address: address } }),
+    },
+  });
 }

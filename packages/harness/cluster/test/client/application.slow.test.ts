@@ -5,11 +5,16 @@ import { randomUUID } from 'node:crypto';
 import { appendFileSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import {
+  describeClientNetwork,
+  listJoinedContainers,
+  rejoinContainers,
+} from '../../src/client/client-network.js';
 import { Cluster } from '../../src/client/cluster.js';
 import { listOutdatedImages } from '../../src/client/load-images.js';
 import { detectContainerSupport } from '../nodes/docker/detect-containers.js';
-import { singleMemberConfig } from '../support/plan.js';
+import { singleMemberConfig, testPlan } from '../support/plan.js';
 
 const support = await detectContainerSupport();
 const docker = (...args: string[]): string => execFileSync('docker', args).toString().trim();
@@ -85,5 +90,36 @@ describe.runIf(support)('an application on container nodes', { timeout: 240_000 
     await cluster.heal();
 
     expect(await listOutdatedImages(cluster, [image])).toEqual([]);
+  });
+
+  it('reconnects running and stopped containers to a recreated cluster, or warns', async () => {
+    const { network } = describeClientNetwork(cluster, ['n1']);
+    const [running, stopped] = [`${network}-running`, `${network}-stopped`];
+    onTestFinished(() => void docker('rm', '--force', '--volumes', running, stopped));
+    for (const name of [running, stopped]) {
+      const flags = [`--name=${name}`, `--network=${network}`, `--network-alias=${name}-alias`];
+      docker('run', '--detach', ...flags, '--entrypoint=sleep', support!.image, '600');
+    }
+    docker('kill', stopped);
+    const warnings: unknown[] = [];
+    const containers = await listJoinedContainers(cluster.plan);
+    expect(containers.map(({ name }) => name).sort()).toEqual([running, stopped]);
+
+    await cluster.down();
+    cluster = await Cluster.up({ home: join(dir, 'home'), environment: process.env, spec });
+    await rejoinContainers(cluster.plan, containers);
+
+    docker('start', stopped);
+    const [url] = describeClientNetwork(cluster, ['n1']).endpoints;
+    for (const name of [running, stopped]) {
+      expect(docker('exec', name, 'curl', '-s', '--noproxy', '*', `${url}/version`)).toContain(
+        'etcd',
+      );
+      expect(await exec('getent', 'hosts', `${name}-alias`)).toContain(name);
+    }
+    for (const plan of [{ ...cluster.plan, nodes: [] }, testPlan()])
+      await rejoinContainers(plan, containers, (warning) => warnings.push(warning));
+    expect(JSON.stringify(warnings)).toContain(`${running} was reconnected, but the endpoints`);
+    expect(JSON.stringify(warnings)).toContain(`${running} was disconnected`);
   });
 });
