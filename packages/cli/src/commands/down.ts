@@ -1,6 +1,7 @@
 // Implements `corral down`, `stop` and `gc`, the commands that stop processes and remove data.
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import type { ClusterPlan, Garbage } from '@corral/cluster';
+import { findProject, readProjectName } from '@corral/cluster/internal';
 import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -12,9 +13,19 @@ import { pluralize, formatBytes } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
-import { listSelectableClusters, resolveClusterName, selectCluster } from '../options/select-cluster.js';
+import {
+  confirmForeignCluster,
+  findCandidates,
+  isClusterNamed,
+  listSelectableClusters,
+  resolveClusterName,
+  selectCluster,
+  withClusterName,
+} from '../options/select-cluster.js';
+import type { ConfirmFlags } from '../options/select-cluster.js';
+import { noProjectClusterError } from '../options/project-cluster.js';
 
-export type DownFlags = CommonOptions & {
+export type DownFlags = ConfirmFlags & {
   readonly all?: boolean;
   readonly dryRun?: boolean;
   readonly ifExists?: boolean;
@@ -39,13 +50,6 @@ export async function runDown(
     throw new UsageError(`specify either a cluster name ("${name}") or --all, not both`);
   }
   if (isAll) await recoverClusters(context.home, context.environment);
-  const requestedName = name ?? flags.name ?? context.environment['CORRAL_NAME'] ?? '';
-  const names = listSelectableClusters(context);
-  if (!isAll && requestedName === '' && names.length > 1) {
-    throw new UsageError(
-      `there are several clusters (${names.join(', ')}): specify one, or use --all`,
-    );
-  }
   const clusters = isAll
     ? Cluster.list(context.home).map((existingName) => Cluster.attach(context.home, existingName))
     : await openIfExists(name, flags, context);
@@ -55,14 +59,20 @@ export async function runDown(
     if (results.length === 0) printOut(context, isAll ? 'no clusters\n' : 'nothing to remove\n');
     return;
   }
-  const emptyResult: RemovalResult = {
-    name: resolveClusterName(name, flags, context),
-    removed: false,
-    nodes: 0,
-    bytes: 0,
-  };
-  const result = isAll ? results : (results[0] ?? emptyResult);
+  const result = isAll ? results : (results[0] ?? (await describeMissing(name, flags, context)));
   await printObject(context, format, result);
+}
+
+async function describeMissing(
+  argument: string | undefined,
+  flags: DownFlags,
+  context: Context,
+): Promise<RemovalResult> {
+  const isNamed = isClusterNamed(argument, flags, context);
+  const project = isNamed ? undefined : await findProject(context.home, context.folder);
+  const projectName = project && (await readProjectName(project));
+  const name = projectName ?? resolveClusterName(argument, flags, context);
+  return { name, removed: false, nodes: 0, bytes: 0 };
 }
 
 /**
@@ -75,22 +85,44 @@ async function openIfExists(
   context: Context,
 ): Promise<readonly Cluster[]> {
   try {
-    return [await selectCluster(name, flags, context)];
+    if (!isClusterNamed(name, flags, context)) await rejectAmbiguousCluster(context);
+    const cluster = await selectCluster(name, flags, context);
+    if (flags.dryRun !== true)
+      await confirmForeignCluster('down', cluster, withClusterName(name, flags), context);
+    return [cluster];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') throw error;
     if (flags.ifExists === true) {
       if ('foreignPath' in error.details) printErr(context, `${error.message}\n`);
       return [];
     }
-    const remedies = error.remedies.filter((remedy) => !remedy.startsWith('corral up'));
+    const remedies = error.remedies.filter((remedy) => !remedy.includes('corral up'));
+    // The name in a project's file may be that of another project's cluster.
+    const target =
+      'clusterFile' in error.details
+        ? ''
+        : `${shellQuote(resolveClusterName(name, flags, context))} `;
     throw new ClusterError(error.code, `nothing to remove: ${error.message}`, {
       details: error.details,
       remedies: [
         ...remedies,
-        `corral down ${shellQuote(resolveClusterName(name, flags, context))} --if-exists  # succeed even if it does not exist`,
+        `corral down ${target}--if-exists  # succeed even if it does not exist`,
       ],
     });
   }
+}
+
+/** Among several clusters, `down` selects only the project's own. */
+async function rejectAmbiguousCluster(context: Context): Promise<void> {
+  const names = listSelectableClusters(context);
+  if (names.length <= 1) return;
+  const { project } = await findCandidates(context);
+  if (project === undefined) {
+    throw new UsageError(
+      `there are several clusters (${names.join(', ')}): specify one, or use --all`,
+    );
+  }
+  if (project.clusters.length === 0) throw await noProjectClusterError(project, context);
 }
 
 async function removeCluster(

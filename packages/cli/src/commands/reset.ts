@@ -9,18 +9,27 @@ import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
-import { openCluster } from '../options/select-cluster.js';
+import {
+  confirmForeignCluster,
+  openCluster,
+  selectCluster,
+  withClusterName,
+} from '../options/select-cluster.js';
+import type { ConfirmFlags } from '../options/select-cluster.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
 
 export async function runReset(
   name: string | undefined,
-  flags: UserFlags,
+  flags: UserFlags & ConfirmFlags,
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
   const user = readRootCredentials(flags, context);
-  const cluster = await openCluster(name, flags, context);
+  // Ask first, because opening a cluster may restart its nodes.
+  const selected = await selectCluster(name, flags, context);
+  await confirmForeignCluster('reset', selected, withClusterName(name, flags), context);
+  const cluster = await openCluster(selected.name, flags, context);
   const startedAt = performance.now();
   const progress = createProgress(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));

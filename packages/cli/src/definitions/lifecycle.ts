@@ -14,6 +14,7 @@ import {
   addListOutputOption,
   addClusterOptions,
   addOutputOption,
+  addPromptOptions,
   addVerbosityOptions,
   userOption,
 } from './options.js';
@@ -56,7 +57,7 @@ export function addLifecycleCommands(program: Command, context: Context, exit: E
     )
     .argument('[name]', 'cluster name')
     .option(...userOption);
-  addOutputOption(addClusterOptions(reset)).action(
+  addPromptOptions(addOutputOption(addClusterOptions(reset))).action(
     async (name: string | undefined, flags: UserFlags) =>
       (await import('../commands/reset.js')).runReset(name, flags, context),
   );

@@ -32,8 +32,13 @@ export function addListOutputOption(command: Command): Command {
 }
 
 export function addConfirmOptions(command: Command): Command {
+  return addPromptOptions(
+    command.option('--dry-run', 'show what would be done, without changing anything'),
+  );
+}
+
+export function addPromptOptions(command: Command): Command {
   return command
-    .option('--dry-run', 'show what would be done, without changing anything')
     .option('--yes', 'do not ask for confirmation')
     .option('--no-input', 'never prompt, as when there is no terminal');
 }

@@ -1,10 +1,22 @@
 // Selects the cluster that a command applies to.
 import { Cluster, recoverClusters } from '@corral/cluster';
-import { ClusterError } from '@corral/kit';
+import { findProject } from '@corral/cluster/internal';
+import type { Project } from '@corral/cluster/internal';
+import { ClusterError, escapeControls } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from './output-format.js';
+import {
+  chooseProjectCluster,
+  describeOrigin,
+  noProjectClusterError,
+  wasCreatedWithoutFile,
+} from './project-cluster.js';
+
+export type ConfirmFlags = CommonOptions & { readonly yes?: boolean; readonly input?: boolean };
+
+type Choice = { readonly name: string; readonly reason: string };
 
 const nameVariable = 'CORRAL_NAME';
 
@@ -26,9 +38,39 @@ export function listSelectableClusters({ home }: Context): readonly string[] {
   return Cluster.list(home).filter((name) => !new Cluster(home, name).isTemporary);
 }
 
+/** Whether the command line or `CORRAL_NAME` names a cluster. */
+export function isClusterNamed(
+  argument: string | undefined,
+  options: CommonOptions,
+  { environment }: Context,
+): boolean {
+  return (argument ?? options.name ?? environment[nameVariable] ?? '') !== '';
+}
+
 /**
- * Opens the first of these that applies: the argument, `--name`, `CORRAL_NAME`, the only cluster,
- * the only running cluster, "default". The last three rules ignore temporary clusters.
+ * Lists the clusters that a command without a name may select in this directory. In a project, they
+ * are its own clusters, or else those that were created without a file.
+ */
+export async function findCandidates(
+  context: Context,
+): Promise<{ readonly project: Project | undefined; readonly names: readonly string[] }> {
+  const { home, folder, environment } = context;
+  let project = await findProject(home, folder);
+  // A cluster whose state directory was lost may still exist in Docker.
+  if ((project?.clusters ?? listSelectableClusters(context)).length === 0) {
+    const recovered = await recoverClusters(home, environment);
+    if (recovered.length > 0) project = await findProject(home, folder);
+  }
+  const names = listSelectableClusters(context);
+  if (project === undefined) return { project, names };
+  if (project.clusters.length > 0) return { project, names: project.clusters };
+  return { project, names: names.filter((name) => wasCreatedWithoutFile(name, context)) };
+}
+
+/**
+ * Opens the first of these that applies: the argument, `--name`, `CORRAL_NAME`, the project's
+ * cluster, the only cluster, the only running cluster, "default". The last four rules select only
+ * among `findCandidates`.
  * Unless `--quiet` is set, a name that was not on the command line is printed on stderr.
  * `announce: 'ambiguous'` prints it only if there are several clusters, which suits commands that
  * pass another program's stderr through.
@@ -47,11 +89,8 @@ export async function selectCluster(
     }
     return Cluster.attach(context.home, explicit);
   }
-  if (listSelectableClusters(context).length === 0) {
-    await recoverClusters(context.home, context.environment);
-  }
-  const names = Cluster.list(context.home);
   const { name, reason } = await chooseName(context);
+  const names = Cluster.list(context.home);
   if (reason === nameVariable && !names.includes(name)) {
     throw new ClusterError(
       'E_UNKNOWN_CLUSTER',
@@ -65,6 +104,30 @@ export async function selectCluster(
   const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
   if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
   return cluster;
+}
+
+/**
+ * Asks before a command deletes the data of a cluster that the user may have mistaken for the
+ * project's. Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines.
+ */
+export async function confirmForeignCluster(
+  command: 'down' | 'reset',
+  { name }: Cluster,
+  flags: ConfirmFlags,
+  context: Context,
+): Promise<void> {
+  if (context.ask === undefined || flags.yes === true || flags.input === false) return;
+  if (isClusterNamed(undefined, flags, context)) return;
+  const project = await findProject(context.home, context.folder);
+  if (project === undefined || project.clusters.includes(name)) return;
+  const action = command === 'down' ? 'Remove it with its data' : 'Reset it, and delete its keys';
+  const reply = await context.ask(
+    `"${name}" was not created from ${escapeControls(project.path)}. ${action}? [y/N] `,
+  );
+  if (/^y(es)?$/i.test(reply.trim())) return;
+  throw new ClusterError('E_FAILED', `not confirmed: "${name}" was not changed`, {
+    remedies: [`corral ${command} -n ${name}  # does not ask`],
+  });
 }
 
 /** Like `selectCluster`, but also replaces a daemon of an older release, except in a dry run. */
@@ -143,11 +206,23 @@ function explicitName(argument: string | undefined, options: CommonOptions): str
   return argument ?? name;
 }
 
-async function chooseName(
-  context: Context,
-): Promise<{ readonly name: string; readonly reason: string }> {
-  const fromEnvironment = context.environment['CORRAL_NAME'] ?? '';
-  if (fromEnvironment !== '') return { name: fromEnvironment, reason: nameVariable };
+async function chooseName(context: Context): Promise<Choice> {
+  const fromEnvironment = context.environment[nameVariable] ?? '';
+  if (fromEnvironment !== '') {
+    if (listSelectableClusters(context).length === 0)
+      await recoverClusters(context.home, context.environment);
+    return { name: fromEnvironment, reason: nameVariable };
+  }
+  const { project, names } = await findCandidates(context);
+  if (project === undefined) return chooseWithoutProject(context);
+  const name = await chooseProjectCluster(project);
+  if (name !== undefined) return { name, reason: describeOrigin(name, project, context) };
+  const fallback = names.length === 0 ? undefined : await chooseWithoutProject(context);
+  if (fallback !== undefined && names.includes(fallback.name)) return fallback;
+  throw await noProjectClusterError(project, context);
+}
+
+async function chooseWithoutProject(context: Context): Promise<Choice> {
   const names = listSelectableClusters(context);
   const [only, second] = names;
   if (only !== undefined && second === undefined) return { name: only, reason: 'the only one' };
@@ -171,4 +246,3 @@ function defaultName({ home }: Context): string {
     '"default" is a temporary cluster that belongs to another command. Name a cluster with -n NAME',
   );
 }
-

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { Cluster, recoverClusters } from '@corral/cluster';
+import { Cluster } from '@corral/cluster';
 import {
   checkBeforeBoot,
   defaultWorkloads,
@@ -26,7 +26,7 @@ import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readChoice } from '../../options/options.js';
-import { listSelectableClusters, openCluster } from '../../options/select-cluster.js';
+import { findCandidates, isClusterNamed, openCluster } from '../../options/select-cluster.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
@@ -160,11 +160,9 @@ async function openOrBootCluster(
   onProgress: ProgressReporter['on'],
 ): Promise<{ readonly cluster: Cluster; readonly isFresh: boolean }> {
   const { home, environment, signal } = context;
-  const isNamed = (flags.name ?? environment['CORRAL_NAME'] ?? '') !== '';
   if (flags.fresh !== true) {
-    if (!isNamed && listSelectableClusters(context).length === 0)
-      await recoverClusters(home, environment);
-    if (isNamed || listSelectableClusters(context).length > 0) {
+    const isNamed = isClusterNamed(undefined, flags, context);
+    if (isNamed || (await findCandidates(context)).names.length > 0) {
       const bootOption = Object.keys(pickOptions(flags)).find((flag) => flag !== 'name');
       if (bootOption !== undefined)
         throw new UsageError(

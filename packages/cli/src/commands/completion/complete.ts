@@ -75,7 +75,7 @@ async function listArgumentValues(
   if (/^nodes?$/.test(name) || (line.command.parent?.name() === 'fault' && !takesCluster)) {
     // A list, a partition or a link has several nodes in one word.
     const [earlierNodes = ''] = /^.*[,/:]/.exec(line.word) ?? [];
-    const nodes = (await loadNames()).listNodeNames(line, context);
+    const nodes = await (await loadNames()).listNodeNames(line, context);
     values.push(...nodes.map((node) => `${earlierNodes}${node}`));
   }
   return values;

@@ -201,6 +201,11 @@ export type ClusterPlan = {
   readonly createdAt: string;
   /** The absolute path of the cluster file from which the cluster was created, if any. */
   readonly clusterFile?: string;
+  /**
+   * `dirId` identifies the directory of `clusterFile` across renames. `isMoving` is set while the
+   * nodes' mounts may differ from the plan. Absent in plans from older versions.
+   */
+  readonly project?: { readonly dirId?: string | undefined; readonly isMoving?: boolean };
   /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
   /** The imported data that the cluster started with. Absent if it started empty. */

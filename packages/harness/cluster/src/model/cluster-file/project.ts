@@ -1,0 +1,70 @@
+// Finds the project that a directory is in, and the clusters that were created from its file. A
+// broken file still marks a project, or a typo would redirect commands to another cluster.
+import { lstatSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { decodeText, readLimitedSync, tryOrUndefined } from '@corral/kit';
+import { ClusterState, readPlans } from '../state/cluster-state.js';
+import { relateToFile } from './project-identity.js';
+
+export type Project = {
+  /** The absolute path of the cluster file. */
+  readonly path: string;
+  readonly clusters: readonly string[];
+};
+
+const fileNames = ['corral.yaml', 'corral.yml'];
+const fileBytesMax = 1024 * 1024;
+
+/** Returns the nearest project at or above `cwd`. Skips the files of other tools. */
+export async function findProject(home: string, cwd: string): Promise<Project | undefined> {
+  for (const dir of listAncestors(cwd)) {
+    const candidates = fileNames
+      .map((name) => join(dir, name))
+      .filter((path) => tryOrUndefined(() => lstatSync(path).isDirectory()) === false)
+      .map((path) => ({ path, clusters: listProjectClusters(home, path) }));
+    for (const project of candidates) {
+      if (project.clusters.length > 0) return project;
+      // Most commands return before this, and do not wait for the YAML library to load.
+      const { belongsToAnotherTool } = await import('./parse.js');
+      if (!belongsToAnotherTool(readTextOrEmpty(project.path))) return project;
+    }
+  }
+  return undefined;
+}
+
+/** Lists the clusters that were created from the file at `path`, except for temporary ones. */
+export function listProjectClusters(home: string, path: string): readonly string[] {
+  return readPlans(home)
+    .filter((plan) => ['same', 'renamed'].includes(relateToFile(plan, path)))
+    .map(({ name }) => name)
+    .filter((name) => !new ClusterState(home, name).isTemporary);
+}
+
+/** Returns the cluster name that the file implies, or undefined if the file is too broken to tell. */
+export async function readProjectName({ path }: Project): Promise<string | undefined> {
+  const text = readTextOrEmpty(path);
+  const { parseClusterFile } = await import('./parse.js');
+  const values = tryOrUndefined(() => parseClusterFile({ file: path, text }));
+  if (values !== undefined) return values.name?.[0]?.text ?? 'default';
+  // A merge conflict may leave two names.
+  const matches = [...text.matchAll(/^name: +["']?([\w-]+)["']? *(?:#.*)?$/gm)];
+  return matches.length === 1 ? matches[0]?.[1] : undefined;
+}
+
+/** Lists `dir` and its parents, nearest first, after resolving symlinks. */
+export function listAncestors(dir: string): readonly string[] {
+  let current = tryOrUndefined(() => realpathSync(dir)) ?? dir;
+  const dirs = [current];
+  while (dirname(current) !== current) {
+    current = dirname(current);
+    dirs.push(current);
+  }
+  return dirs;
+}
+
+/** Reads only regular files, because reading a pipe would block. */
+function readTextOrEmpty(path: string): string {
+  const read = (): string =>
+    statSync(path).isFile() ? decodeText(readLimitedSync(path, fileBytesMax)) : '';
+  return tryOrUndefined(read) ?? '';
+}
