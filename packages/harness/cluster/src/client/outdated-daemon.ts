@@ -55,9 +55,18 @@ export async function withReplacementLock(
   const lock = daemonLock(join(state.dir, 'replacement'));
   // The successor writes its secret before the cluster is back, so check the lock too.
   if (!hasOutdatedSecret(state) && !(await mayBeListening(lock.socketPath))) return work();
+  return holdReplacementLock(state, work);
+}
+
+/** Like `withReplacementLock`, but also takes the lock if the daemon needs no replacement. */
+export async function holdReplacementLock(
+  state: ClusterState,
+  work: () => Promise<void>,
+): Promise<void> {
+  const lock = daemonLock(join(state.dir, 'replacement'));
   const server = createServer((socket) => socket.destroy());
   let held: { release(): void } | undefined;
-  await waitForTeardown('another command to replace the cluster daemon', async () => {
+  await waitForTeardown('another command to replace the cluster daemon or its nodes', async () => {
     try {
       held = lock.acquire();
       await once(server.listen({ path: lock.socketPath }), 'listening');

@@ -49,6 +49,11 @@ export interface ClusterProvider {
    * line for the user. Throws ClusterError.
    */
   preflight(plan: ClusterPlan, home: string): Promise<string>;
+  /**
+   * Gives the stopped nodes the mount sources of `plan`, and keeps their data. Absent if nodes
+   * read their mounts from the plan at each start. Throws ClusterError.
+   */
+  rebindMounts?(state: ClusterState, plan: ClusterPlan, signal?: AbortSignal): Promise<void>;
   /** Used when there is no daemon to query. */
   hasRunningNodes(state: ClusterState): Promise<boolean>;
   /**

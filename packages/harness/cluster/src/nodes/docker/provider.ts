@@ -110,6 +110,21 @@ export class DockerProvider implements ClusterProvider {
     return plan.etcd === undefined ? summary : `${summary} · ${describeEtcd(plan.etcd)}`;
   }
 
+  async rebindMounts(state: ClusterState, plan: ClusterPlan, signal?: AbortSignal): Promise<void> {
+    const { rebindMounts } = await import('./container/rebind-mounts.js');
+    const { toNodeError } = await import('./engine/removal.js');
+    const engine = await this.#connect();
+    const key = toClusterKey(state);
+    for (const node of plan.nodes) {
+      signal?.throwIfAborted();
+      await rebindMounts({ engine, key, plan, node, clusterDir: state.dir }).catch(
+        (error: unknown) => {
+          throw toNodeError(node.name, 'given its moved mounts', error);
+        },
+      );
+    }
+  }
+
   async hasRunningNodes(state: ClusterState): Promise<boolean> {
     const { hasRunningNode } = await import('./engine/cluster-resources.js');
     return hasRunningNode(await this.#connect(), toClusterKey(state));

@@ -6,7 +6,7 @@ import { posix } from 'node:path';
 /** A changed path in a container's file system. (Engine API, /containers/{id}/changes) */
 export type FileChange = { readonly Path: string; readonly Kind: number };
 
-const deletedKind = 2;
+export const deletedKind = 2;
 
 const excludedPaths = ['/usr', '/run', '/tmp', '/proc', '/sys', '/dev', '/etc/resolv.conf'];
 

@@ -7,7 +7,12 @@ import { imageLabel } from '@corral/images';
 import { engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { nameFlag } from '../../../model/status/missing-nodes.js';
-import { planMigration, deletedListPath } from '../archive/migration-plan.js';
+import {
+  planMigration,
+  deletedKind,
+  deletedListPath,
+  shadowedPaths,
+} from '../archive/migration-plan.js';
 import type { ArchiveSelection, FileChange } from '../archive/migration-plan.js';
 import { clusterFilter, nodeLabel } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
@@ -54,13 +59,14 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
 export async function changeImage(
   ref: ContainerRef,
   create: (name: string) => Promise<Docker.Container>,
+  copyFiles = migrateFiles,
 ): Promise<void> {
   const { engine, name } = ref;
   await recoverImageChange(ref);
   const oldContainer = engine.docker.getContainer(name);
   const newContainer = await create(newContainerName(name));
   try {
-    await migrateFiles(oldContainer, newContainer);
+    await copyFiles(oldContainer, newContainer);
   } catch (error) {
     await removeContainer(engine, newContainerName(name));
     throw error;
@@ -132,22 +138,12 @@ async function migrateFiles(
     changes.filter(({ Path }) => !binds.some(({ Destination }) => isWithin(Path, Destination))),
     mounts.filter((mount) => !binds.includes(mount)).map(({ Destination }) => Destination),
   );
-  if (migration.shadowed.size > 0) {
-    const entryNames = new Set([...migration.shadowed].map((path) => path.slice(1)));
-    await uploadEntries(
-      newContainer,
-      '/',
-      pickEntries(toByteStream(await oldContainer.export()), entryNames),
-    );
-  }
+  await copyFromExport(oldContainer, newContainer, [...migration.shadowed]);
   const deleted = new Set([
     ...(await readDeletedList(oldContainer, changes)),
     ...migration.deleted,
   ]);
-  // The node may have deleted or replaced a parent directory of a mount. Doing the same in the new
-  // container, where the mount is in place, would delete the user's files.
-  const overlapsUserFiles = (path: string): boolean =>
-    binds.some(({ RW, Destination }) => RW && pathsOverlap(path, Destination));
+  const overlapsUserFiles = (path: string): boolean => overlapsWritableBind(path, mounts);
   await deletePaths(
     newContainer,
     [...deleted].filter((path) => !overlapsUserFiles(path)),
@@ -157,6 +153,59 @@ async function migrateFiles(
       keepsDirectories: [...archives.keys()].some(overlapsUserFiles),
     });
   }
+}
+
+/**
+ * Like `migrateFiles`, but for a new container from the same image, so files in /usr are copied too.
+ * Reads only from an export, because `getArchive` needs the sources of the old container's mounts.
+ */
+export async function copyChangedFiles(
+  oldContainer: Docker.Container,
+  newContainer: Docker.Container,
+): Promise<void> {
+  const { Mounts: mounts } = await oldContainer.inspect();
+  const changes = (((await oldContainer.changes()) ?? []) as readonly FileChange[]).filter(
+    ({ Path }) => !mounts.some(({ Destination }) => isWithin(Path, Destination)),
+  );
+  const { shadowed, deleted } = planMigration(changes, []);
+  const overlapsUserFiles = (path: string): boolean => overlapsWritableBind(path, mounts);
+  await copyFromExport(oldContainer, newContainer, [...shadowed]);
+  await deletePaths(
+    newContainer,
+    deleted.filter((path) => !overlapsUserFiles(path)),
+  );
+  const dockerFiles = [...shadowedPaths, '/etc/resolv.conf'];
+  const paths = changes
+    .filter(({ Kind, Path }) => Kind !== deletedKind && !dockerFiles.includes(Path))
+    .map(({ Path }) => Path);
+  await copyFromExport(oldContainer, newContainer, paths, {
+    keepsDirectories: paths.some(overlapsUserFiles),
+  });
+}
+
+async function copyFromExport(
+  oldContainer: Docker.Container,
+  newContainer: Docker.Container,
+  paths: readonly string[],
+  options?: { readonly keepsDirectories: boolean },
+): Promise<void> {
+  if (paths.length === 0) return;
+  const names = new Set(paths.map((path) => path.slice(1)));
+  const entries = pickEntries(toByteStream(await oldContainer.export()), names);
+  await uploadEntries(newContainer, '/', entries, options);
+}
+
+/**
+ * The node may have deleted or replaced a parent directory of a mount. Doing the same in the new
+ * container, where the mount is in place, would delete the user's files.
+ */
+function overlapsWritableBind(
+  path: string,
+  mounts: Docker.ContainerInspectInfo['Mounts'],
+): boolean {
+  return mounts.some(
+    ({ Type, RW, Destination }) => Type === 'bind' && RW && pathsOverlap(path, Destination),
+  );
 }
 
 async function* readEntries(

@@ -17,6 +17,7 @@ import { resourceName, pinnedImageLabel } from '../engine/labels.js';
 import { routeFiles, withAdvertisedProxy } from './member-routes.js';
 import { MountedDirs } from './mounted-dirs.js';
 import { nodeContainerOptions } from './node-container.js';
+import type { NodeContainerSpec } from './node-container.js';
 import { nodeFiles, unitFiles } from './node-files.js';
 import type { DockerNodeOptions } from './node-options.js';
 import { adaptForPodman } from './podman.js';
@@ -32,6 +33,11 @@ import { requireMounts } from '../../../model/mounts/check-mounts.js';
 export const machineDir = '/usr/lib/corral/machine';
 export const containerDisk = { root: '/', undoDir: '/var/lib/corral-undo' };
 
+export type ContainerSource = Pick<
+  DockerNodeOptions,
+  'engine' | 'key' | 'plan' | 'node' | 'clusterDir'
+>;
+
 export class NodeContainerFactory {
   readonly name: string;
   readonly volume: string;
@@ -39,11 +45,11 @@ export class NodeContainerFactory {
   #options: DockerNodeOptions;
 
   constructor(options: DockerNodeOptions) {
-    const { key, node, clusterDir } = options;
+    const { key, node } = options;
     this.#options = options;
     this.name = resourceName(key, node.name);
-    this.volume = resourceName(key, `${node.name}-docker`);
-    this.mountedDirs = new MountedDirs(join(clusterDir, 'nodes', node.name), options.plan);
+    this.volume = getVolumeName(options);
+    this.mountedDirs = getMountedDirs(options);
   }
 
   /**
@@ -59,7 +65,7 @@ export class NodeContainerFactory {
 
   /** Without `pinnedImage`, uses the node image of this Corral build. */
   async create(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
-    const { engine, key, ensureNetwork, node, plan, clusterDir } = this.#options;
+    const { engine, ensureNetwork, node, plan, clusterDir } = this.#options;
     requireMounts(plan, [node]);
     const configFiles = await this.#configFiles();
     const image = pinnedImage ?? (await this.#options.image());
@@ -68,23 +74,13 @@ export class NodeContainerFactory {
     await this.mountedDirs.writeInitialFiles([...configFiles, ...units]);
     const dataDir = plan.data && join(clusterDir, initialDataName);
     const copiesData = dataDir !== undefined && plan.isEngineInVm === true;
-    const options = nodeContainerOptions({
-      key,
-      node,
-      image,
-      isImagePinned: pinnedImage !== undefined,
-      name,
-      volume: this.volume,
-      mountedDirs: this.mountedDirs,
-      discoveryAddress: clusterNetwork(plan.number).discovery,
-      etcd: plan.etcd?.file,
-      data: copiesData ? undefined : dataDir,
-      hostMounts: selectRules(plan.mount, node),
-    });
     await ensureNetwork();
-    const engineOptions = engine.isPodman
-      ? await adaptForPodman(engine, options, this.#options)
-      : options;
+    const isImagePinned = pinnedImage !== undefined;
+    const engineOptions = await buildContainerOptions(this.#options, {
+      name,
+      image,
+      isImagePinned,
+    });
     try {
       const container = await createContainer(engine, engineOptions);
       await this.mountedDirs.syncAll(container);
@@ -138,4 +134,32 @@ export class NodeContainerFactory {
     const { plan, node, nodes } = this.#options;
     return etcdCommand(plan, node, nodes());
   }
+}
+
+export async function buildContainerOptions(
+  source: ContainerSource,
+  container: Pick<NodeContainerSpec, 'name' | 'image' | 'isImagePinned'>,
+): Promise<Docker.ContainerCreateOptions> {
+  const { engine, key, plan, node, clusterDir } = source;
+  const mountsData = plan.data !== undefined && plan.isEngineInVm !== true;
+  const options = nodeContainerOptions({
+    ...container,
+    key,
+    node,
+    volume: getVolumeName(source),
+    mountedDirs: getMountedDirs(source),
+    discoveryAddress: clusterNetwork(plan.number).discovery,
+    etcd: plan.etcd?.file,
+    data: mountsData ? join(clusterDir, initialDataName) : undefined,
+    hostMounts: selectRules(plan.mount, node),
+  });
+  return engine.isPodman ? adaptForPodman(engine, options, source) : options;
+}
+
+export function getMountedDirs({ clusterDir, node, plan }: ContainerSource): MountedDirs {
+  return new MountedDirs(join(clusterDir, 'nodes', node.name), plan);
+}
+
+function getVolumeName({ key, node }: ContainerSource): string {
+  return resourceName(key, `${node.name}-docker`);
 }

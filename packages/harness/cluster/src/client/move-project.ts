@@ -1,0 +1,91 @@
+// Points a cluster at the new location of its project, and keeps its data.
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, relative, resolve } from 'node:path';
+import { ClusterError, tryOrUndefined } from '@corral/kit';
+import { relateToFile, withProjectIdentity } from '../model/cluster-file/project-identity.js';
+import { checkNewMounts } from '../model/mounts/check-mounts.js';
+import { isWithin } from '../model/mounts/path-overlap.js';
+import type { CloudConfigFile, ClusterPlan } from '../model/plan/cluster-plan.js';
+import type { Progress } from '../model/planner/up-options.js';
+import type { ClusterState } from '../model/state/cluster-state.js';
+import { createProviderFromState } from '../nodes/choose-runtime.js';
+import { DaemonClient } from './daemon-client.js';
+import { holdReplacementLock } from './outdated-daemon.js';
+
+export type MoveOptions = {
+  readonly onProgress?: ((progress: Progress) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
+
+/**
+ * Returns the plan with its new paths, or undefined if the project has not moved to `clusterFile`.
+ * A cluster whose own file is gone counts as moved, so the caller needs the user's consent for it.
+ */
+export function planMove(plan: ClusterPlan, clusterFile: string): ClusterPlan | undefined {
+  const relation = relateToFile(plan, clusterFile);
+  if (plan.clusterFile === undefined || relation === 'unrelated') return undefined;
+  if (relation === 'same' && plan.project?.isMoving !== true) return undefined;
+  const oldDir = dirname(plan.clusterFile);
+  const move = (path: string): string => movePath(path, oldDir, dirname(clusterFile));
+  const moveConfig = (config: CloudConfigFile): CloudConfigFile => {
+    if (config.path === undefined) return config;
+    const path = move(config.path);
+    return { ...config, path, file: config.file === config.path ? path : config.file };
+  };
+  const { nodes, roleCloudConfigs, mount, etcd, data } = plan;
+  return withProjectIdentity({
+    ...plan,
+    clusterFile,
+    nodes: nodes.map((node) => ({ ...node, cloudConfig: moveConfig(node.cloudConfig) })),
+    ...(roleCloudConfigs && {
+      roleCloudConfigs: Object.fromEntries(
+        Object.entries(roleCloudConfigs).map(([role, config]) => [role, moveConfig(config)]),
+      ),
+    }),
+    ...(mount && { mount: mount.map((rule) => ({ ...rule, source: move(rule.source) })) }),
+    ...(etcd && { etcd: { ...etcd, file: move(etcd.file) } }),
+    ...(data && { data: { ...data, path: move(data.path) } }),
+  });
+}
+
+/**
+ * Applies the result of `planMove` to a stopped cluster. After an interruption, `planMove` reports
+ * the move again, and another call completes it. Throws ClusterError.
+ */
+export async function moveProject(
+  state: ClusterState,
+  { name, clusterFile }: ClusterPlan,
+  { onProgress, signal }: MoveOptions = {},
+): Promise<void> {
+  if (clusterFile === undefined) return;
+  await holdReplacementLock(state, async () => {
+    // The daemon or another command may have changed the plan since the caller read it.
+    const plan = state.readPlan();
+    const movedPlan = planMove(plan, clusterFile);
+    if (movedPlan === undefined) return;
+    const provider = createProviderFromState(state);
+    const daemon = new DaemonClient(state, () => provider);
+    if ((await daemon.isListening()) || (await provider.hasRunningNodes(state))) {
+      throw new ClusterError('E_FAILED', `cannot move "${name}" to ${clusterFile}: it is running`, {
+        remedies: ['stop the cluster, and run corral up again'],
+      });
+    }
+    checkNewMounts(movedPlan, dirname(dirname(state.dir)));
+    const text = `moving "${name}" with its data from ${plan.clusterFile} to ${clusterFile}`;
+    onProgress?.({ kind: 'warning', text });
+    state.writePlan({ ...plan, project: { ...plan.project, isMoving: true } });
+    signal?.throwIfAborted();
+    await provider.rebindMounts?.(state, movedPlan, signal);
+    state.writePlan(movedPlan);
+  });
+}
+
+/** A path outside the project, such as ../shared, has moved only if a common parent was renamed. */
+function movePath(path: string, oldDir: string, newDir: string): string {
+  const movedPath = resolve(newDir, relative(oldDir, path));
+  const isInPlace = tryOrUndefined(() => realpathSync(path)) === path;
+  const hasMoved = isWithin(path, oldDir)
+    ? existsSync(movedPath) || !isInPlace
+    : existsSync(movedPath) && !isInPlace;
+  return hasMoved ? movedPath : path;
+}

@@ -1,0 +1,43 @@
+// Gives a stopped node the mount sources of a changed plan. A container's mounts cannot change, so
+// a new container from the same image receives the node's files.
+import type Docker from 'dockerode';
+import { createContainer, engineStatusCode } from '@corral/images/engine';
+import { selectRules } from '../../../model/plan/node-rules.js';
+import { belongsToCluster, pinnedImageLabel, resourceName } from '../engine/labels.js';
+import { changeImage, copyChangedFiles, recoverImageChange } from './change-image.js';
+import { buildContainerOptions, getMountedDirs } from './container-factory.js';
+import type { ContainerSource } from './container-factory.js';
+
+/** Does nothing if the container already has the plan's sources. */
+export async function rebindMounts(source: ContainerSource): Promise<void> {
+  const { engine, key, node } = source;
+  const ref = { engine, key, node: node.name, name: resourceName(key, node.name) };
+  await recoverImageChange(ref);
+  const info = await engine.docker.getContainer(ref.name).inspect().catch(ignoreNotFound);
+  // The next start reports a missing container, and recreates one that has never run.
+  if (info === undefined || info.State.Status === 'created') return;
+  if (!belongsToCluster(key, info.Config.Labels) || hasPlannedSources(info, source)) return;
+  // The status shows the image's name, but that name may have been removed or reassigned.
+  const imageName = info.Config.Labels[pinnedImageLabel] ?? info.Config.Image;
+  const namedImage = await engine.docker.getImage(imageName).inspect().catch(ignoreNotFound);
+  const image = namedImage?.Id === info.Image ? imageName : info.Image;
+  const isImagePinned = pinnedImageLabel in info.Config.Labels;
+  getMountedDirs(source).create();
+  const create = async (name: string): Promise<Docker.Container> =>
+    createContainer(engine, await buildContainerOptions(source, { name, image, isImagePinned }));
+  await changeImage(ref, create, copyChangedFiles);
+}
+
+function hasPlannedSources(
+  { Mounts: mounts }: Docker.ContainerInspectInfo,
+  { plan, node }: ContainerSource,
+): boolean {
+  const sources = selectRules(plan.mount, node).map(({ source }) => source);
+  if (plan.etcd !== undefined) sources.push(plan.etcd.file);
+  return sources.every((source) => mounts.some(({ Source }) => Source === source));
+}
+
+function ignoreNotFound(error: unknown): undefined {
+  if (engineStatusCode(error) !== 404) throw error;
+  return undefined;
+}
