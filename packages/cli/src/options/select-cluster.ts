@@ -87,6 +87,7 @@ export async function selectCluster(
     if (!Cluster.list(context.home).includes(explicit)) {
       await recoverClusters(context.home, context.environment);
     }
+    if (explicit === 'default' && announce === 'always') await warnOfUnnamedHints(options, context);
     return Cluster.attach(context.home, explicit);
   }
   const { name, reason } = await chooseName(context);
@@ -104,6 +105,19 @@ export async function selectCluster(
   const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
   if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
   return cluster;
+}
+
+/** Suggested commands do not name the cluster "default", so in a project they would act on the project's. */
+export async function warnOfUnnamedHints(
+  { quiet }: CommonOptions,
+  context: Context,
+): Promise<void> {
+  const project = quiet === true ? undefined : await findProject(context.home, context.folder);
+  if (project?.clusters.some((name) => name !== 'default') !== true) return;
+  printErr(
+    context,
+    'note: this directory has its own cluster, so add -n default to any suggested command\n',
+  );
 }
 
 /**

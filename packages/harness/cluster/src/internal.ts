@@ -7,12 +7,7 @@ export {
 } from './client/no-proxy.js';
 export { listPublishedVariables, publishedPortPrefix } from './client/published-variables.js';
 export type { Environment } from './model/runtime/provider.js';
-export {
-  findProject,
-  listAncestors,
-  listProjectClusters,
-  readProjectName,
-} from './model/cluster-file/project.js';
+export { findProject, listProjectClusters, readProjectName } from './model/cluster-file/project.js';
 export type { Project } from './model/cluster-file/project.js';
 export { relateToFile, withProjectIdentity } from './model/cluster-file/project-identity.js';
 export { currentRole, isCentral } from './model/status/status.js';
@@ -26,6 +21,7 @@ export { exportLogs } from './client/log-export/export-logs.js';
 export { loadImages } from './client/load-images.js';
 export { buildPrograms } from './client/dev/cluster-code.js';
 export { isBuildCurrent, listOutdatedCode } from './client/dev/outdated-code.js';
+export { planMove } from './client/move-project.js';
 export { applyUp, planUp } from './client/up-changes.js';
 export type { UpChanges } from './client/up-changes.js';
 export { describeClientNetwork } from './client/client-network.js';

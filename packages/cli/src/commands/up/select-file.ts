@@ -1,13 +1,70 @@
-// Selects the cluster file of `corral up`, and protects other clusters from a file that was found.
+// Selects the cluster file and the cluster of `corral up`, and protects other clusters from a file
+// that was found.
+import { join } from 'node:path';
+import { Cluster, recoverClusters, waitForPendingShutdown } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
-import { findClusterFile, readClusterFile } from '@corral/cluster/internal';
+import {
+  findClusterFile,
+  findProject,
+  listProjectClusters,
+  listValues,
+  readClusterFile,
+  relateToFile,
+} from '@corral/cluster/internal';
 import type { ClusterFile } from '@corral/cluster/internal';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, canonicalPath, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
+import type { CommonOptions } from '../../options/output-format.js';
+import {
+  chooseProjectCluster,
+  wasCreatedWithoutFile,
+  formatMoveCommand,
+  formatProjectUp,
+} from '../../options/project-cluster.js';
+import {
+  isClusterNamed,
+  resolveClusterName,
+  warnOfUnnamedHints,
+} from '../../options/select-cluster.js';
+
+export type UpTarget = {
+  readonly name: string;
+  readonly file: ClusterFile | undefined;
+  readonly existing: Cluster | undefined;
+};
+
+type TargetFlags = CommonOptions & { readonly config?: string; readonly recreate?: boolean };
+
+/** Changes no cluster. `existing` may still have to be moved to `file`: see `planMove`. */
+export async function selectUpTarget(
+  argument: string | undefined,
+  flags: TargetFlags,
+  context: Context,
+): Promise<UpTarget> {
+  const { home, environment } = context;
+  const explicitName = argument ?? flags.name;
+  const file = await selectClusterFile(explicitName, flags, context);
+  const name = resolveClusterName(
+    explicitName ??
+      (file ? findFileCluster(file, context) : await selectWithoutFile(flags, context)),
+    flags,
+    context,
+  );
+  await waitForPendingShutdown(home, name);
+  if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
+  const existing = Cluster.list(home).includes(name) ? Cluster.attach(home, name) : undefined;
+  if (file !== undefined && explicitName === undefined) {
+    if (existing === undefined) warnOfEarlierClusters(file, name, context);
+    else if (flags.config === undefined) requireCreatedFrom(file, existing.plan, context);
+    else warnOfOtherFile(file, existing, context);
+  }
+  if (explicitName === 'default') await warnOfUnnamedHints(flags, context);
+  return { name, file, existing };
+}
 
 /** A command that names its cluster finds no file, so that it means the same in every directory. */
-export async function selectClusterFile(
+async function selectClusterFile(
   clusterName: string | undefined,
   { config }: { readonly config?: string },
   context: Context,
@@ -22,19 +79,85 @@ export async function selectClusterFile(
   return file;
 }
 
+/** A checkout that was booted under a name of its own keeps it, unless the file names a cluster that is free. */
+function findFileCluster(file: ClusterFile, context: Context): string | undefined {
+  const name = listValues(file, 'name')?.[0];
+  const mayKeepName =
+    name === undefined
+      ? !isClusterNamed(undefined, {}, context)
+      : Cluster.list(context.home).includes(name);
+  const clusters = mayKeepName ? listProjectClusters(context.home, file.path) : [];
+  return clusters.length === 1 ? clusters[0] : name;
+}
+
+/**
+ * In a project whose file `up` does not read, says how to use the file, and returns the project's
+ * cluster. Throws ClusterError E_CONFIG instead of recreating that cluster without its file, or of
+ * falling back on another file's cluster.
+ */
+async function selectWithoutFile(
+  { recreate = false }: TargetFlags,
+  context: Context,
+): Promise<string | undefined> {
+  const project = await findProject(context.home, context.folder);
+  if (project === undefined) return undefined;
+  const { path } = project;
+  const isUnusable = path === join(canonicalPath(context.folder), 'corral.yaml');
+  const reason = isUnusable
+    ? 'it is not a valid cluster file'
+    : 'only a corral.yaml in the current directory is read without --config';
+  const remedy = isUnusable ? 'corral up --config corral.yaml' : formatProjectUp(path, context);
+  const isNamed = isClusterNamed(undefined, {}, context);
+  const name = isNamed ? undefined : await chooseProjectCluster(project);
+  const isDefaultForeign =
+    Cluster.list(context.home).includes('default') && !wasCreatedWithoutFile('default', context);
+  if (!isNamed && (name === undefined ? isDefaultForeign : recreate)) {
+    throw new ClusterError('E_CONFIG', `found ${path}, but ${reason}`, {
+      remedies: [remedy, 'corral up NAME  # ignores the file'],
+    });
+  }
+  printErr(context, `warning: ignoring ${path}: ${reason}; to use it: ${remedy}\n`);
+  return name;
+}
+
+/** An edited `name` boots a second cluster, and does not rename the first. */
+function warnOfEarlierClusters({ file, path }: ClusterFile, name: string, context: Context): void {
+  for (const other of listProjectClusters(context.home, path)) {
+    printErr(
+      context,
+      `warning: "${other}" was also created from ${file}, and stays beside "${name}"; to remove it: corral down ${other}\n`,
+    );
+  }
+}
+
 /** Throws ClusterError E_CLUSTER_EXISTS. */
-export function requireCreatedFrom(
+function requireCreatedFrom(
   { file, path }: ClusterFile,
-  { name, clusterFile }: ClusterPlan,
+  plan: ClusterPlan,
+  context: Context,
 ): void {
-  if (clusterFile === path) return;
+  const { name, clusterFile } = plan;
+  const relation = relateToFile(plan, path);
+  if (relation === 'same' || relation === 'renamed') return;
+  const isOrphaned = relation === 'orphaned';
   const origin = clusterFile === undefined ? 'without a file' : `from ${clusterFile}`;
-  const message = `"${name}" was created ${origin}, so this directory's ${file} does not change it`;
+  const message = `"${name}" was created ${origin}${isOrphaned ? ' (now gone)' : ''}, so this directory's ${file} does not change it`;
+  const renameRemedy =
+    `set another name in ${file} to boot a second cluster, as in name: myapp` as const;
+  const downRemedy = `corral down ${name}  # deletes its data, and frees the name` as const;
   throw new ClusterError('E_CLUSTER_EXISTS', message, {
-    remedies: [
-      `set another name in ${file} to boot a second cluster, as in name: myapp`,
-      `corral up ${name}  # ignores the file`,
-      `corral down ${name}  # deletes its data, and frees the name`,
-    ],
+    remedies: isOrphaned
+      ? [formatMoveCommand(path, context), renameRemedy, downRemedy]
+      : [renameRemedy, `corral up ${name}  # ignores the file`, downRemedy],
   });
+}
+
+/** `--config` may change any cluster, but the user may not know that the file's name is taken. */
+function warnOfOtherFile({ file, path }: ClusterFile, cluster: Cluster, context: Context): void {
+  const plan = tryOrUndefined(() => cluster.plan);
+  if (plan?.clusterFile === undefined || relateToFile(plan, path) !== 'unrelated') return;
+  printErr(
+    context,
+    `warning: applying ${file} to "${plan.name}", which was created from ${plan.clusterFile}; for a second cluster, add -n NAME\n`,
+  );
 }

@@ -2,24 +2,18 @@
 // committed a test write.
 import { ClusterError, hasErrorCode } from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import {
-  Cluster,
-  chooseRuntime,
-  waitForPendingShutdown,
-  recoverClusters,
-  formatUpCommand,
-} from '@corral/cluster';
+import { Cluster, chooseRuntime, formatUpCommand } from '@corral/cluster';
 import {
   explainSource,
-  listValues,
   findNamespaceLimits,
   isBuildCurrent,
   listOutdatedCode,
   resolveSpec,
   applyUp,
   planUp,
+  planMove,
 } from '@corral/cluster/internal';
-import type { ClusterFile, ResolvedSpec, UpChanges } from '@corral/cluster/internal';
+import type { ResolvedSpec, UpChanges } from '@corral/cluster/internal';
 import type { ChosenRuntime, ClusterSpec, UpOptions } from '@corral/cluster';
 import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
 import type { Context } from '../../context/context.js';
@@ -32,11 +26,11 @@ import { version } from '../../context/version.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
-import { createProgress } from '../../options/options.js';
-import { resolveClusterName, openCluster } from '../../options/select-cluster.js';
+import { createProgress, readDuration } from '../../options/options.js';
+import { openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
-import { requireCreatedFrom, selectClusterFile } from './select-file.js';
+import { selectUpTarget } from './select-file.js';
 import { readCloudConfigs } from '../../options/cloud-configs.js';
 import {
   formatChanges,
@@ -45,6 +39,7 @@ import {
   requireNoCloudConfigFailures,
   summarizeChanges,
 } from './report.js';
+import type { UpTarget } from './select-file.js';
 
 /** Also holds the cluster options, which only `pickOptions` reads. */
 export type UpFlags = CommonOptions & {
@@ -69,44 +64,25 @@ export async function runUp(
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
-  const file = await selectClusterFile(argument ?? flags.name, flags, context);
-  if (file === undefined) return bringUp(argument, flags, context);
-  const name = argument ?? flags.name ?? listValues(file, 'name')?.[0];
-  return bringUp(name, flags, context, file);
-}
-
-async function bringUp(
-  argument: string | undefined,
-  flags: UpFlags,
-  context: Context,
-  file?: ClusterFile,
-): Promise<void> {
+  // An invalid value must not be noticed only after `--recreate` has deleted the cluster.
   readOutputFormat(flags);
-  const name = resolveClusterName(argument, flags, context);
-  await waitForPendingShutdown(context.home, name);
-  if (!Cluster.list(context.home).includes(name)) {
-    await recoverClusters(context.home, context.environment);
-  }
-  const existing = attachIfExists(context.home, name);
-  if (existing !== undefined && file !== undefined && flags.config === undefined)
-    requireCreatedFrom(file, existing.plan);
-  const resolved = await resolveFlags({ name, file, existing }, flags, context);
-  await bringUpSpec(resolved, existing, flags, context).catch((error: unknown) => {
+  readDuration('--timeout', flags.timeout);
+  const target = await selectUpTarget(argument, flags, context);
+  const resolved = await resolveFlags(target, flags, context);
+  await bringUp(resolved, target.existing, flags, context).catch((error: unknown) => {
     throw explainSource(error, resolved);
   });
 }
 
 /** Also prints the banner. */
 async function resolveFlags(
-  {
-    name,
-    file,
-    existing,
-  }: { name: string; file: ClusterFile | undefined; existing: Cluster | undefined },
+  { name, file, existing }: UpTarget,
   flags: UpFlags,
   context: Context,
 ): Promise<ResolvedSpec> {
-  const keptPlan = flags.recreate === true ? undefined : existing?.plan;
+  const kept = flags.recreate === true ? undefined : existing;
+  const movedPlan = kept && file && planMove(kept.plan, file.path);
+  const keptPlan = movedPlan ?? kept?.plan;
   const warnings: string[] = [];
   const request = parseOptions(pickOptions({ ...flags, name }), (texts) =>
     readCloudConfigs(texts, (text) => warnings.push(text), keptPlan?.nodes),
@@ -117,7 +93,7 @@ async function resolveFlags(
     file,
     environment: context.environment,
     existing: keptPlan,
-    isRunning: keptPlan && (await existing?.isRunning()),
+    isRunning: movedPlan === undefined && (await kept?.isRunning()),
     detectRuntime: flags.dev === true ? () => detectDevRuntime(existing, context) : undefined,
   });
   const { spec, runtimeReason } = resolved;
@@ -131,7 +107,7 @@ async function resolveFlags(
   return resolved;
 }
 
-async function bringUpSpec(
+async function bringUp(
   resolved: ResolvedSpec,
   existing: Cluster | undefined,
   flags: UpFlags,

@@ -18,6 +18,7 @@ import { requireLocalPorts, requirePublishedPorts } from '../nodes/host/local-po
 import { DaemonClient, waitForPreviousDaemon } from './daemon-client.js';
 import { DataImport } from './data-import.js';
 import { installPrograms, withValidators } from './dev/cluster-code.js';
+import { withProjectIdentity } from '../model/cluster-file/project-identity.js';
 
 /** Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
@@ -35,7 +36,9 @@ export async function createCluster(options: UpOptions): Promise<void> {
   const data = await DataImport.read(spec, onProgress);
   const provider = createProvider(spec, options.environment);
   try {
-    const plan = await preparePlan(provider, { home, spec, onProgress, signal, pull });
+    const plan = withProjectIdentity(
+      await preparePlan(provider, { home, spec, onProgress, signal, pull }),
+    );
     const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;
     if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid, owner)) {
       state.rejectForeignDir('create');

@@ -6,16 +6,10 @@ import { relateToFile, withProjectIdentity } from '../model/cluster-file/project
 import { checkNewMounts } from '../model/mounts/check-mounts.js';
 import { isWithin } from '../model/mounts/path-overlap.js';
 import type { CloudConfigFile, ClusterPlan } from '../model/plan/cluster-plan.js';
-import type { Progress } from '../model/planner/up-options.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { createProviderFromState } from '../nodes/choose-runtime.js';
 import { DaemonClient } from './daemon-client.js';
 import { holdReplacementLock } from './outdated-daemon.js';
-
-export type MoveOptions = {
-  readonly onProgress?: ((progress: Progress) => void) | undefined;
-  readonly signal?: AbortSignal | undefined;
-};
 
 /**
  * Returns the plan with its new paths, or undefined if the project has not moved to `clusterFile`.
@@ -55,7 +49,7 @@ export function planMove(plan: ClusterPlan, clusterFile: string): ClusterPlan | 
 export async function moveProject(
   state: ClusterState,
   { name, clusterFile }: ClusterPlan,
-  { onProgress, signal }: MoveOptions = {},
+  signal?: AbortSignal,
 ): Promise<void> {
   if (clusterFile === undefined) return;
   await holdReplacementLock(state, async () => {
@@ -71,8 +65,6 @@ export async function moveProject(
       });
     }
     checkNewMounts(movedPlan, dirname(dirname(state.dir)));
-    const text = `moving "${name}" with its data from ${plan.clusterFile} to ${clusterFile}`;
-    onProgress?.({ kind: 'warning', text });
     state.writePlan({ ...plan, project: { ...plan.project, isMoving: true } });
     signal?.throwIfAborted();
     await provider.rebindMounts?.(state, movedPlan, signal);

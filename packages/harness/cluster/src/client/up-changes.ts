@@ -26,12 +26,14 @@ import { DaemonClient } from './daemon-client.js';
 import { withValidators } from './dev/cluster-code.js';
 import { checkImages, loadImages } from './load-images.js';
 import { deploySettings } from './rollouts.js';
+import { moveProject, planMove } from './move-project.js';
 
 type Observer = Pick<UpOptions, 'onProgress' | 'signal'>;
 
 /** The part of `Cluster` that `up` needs. */
 type TargetCluster = Parameters<typeof loadImages>[0] & {
   isRunning(): Promise<boolean>;
+  stop(onProgress: Observer['onProgress']): Promise<void>;
   start(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
 };
 
@@ -117,13 +119,29 @@ async function planUpdate(
   state: ClusterState,
   options: UpOptions,
 ): Promise<UpChanges> {
-  const isRunning = await cluster.isRunning();
-  const { plan } = cluster;
+  const { clusterFile } = options.spec;
+  const movedPlan = clusterFile === undefined ? undefined : planMove(cluster.plan, clusterFile);
+  // A move stops the cluster.
+  const isRunning = movedPlan === undefined && (await cluster.isRunning());
+  const plan = movedPlan ?? cluster.plan;
   const spec = await withValidators(options.spec, state);
   await requireApplicable(spec, plan, isRunning);
   await checkPorts(state, spec);
   await checkImages(plan, spec.loadImage ?? []);
-  return isRunning ? planRollout(cluster, state, spec) : planStart(cluster, state, spec, plan);
+  if (isRunning) return planRollout(cluster, state, spec);
+  const start = planStart(cluster, state, spec, plan);
+  if (movedPlan === undefined) return start;
+  const move: Step = {
+    changes: [
+      ...((await cluster.isRunning()) ? ['restart all nodes'] : []),
+      `move from ${cluster.plan.clusterFile} to ${clusterFile}, with all data`,
+    ],
+    async apply({ onProgress, signal }) {
+      await cluster.stop(onProgress);
+      await moveProject(state, movedPlan, signal);
+    },
+  };
+  return { ...start, steps: [move, ...start.steps] };
 }
 
 function planStart(
@@ -143,7 +161,8 @@ function planStart(
       ...listNewSettings(plan, spec),
     ],
     apply({ onProgress, signal }) {
-      state.writePlan(newPlan);
+      // A daemon that a move has stopped may have written the plan once more.
+      state.writePlan(withCloudConfigs(cluster.plan, spec).plan);
       return cluster.start(onProgress, signal);
     },
   };

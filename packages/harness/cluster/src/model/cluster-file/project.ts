@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { decodeText, readLimitedSync, tryOrUndefined } from '@corral/kit';
 import { ClusterState, readPlans } from '../state/cluster-state.js';
 import { relateToFile } from './project-identity.js';
+import { fileBytesMax } from './read.js';
 
 export type Project = {
   /** The absolute path of the cluster file. */
@@ -13,7 +14,6 @@ export type Project = {
 };
 
 const fileNames = ['corral.yaml', 'corral.yml'];
-const fileBytesMax = 1024 * 1024;
 
 /** Returns the nearest project at or above `cwd`. Skips the files of other tools. */
 export async function findProject(home: string, cwd: string): Promise<Project | undefined> {
@@ -52,7 +52,7 @@ export async function readProjectName({ path }: Project): Promise<string | undef
 }
 
 /** Lists `dir` and its parents, nearest first, after resolving symlinks. */
-export function listAncestors(dir: string): readonly string[] {
+function listAncestors(dir: string): readonly string[] {
   let current = tryOrUndefined(() => realpathSync(dir)) ?? dir;
   const dirs = [current];
   while (dirname(current) !== current) {

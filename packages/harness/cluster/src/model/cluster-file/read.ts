@@ -21,7 +21,7 @@ import { fileKeys } from './keys.js';
 
 const clusterFileName = 'corral.yaml';
 
-const fileBytesMax = 1024 * 1024;
+export const fileBytesMax = 1024 * 1024;
 /** Matches NAME=VALUE if it may name a file or a server. On process nodes, those are the host's. */
 const locationSettingPattern =
   /^[^=]*(file|dir|directory|path|socket|addr|address|urls?|endpoints?)=.|\/|(priv|pub)-key=/;

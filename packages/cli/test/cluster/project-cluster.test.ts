@@ -1,0 +1,249 @@
+// Which cluster a command selects in a project. No test boots a cluster.
+import {
+  cpSync,
+  mkdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Cluster } from '@corral/cluster';
+import { withProjectIdentity } from '@corral/cluster/internal';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createTempHome, runInProcess } from '../run-cli.js';
+import { writeStoppedCluster } from '../stopped-cluster.js';
+
+type Layout = {
+  readonly files?: Readonly<Record<string, string>>;
+  /** The file of each cluster, or an empty string if it has none. */
+  readonly clusters?: Readonly<Record<string, string>>;
+  readonly cwd?: string;
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly isFromOlderRelease?: boolean;
+};
+
+const [shop, blog] = ['shop/corral.yaml', 'blog/corral.yaml'] as const;
+const foreignText = 'deps: []\nbuild: x';
+
+function createProjects({
+  files,
+  clusters = { shop, blog, default: '' },
+  cwd = 'shop',
+  ...layout
+}: Layout = {}) {
+  const root = realpathSync(createTempHome(onTestFinished));
+  const at = (path: string): string => join(root, path);
+  const home = at('home');
+  const allFiles = { [shop]: 'name: shop', [blog]: 'name: blog', 'shop/src/a': '', ...files };
+  for (const [path, text] of Object.entries(allFiles)) {
+    mkdirSync(dirname(at(path)), { recursive: true });
+    writeFileSync(at(path), text);
+  }
+  symlinkSync('../shop/src', at('blog/link'));
+  for (const [name, file] of Object.entries(clusters)) {
+    const dir = writeStoppedCluster(home, name, `${name}-node`);
+    const plan = { ...new Cluster(home, name).plan, ...(file && { clusterFile: at(file) }) };
+    writeFileSync(
+      join(dir, 'plan.json'),
+      JSON.stringify(layout.isFromOlderRelease ? plan : withProjectIdentity(plan)),
+    );
+    if (name === 'temporary') writeFileSync(join(dir, 'owner.json'), '{}');
+  }
+  const environment = { DOCKER_HOST: `unix://${root}/no-docker.sock`, ...layout.environment };
+  const options = { home, cwd: at(cwd), environment };
+  const corral = (...args: string[]) => runInProcess(args, options);
+  /** Returns the selected cluster's name, or the error's ID. */
+  const select = async (...args: string[]) => {
+    const result = JSON.parse((await corral(...args, '-o', 'json')).stdout) as Record<
+      string,
+      string
+    >;
+    return result['name'] ?? result['id'];
+  };
+  return { at, home, options, corral, select };
+}
+
+describe.each(['stop', 'down'])('%s', (command) => {
+  const several = { shop, old: shop, default: shop };
+
+  it.each<[string, string, Layout]>([
+    ['beside the file', 'shop', {}],
+    ['below the file', 'shop', { cwd: 'shop/src' }],
+    ['in a submodule', 'shop', { cwd: 'shop/src', files: { 'shop/src/.git': '' } }],
+    ['through a symlink', 'shop', { cwd: 'blog/link' }],
+    ['with a broken file', 'shop', { files: { [shop]: '{{' } }],
+    ['with an edited name', 'shop', { files: { [shop]: 'name: blog' } }],
+    ["with an older release's plan", 'shop', { isFromOlderRelease: true }],
+    ['with CORRAL_NAME', 'blog', { environment: { CORRAL_NAME: 'blog' } }],
+    [
+      "beside another tool's file",
+      'shop',
+      { cwd: 'shop/src', files: { 'shop/src/corral.yaml': foreignText } },
+    ],
+    [
+      'beside a corral.yml',
+      'a',
+      { cwd: 'a', files: { 'a/corral.yml': '' }, clusters: { shop, a: 'a/corral.yml' } },
+    ],
+    ['among several', 'shop', { clusters: several }],
+    ['among several, without a name', 'default', { clusters: several, files: { [shop]: '' } }],
+    [
+      'among several, with a typo',
+      'old',
+      { clusters: several, files: { [shop]: 'name: old\nwokers: 1' } },
+    ],
+    [
+      'among several with other names',
+      'E_USAGE',
+      { clusters: several, files: { [shop]: 'name: blog' } },
+    ],
+    ['with only a temporary cluster', 'E_UNKNOWN_CLUSTER', { clusters: { temporary: shop, blog } }],
+    ["with only another project's cluster", 'E_UNKNOWN_CLUSTER', { clusters: { blog } }],
+    ['in a second checkout', 'E_UNKNOWN_CLUSTER', { clusters: { shop: blog } }],
+    [
+      'in a nested project',
+      'E_UNKNOWN_CLUSTER',
+      { cwd: 'shop/src', files: { 'shop/src/corral.yaml': '{{' }, clusters: { shop } },
+    ],
+    ['with only a cluster without a file', 'plain', { clusters: { plain: '' } }],
+    ['outside a project', 'blog', { cwd: '.', clusters: { blog } }],
+  ])('%s results in %s', async (_title, expected, layout) => {
+    expect(await createProjects(layout).select(command)).toBe(expected);
+  });
+});
+
+it.each(['shop', '.'])(
+  'says only in a project that hints omit the name "default": %s',
+  async (cwd) => {
+    const { stderr } = await createProjects({ cwd }).corral('status', 'default');
+
+    expect(stderr.includes('add -n default')).toBe(cwd === 'shop');
+  },
+);
+
+it('removes no other cluster when down --if-exists is repeated', async () => {
+  const { home, select } = createProjects();
+  await select('down', '--if-exists');
+
+  expect(await select('down', '--if-exists')).toBe('shop');
+  expect(Cluster.list(home)).toEqual(['blog', 'default']);
+});
+
+it("completes only the nodes of the project's cluster", async () => {
+  const { stdout } = await createProjects().corral('__complete', 'corral node stop ');
+
+  expect(stdout.match(/\w+-node/g)).toEqual(['shop-node']);
+});
+
+it.each<[string, string, string, boolean]>([
+  ['down', '', 'n', true],
+  ['reset', '', 'n', true],
+  ['down', '', 'y', false],
+  ['down --yes', '', 'n', false],
+  ['down --no-input', '', 'n', false],
+  ['down default', '', 'n', false],
+  ['down', shop, 'n', false],
+])(
+  '%s of a cluster from %j, with the reply %s, is declined: %s',
+  async (line, file, reply, isDeclined) => {
+    const { home, options } = createProjects({ clusters: { default: file } });
+
+    const { stderr } = await runInProcess(line.split(' '), {
+      ...options,
+      ask: () => Promise.resolve(reply),
+    });
+
+    expect(stderr.includes('not confirmed')).toBe(isDeclined);
+    expect(Cluster.list(home)).toEqual(isDeclined ? ['default'] : []);
+  },
+);
+
+describe('up', () => {
+  it.each<[string, Layout, RegExp]>([
+    ['a file further up', { cwd: 'shop/src' }, /warning: .*cd \S+shop && corral up\n/s],
+    [
+      'a corral.yml',
+      { cwd: 'a', files: { 'a/corral.yml': '' } },
+      /warning: .*--config corral.yml/s,
+    ],
+    [
+      'a file above the repository',
+      { cwd: 'shop/src', files: { 'shop/src/.git': '' } },
+      /warning: ignoring/,
+    ],
+    [
+      'a file that CORRAL_NAME overrides',
+      { cwd: 'shop/src', environment: { CORRAL_NAME: 'a' } },
+      /warning: ignoring/,
+    ],
+    ['the cluster with the previous name', { clusters: { old: shop } }, /"old" was also created/],
+  ])('points out %s', async (_title, layout, pattern) => {
+    const { corral } = createProjects({ clusters: {}, ...layout });
+
+    expect((await corral('up', '--dry-run')).stderr).toMatch(pattern);
+  });
+
+  it.each<[string, string, Layout, ...string[]]>([
+    ['below the file', 'shop', { cwd: 'shop/src' }],
+    ['below the file, with --recreate', 'E_CONFIG', { cwd: 'shop/src' }, '--recreate'],
+    [
+      "below the file, if default is another project's",
+      'E_CONFIG',
+      { cwd: 'shop/src', clusters: { default: blog } },
+    ],
+    [
+      'in a second checkout with its own cluster',
+      'second',
+      { clusters: { shop: blog, second: shop } },
+    ],
+    ['beside a file without a name', 'shop', { files: { [shop]: '' } }],
+  ])('%s results in %s', async (_title, expected, layout, ...args) => {
+    expect(await createProjects(layout).select('up', '--dry-run', ...args)).toBe(expected);
+  });
+
+  it("warns if --config reaches another checkout's cluster", async () => {
+    const { corral } = createProjects({ clusters: { shop: blog } });
+
+    const { stderr } = await corral('up', '--config', 'corral.yaml', '--recreate', '--dry-run');
+
+    expect(stderr).toContain('warning: applying corral.yaml to "shop"');
+  });
+});
+
+describe('a project at a new path', () => {
+  const layout = { cwd: 'new', clusters: { shop, blog } };
+  const moveCommand = 'corral up --config corral.yaml';
+
+  it('keeps its cluster after a rename', async () => {
+    const { at, select } = createProjects(layout);
+    renameSync(at('shop'), at('new'));
+
+    expect(await select('stop')).toBe('shop');
+  });
+
+  it.each(['up', 'stop'])(
+    "is told by %s how to move an older release's cluster",
+    async (command) => {
+      const { at, corral } = createProjects({ ...layout, isFromOlderRelease: true });
+      renameSync(at('shop'), at('new'));
+
+      expect((await corral(command)).stderr).toContain(moveCommand);
+    },
+  );
+
+  it.each(['shop', shop, 'shop/src'])(
+    'is no rename if it is a copy, and %s is deleted',
+    async (deleted) => {
+      const { at, corral } = createProjects(layout);
+      cpSync(at('shop'), at('new'), { recursive: true });
+      rmSync(at(deleted), { recursive: true });
+
+      const { stderr } = await corral('up');
+
+      expect(stderr).toContain('does not change it');
+      expect(stderr.includes(moveCommand)).toBe(deleted === 'shop');
+    },
+  );
+});
