@@ -7,6 +7,7 @@ const linuxOnlyTests = [
     reason: 'process nodes and the programs inside a node need Linux',
     globs: [
       'packages/coreos/**',
+      'packages/cli/test/cluster/cluster-file.test.ts',
       'packages/harness/cluster/test/nodes/process/**',
       'packages/harness/cluster/test/client/preflight.test.ts',
       'e2e/tests/faults/**',

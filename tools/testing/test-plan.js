@@ -148,6 +148,8 @@ export const gateTests = [
   'packages/cli/test/cluster/crash-cleanup',
   'packages/cli/test/cluster/default-cluster',
   'packages/cli/test/cluster/outdated-daemon',
+  'packages/cli/test/cluster/two-projects',
+  'packages/cli/test/cluster/up-changes',
   'packages/cli/test/commands/access',
   'packages/cli/test/commands/all-commands',
   'packages/cli/test/commands/dev',

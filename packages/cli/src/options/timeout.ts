@@ -15,6 +15,8 @@ export type TimeoutOptions = {
   readonly context: Context;
   /** The value of `--timeout`. Undefined means no limit. */
   readonly timeout: string | undefined;
+  /** The part of the timeout that the command has already used. */
+  readonly elapsedMs?: number;
   /** The command to name in the error message, such as `corral up`. */
   readonly commandName: string;
   /** A sentence that tells the user what happens to the unfinished work. */
@@ -41,9 +43,9 @@ async function runWithDeadline<T>(
   options: TimeoutOptions,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const { context, timeout } = options;
+  const { context, timeout, elapsedMs = 0 } = options;
   if (timeout === undefined) return work(context.signal);
-  const timeoutMs = readDuration('--timeout', timeout);
+  const timeoutMs = Math.max(0, readDuration('--timeout', timeout) - elapsedMs);
   const deadline = new AbortController();
   let timeoutError: ClusterError | undefined;
   const timer = systemClock.setTimer(timeoutMs, () => {

@@ -60,7 +60,11 @@ it.each<[line: string, file: string, expected: object]>([
   ['run true', '', { central: 3, workers: 0, runtime: 'process' }],
   ['CORRAL_RUNTIME=docker run true', '', { runtime: 'process' }],
   ['run --runtime auto --failover quick true', '', { runtime: 'docker', failover: 'quick' }],
-  ['run --config FILE true', 'name: b', { name: expect.stringMatching(/^run-/), workers: 2 }],
+  [
+    'run --config FILE true',
+    'name: b',
+    { name: expect.stringMatching(/^run-/) as unknown, workers: 2 },
+  ],
   ['run --config FILE true', 'preset: laptop', { central: 1, workers: 0, runtime: 'docker' }],
   ['run --config FILE true', 'load-image: app', { runtime: 'docker' }],
   [

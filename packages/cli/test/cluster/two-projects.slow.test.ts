@@ -67,6 +67,7 @@ it.each(runtimes)(
     expect(await corral('shop', 'up')).toContain('Reconfigured');
     build('shop', 'v2');
     await corral('shop', 'up');
+    expect(await corral('shop', 'exec n1 -- cat /opt/app/version')).toBe('v2');
     await corral('shop', 'reset');
     expect(await readOwner('shop')).toBe('');
 
@@ -80,7 +81,8 @@ it.each(runtimes)(
       ['store', 'market'],
     ] as const) {
       renameSync(at(from), at(to));
-      await corral(to, 'up');
+      for (const line of ['up --dry-run', 'up'])
+        expect(await corral(to, line)).toContain(`change move from ${at(from)}`);
       expect(await readOwner(to)).toBe('kept');
       expect(await corral(to, 'exec n1 -- cat', nodeFile, '/opt/app/version')).toBe('note\nv2');
       expect(existsSync(at(from))).toBe(false);

@@ -71,9 +71,14 @@ describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_00
   it('copies a rebuilt tag to the selected nodes, and skips those that have it', async () => {
     buildImage('2');
     expect(await corral('node', 'load-image', `worker=${image}`)).toContain('1 loaded, 0 skipped');
-    expect(await corral('up', '--runtime=docker', '--load-image', image)).toContain(
-      'n1 loaded, w1 up-to-date',
-    );
+    const reload = (...args: string[]) =>
+      corral('up', '--runtime=docker', '--load-image', image, ...args);
+    const change = `  change load ${image} into n1\n`;
+    expect(await reload('--dry-run')).toContain(change);
+    const output = await reload();
+    expect(output).toMatch(/n1 loaded, w1 up-to-date.*Reconfigured in/s);
+    expect(output).toContain(change);
+    expect(await reload()).toContain('Unchanged');
   });
 
   it('rejects an image ID', async () => {

@@ -26,7 +26,7 @@ import { version } from '../../context/version.js';
 import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
-import { createProgress, readDuration } from '../../options/options.js';
+import { createProgress } from '../../options/options.js';
 import { openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
@@ -64,9 +64,8 @@ export async function runUp(
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
-  // An invalid value must not be noticed only after `--recreate` has deleted the cluster.
+  // Rejects an invalid format before anything is printed.
   readOutputFormat(flags);
-  readDuration('--timeout', flags.timeout);
   const target = await selectUpTarget(argument, flags, context);
   const resolved = await resolveFlags(target, flags, context);
   await bringUp(resolved, target.existing, flags, context).catch((error: unknown) => {
@@ -133,19 +132,20 @@ async function bringUp(
     commandName: 'corral up',
     cluster: () => attachIfExists(home, spec.name),
   };
-  const planned = await planUp(cluster, options, { recreate, dryRun }).catch(
-    async (error: unknown) => {
-      // The rejected option may exist only in code that is not deployed yet.
-      if (
-        !quiet &&
-        !recreate &&
-        hasErrorCode(error, 'E_CONFIG') &&
-        (await existing?.isRunning()) === true
-      )
-        printWarnings(await listOutdatedCode(home, await cluster.status()), context);
-      throw error;
-    },
-  );
+  const planned = await withTimeout(
+    { ...timeout, cleanupMessage: 'Nothing was changed' },
+    (signal) => planUp(cluster, { ...options, signal }, { recreate, dryRun }),
+  ).catch(async (error: unknown) => {
+    // The rejected option may exist only in code that is not deployed yet.
+    if (
+      !quiet &&
+      !recreate &&
+      hasErrorCode(error, 'E_CONFIG') &&
+      (await existing?.isRunning()) === true
+    )
+      printWarnings(await listOutdatedCode(home, await cluster.status()), context);
+    throw error;
+  });
   const format = readOutputFormat(flags);
   if (dryRun) return printDryRun(spec, planned, recreate ? cluster : undefined, format, context);
   if (recreate) {
@@ -157,8 +157,9 @@ async function bringUp(
   const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${formatUpCommand(spec)}`;
   context.onLeave({ undoing: cleanupMessage, hint });
   const progress = createProgress(flags, context, `corral up ${spec.name}`);
-  const changes = await withTimeout({ ...timeout, cleanupMessage }, (signal) =>
-    applyUp(cluster, { ...options, onProgress: progress.on, signal }, planned),
+  const changes = await withTimeout(
+    { ...timeout, cleanupMessage, elapsedMs: performance.now() - startedAt },
+    (signal) => applyUp(cluster, { ...options, onProgress: progress.on, signal }, planned),
   ).finally(() => progress.close());
   const hasBooted = changes.was !== 'running';
   // Nodes report their units as they boot, so right after a boot the unit status costs nothing.

@@ -79,6 +79,7 @@ import { requireMounts } from '../model/mounts/check-mounts.js';
 import { checkNewCluster, createCluster } from './create-cluster.js';
 import { explainSource, resolvePartialSpec } from './resolve-spec.js';
 import { applyUp, planUp, requireApplicable } from './up-changes.js';
+import { listJoinedContainers, rejoinContainers } from './client-network.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -250,7 +251,10 @@ export class Cluster extends FaultShorthands {
     const hasContainers = (): boolean => this.plan.runtime === 'docker';
     return replaceOutdatedDaemon(this.#state, {
       prepare: () => {
-        if (!hasContainers()) requirePrograms();
+        if (!hasContainers()) {
+          requirePrograms();
+          requireMounts(this.plan);
+        }
         requireEtcd(this.plan);
         const text =
           `replacing the daemon of "${this.name}", which an older release of Corral started: ` +
@@ -478,12 +482,15 @@ export class Cluster extends FaultShorthands {
   /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
   async #resetToInitialData(): Promise<ClusterStatus> {
     requireOriginalMembers(this.plan);
+    requireMounts(this.plan);
+    const containers = await listJoinedContainers(this.plan);
     await this.#daemon.callIfRunning('shutdown', { remove: false, orderly: false });
     await this.#daemon.waitForExit();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.removeNodes();
     seedEtcdDataDirs(this.#state);
     await this.start();
+    await rejoinContainers(this.plan, containers);
     return this.status();
   }
 

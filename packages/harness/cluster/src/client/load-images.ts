@@ -35,6 +35,7 @@ export async function checkImages(plan: ClusterPlan, requests: readonly string[]
 export async function listOutdatedImages(
   cluster: RunningCluster,
   requests: readonly string[],
+  signal?: AbortSignal,
 ): Promise<readonly { readonly image: string; readonly nodes: readonly string[] }[]> {
   if (requests.length === 0) return [];
   const { plan } = cluster;
@@ -46,7 +47,7 @@ export async function listOutdatedImages(
     if (!selectRules(rules, node).some((rule) => rule.image === image)) return false;
     const { state, container } = nodes.find(({ name }) => name === node.name) ?? {};
     if (state !== 'running' || typeof container !== 'string') return false;
-    return (await prepareCopy({ engine, node: node.name, container }, image)) !== undefined;
+    return (await prepareCopy({ engine, node: node.name, container }, image, signal)) !== undefined;
   };
 
   const outdatedImages = [];

@@ -84,7 +84,7 @@ export async function holdReplacementLock(
   }
 }
 
-function hasOutdatedSecret(state: ClusterState): boolean {
+export function hasOutdatedSecret(state: ClusterState): boolean {
   return tryOrUndefined(() => isOutdatedSecret(state.secret())) ?? false;
 }
 

@@ -6,8 +6,6 @@ import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { UpOptions } from '../model/planner/up-options.js';
 import type { ClusterStatus } from '../model/status/status.js';
 
-export type StaleMount = { readonly node: string; readonly source: string; readonly path: string };
-
 type RunningCluster = {
   readonly plan: ClusterPlan;
   status(options: { readonly units: boolean }): Promise<ClusterStatus>;
@@ -20,34 +18,37 @@ type RunningCluster = {
 
 const settleTimeoutMs = 10_000;
 
-/** Covers the running nodes. Includes the mounts whose source is gone, which `repairMounts` rejects. */
-export async function listStaleMounts(
-  cluster: Pick<RunningCluster, 'plan' | 'status'>,
-): Promise<readonly StaleMount[]> {
-  if (cluster.plan.mount === undefined) return [];
+/**
+ * Lists the nodes to reboot. A node with a fault is left out with a warning, because a reboot could
+ * end the fault, or fail under it. Throws ClusterError if a source is gone.
+ */
+export async function planMountRepairs(
+  cluster: RunningCluster,
+  warn: (text: string) => void,
+): Promise<readonly { readonly node: string; readonly paths: readonly string[] }[]> {
+  const { plan } = cluster;
+  if (plan.mount === undefined) return [];
   const { nodes } = await cluster.status({ units: true });
-  return nodes.flatMap(({ name, problems = [] }) =>
-    problems.flatMap(({ mount }) => (mount === undefined ? [] : { node: name, ...mount })),
-  );
+  return nodes.flatMap(({ name, faults, problems = [] }) => {
+    const paths = problems.flatMap(({ mount }) => mount?.path ?? []);
+    if (paths.length === 0) return [];
+    requireMounts(
+      plan,
+      plan.nodes.filter((node) => node.name === name),
+    );
+    if (faults.length === 0) return { node: name, paths };
+    warn(describeSkippedNode(name, plan));
+    return [];
+  });
 }
 
-/**
- * Reboots the nodes one at a time, the leader last. A node with a fault is skipped with a warning,
- * because a reboot could end the fault, or fail under it. Throws ClusterError, before the first
- * reboot if a source is gone.
- */
+/** Reboots the nodes one at a time, the leader last. Skips a node that has got a fault in the meantime. */
 export async function repairMounts(
   cluster: RunningCluster,
   nodeNames: readonly string[],
   { onProgress, signal }: Pick<UpOptions, 'onProgress' | 'signal'> = {},
 ): Promise<void> {
-  if (nodeNames.length === 0) return;
-  const { plan } = cluster;
   const pending = new Set(nodeNames);
-  requireMounts(
-    plan,
-    plan.nodes.filter(({ name }) => pending.has(name)),
-  );
   let status = await cluster.status({ units: false });
   for (;;) {
     const node = groupLeaderLast(status.nodes, status.leader)
@@ -60,8 +61,7 @@ export async function repairMounts(
     // A node that is down mounts the new source at its next boot.
     if (state === 'stopped' || state === 'killed') continue;
     if (state === 'paused' || faults.length > 0) {
-      const text = `${name} keeps its stale mounts because it has a fault: heal it, and run "corral up ${plan.name}" again`;
-      onProgress?.({ kind: 'warning', text });
+      onProgress?.({ kind: 'warning', text: describeSkippedNode(name, cluster.plan) });
       continue;
     }
     const step = { kind: 'step', name: 'repair mounts' } as const;
@@ -72,4 +72,8 @@ export async function repairMounts(
     const ms = Math.round(systemClock.now() - startedAt);
     onProgress?.({ ...step, state: 'done', ms, text: `${name} rebooted` });
   }
+}
+
+function describeSkippedNode(node: string, { name }: ClusterPlan): string {
+  return `${node} keeps its stale mounts because it has a fault: heal it, and run "corral up ${name}" again`;
 }

@@ -1,6 +1,7 @@
 // Works out what `up` must do to make a cluster match a spec. A dry run prints the result, and a real
 // run applies the same result.
 import { hasErrorCode } from '@corral/kit';
+import type { FaultRecord } from '@corral/check';
 import { requireMounts } from '../model/mounts/check-mounts.js';
 import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
 import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
@@ -24,14 +25,19 @@ import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
 import { checkNewCluster, checkPorts, createCluster } from './create-cluster.js';
 import { DaemonClient } from './daemon-client.js';
 import { withValidators } from './dev/cluster-code.js';
-import { checkImages, loadImages } from './load-images.js';
+import { checkImages, listOutdatedImages, loadImages } from './load-images.js';
 import { deploySettings } from './rollouts.js';
 import { moveProject, planMove } from './move-project.js';
+import { selectNodesToStart } from '../daemon/controller/down-nodes.js';
+import { listJoinedContainers, rejoinContainers } from './client-network.js';
+import { hasOutdatedSecret } from './outdated-daemon.js';
+import { planMountRepairs, repairMounts } from './stale-mounts.js';
 
 type Observer = Pick<UpOptions, 'onProgress' | 'signal'>;
 
 /** The part of `Cluster` that `up` needs. */
-type TargetCluster = Parameters<typeof loadImages>[0] & {
+type TargetCluster = Parameters<typeof repairMounts>[0] & {
+  faults(): Promise<readonly FaultRecord[]>;
   isRunning(): Promise<boolean>;
   stop(onProgress: Observer['onProgress']): Promise<void>;
   start(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
@@ -68,10 +74,25 @@ export async function planUp(
       recreate ? { extraArgs: ['--recreate', ...extraArgs] } : {},
     );
   });
-  const steps: Step[] = [
-    { changes: [], apply: (observer) => createCluster({ ...options, ...observer }) },
-  ];
-  return { was: 'absent', steps, warnings: dryRun ? warnings.map(({ text }) => text) : [] };
+  const oldPlan = recreate ? cluster.plan : undefined;
+  const containers = oldPlan === undefined ? [] : await listJoinedContainers(oldPlan);
+  const boot: Step = {
+    changes: containers.map(
+      ({ name }) =>
+        `${options.spec.runtime === 'docker' ? 'reconnect' : 'disconnect'} the container ${name}`,
+    ),
+    apply: (observer) =>
+      createCluster({ ...options, ...observer }).finally(async () => {
+        // After a failed boot, this names the containers that are left without a network.
+        if (oldPlan !== undefined)
+          await rejoinContainers(
+            state.exists ? cluster.plan : oldPlan,
+            containers,
+            observer.onProgress,
+          );
+      }),
+  };
+  return { was: 'absent', steps: [boot], warnings: dryRun ? warnings.map(({ text }) => text) : [] };
 }
 
 /** Returns `changes`, or what it applied instead if another command has created the cluster in the meantime. */
@@ -128,7 +149,7 @@ async function planUpdate(
   await requireApplicable(spec, plan, isRunning);
   await checkPorts(state, spec);
   await checkImages(plan, spec.loadImage ?? []);
-  if (isRunning) return planRollout(cluster, state, spec);
+  if (isRunning) return planRollout(cluster, state, spec, options.signal);
   const start = planStart(cluster, state, spec, plan);
   if (movedPlan === undefined) return start;
   const move: Step = {
@@ -175,22 +196,62 @@ function planStart(
   };
 }
 
-function planRollout(cluster: TargetCluster, state: ClusterState, spec: ClusterSpec): UpChanges {
+async function planRollout(
+  cluster: TargetCluster,
+  state: ClusterState,
+  spec: ClusterSpec,
+  signal?: AbortSignal,
+): Promise<UpChanges> {
   const { plan } = cluster;
   const { publish, loadImage = [] } = spec;
   const daemon = new DaemonClient(state);
-  const steps: Step[] = [
-    { changes: [], apply: ({ onProgress, signal }) => cluster.start(onProgress, signal) },
+  const warnings = [...listChangedFileWarnings(spec, plan)];
+  // The nodes cannot be inspected while another command boots them for the first time.
+  const status = state.isVerified ? await cluster.status({ units: false }) : undefined;
+  const downNodes = status ? selectNodesToStart(status, await cluster.faults()) : [];
+  const images = status ? await listOutdatedImages(cluster, loadImage, signal) : [];
+  const repairs = status ? await planMountRepairs(cluster, (text) => warnings.push(text)) : [];
+  const steps: (Step & { readonly isNeeded?: boolean })[] = [
+    {
+      changes: [
+        ...(hasOutdatedSecret(state) && !state.isTemporary
+          ? ['replace the daemon of an older release']
+          : []),
+        ...downNodes.map(({ name }) => `start ${name}`),
+      ],
+      // It also waits for a boot in progress, and reports damaged nodes.
+      isNeeded: true,
+      apply: (observer) => cluster.start(observer.onProgress, observer.signal),
+    },
+    {
+      changes: listAddedRules(plan, spec),
+      apply: () => daemon.call('addRules', { publish, loadImage }),
+    },
+    {
+      changes: images.map(({ image, nodes }) => `load ${image} into ${nodes.join(' ')}`),
+      // A node that could not be inspected gets the image or a warning.
+      isNeeded: status?.nodes.every((node) => node.state === 'running') !== true,
+      apply: (observer) => loadImages(cluster, loadImage, observer),
+    },
+    {
+      changes: repairs.map(({ node, paths }) => `reboot ${node} to mount ${paths.join(' ')} again`),
+      apply: (observer) =>
+        repairMounts(
+          cluster,
+          repairs.map(({ node }) => node),
+          observer,
+        ),
+    },
+    {
+      changes: listNewSettings(plan, spec),
+      apply: (observer) => deploySettings(state, daemon, { ...observer, spec }),
+    },
   ];
-  const addStep = (changes: Step['changes'], apply: Step['apply']): void => {
-    if (changes.length > 0) steps.push({ changes, apply });
+  return {
+    was: 'running',
+    steps: steps.filter(({ changes, isNeeded = false }) => isNeeded || changes.length > 0),
+    warnings,
   };
-  addStep(listAddedRules(plan, spec), () => daemon.call('addRules', { publish, loadImage }));
-  steps.push({ changes: [], apply: (observer) => loadImages(cluster, loadImage, observer) });
-  addStep(listNewSettings(plan, spec), (observer) =>
-    deploySettings(state, daemon, { ...observer, spec }),
-  );
-  return { was: 'running', steps, warnings: listChangedFileWarnings(spec, plan) };
 }
 
 function listNewSettings(plan: ClusterPlan, { set = {} }: ClusterSpec): readonly string[] {

@@ -15,6 +15,7 @@ import { Cluster } from '../../src/client/cluster.js';
 import { listOutdatedImages } from '../../src/client/load-images.js';
 import { detectContainerSupport } from '../nodes/docker/detect-containers.js';
 import { singleMemberConfig, testPlan } from '../support/plan.js';
+import { applyUp, planUp } from '../../src/client/up-changes.js';
 
 const support = await detectContainerSupport();
 const docker = (...args: string[]): string => execFileSync('docker', args).toString().trim();
@@ -105,9 +106,10 @@ describe.runIf(support)('an application on container nodes', { timeout: 240_000 
     const containers = await listJoinedContainers(cluster.plan);
     expect(containers.map(({ name }) => name).sort()).toEqual([running, stopped]);
 
+    const options = { home: join(dir, 'home'), environment: process.env, spec };
+    const changes = await planUp(cluster, options, { recreate: true });
     await cluster.down();
-    cluster = await Cluster.up({ home: join(dir, 'home'), environment: process.env, spec });
-    await rejoinContainers(cluster.plan, containers);
+    await applyUp(cluster, options, changes);
 
     docker('start', stopped);
     const [url] = describeClientNetwork(cluster, ['n1']).endpoints;

@@ -84,9 +84,7 @@ it('does not move to a second checkout', () => {
 it('reports an interrupted move again, even if the rename is undone', async () => {
   const { at, plan, state } = createProject();
   renameSync(at('repo/a'), at('b'));
-  const move = moveProject(state, planMove(plan, at('b/corral.yaml'))!, {
-    signal: AbortSignal.abort(),
-  });
+  const move = moveProject(state, planMove(plan, at('b/corral.yaml'))!, AbortSignal.abort());
   await expect(move).rejects.toThrow('aborted');
   renameSync(at('b'), at('repo/a'));
 

@@ -1,6 +1,6 @@
 // Tests which nodes the repair of stale mounts reboots.
 import { expect, it } from 'vitest';
-import { listStaleMounts, repairMounts } from '../../src/client/stale-mounts.js';
+import { planMountRepairs, repairMounts } from '../../src/client/stale-mounts.js';
 import { stoppedStatus } from '../../src/model/status/status.js';
 import { testPlan } from '../support/plan.js';
 
@@ -22,7 +22,9 @@ it('reboots each node once and the leader last, and spares a node with a fault',
   const act = (node: string) => Promise.resolve(events.push(node));
   const cluster = { plan, status, settle: status, act };
 
-  const names = (await listStaleMounts(cluster)).map(({ node }) => node);
+  const names = (await planMountRepairs(cluster, (text) => warnings.push(text))).map(
+    ({ node }) => node,
+  );
   await repairMounts(cluster, names, {
     onProgress(progress) {
       if (progress.kind === 'warning') events.push(progress.text);

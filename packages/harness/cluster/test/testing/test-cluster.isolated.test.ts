@@ -31,7 +31,7 @@ it.each<[spec: TestSpec, file: string, variable: string, expected: object]>([
   [{ preset: 'laptop' }, '', 'process', { runtime: 'docker' }],
   [{ loadImage: ['app'] }, '', 'process', { runtime: 'docker' }],
   [{ cloudConfigs: { w1: { file: 'a', text: '' } } }, '', '', { workers: 1 }],
-  [{}, 'name: b', '', { name: expect.stringMatching(/^test-/), central: 3, workers: 2 }],
+  [{}, 'name: b', '', { name: expect.stringMatching(/^test-/) as unknown, central: 3, workers: 2 }],
   [{}, 'runtime: auto', '', { runtime: defaultRuntime() }],
   [{}, 'runtime: auto', 'docker', { runtime: 'docker' }],
   [{}, 'runtime: process', 'docker', { runtime: 'process' }],

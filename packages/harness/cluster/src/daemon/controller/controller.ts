@@ -16,14 +16,12 @@ import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
 import { isStartFailure, listDamageWarnings, requirePossibleQuorum } from './node-damage.js';
 import { hasWorkingDisk } from './node-disks.js';
 import { RequestFaultTracker } from './request-faults.js';
-import { canFormQuorum } from '../../model/status/damage.js';
 import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { planAddableRules } from '../../model/planner/node-rules.js';
 import { planToSpec } from '../../model/planner/up-command.js';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
 import type { HealTarget, InspectOptions } from '../../model/runtime/runtime.js';
-import { votersOf } from '../../model/status/status.js';
-import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
+import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
 import { rankEndpoints } from './port-routing.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
@@ -35,6 +33,7 @@ import { ChangeQueue } from './change-queue.js';
 import { createRolloutEnvironment } from './rollouts.js';
 import type { ControllerParts } from './parts.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
+import { selectNodesToStart } from './down-nodes.js';
 
 export class Controller implements ControllerParts {
   readonly options: NodeSetOptions;
@@ -165,29 +164,10 @@ export class Controller implements ControllerParts {
     );
   }
 
-  /**
-   * Starts the nodes of a booted cluster that are down, whether they powered themselves off, were
-   * stopped or were killed. A node that a fault took down stays down, unless all nodes are down.
-   * Damaged members that prevent a quorum are restarted, because they may have been repaired.
-   */
   async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.options;
     const status = await this.nodes.status({ units: false });
-    const nodes = status.nodes.filter(({ removed }) => removed !== true);
-    const isDown = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
-    const downNodes = nodes.filter(isDown);
-    const isDownByFault = ({ name }: NodeStatus): boolean =>
-      this.faults.list().some(({ spec }) => takesDown(spec, name));
-    const neededVoters = canFormQuorum(status) ? [] : votersOf(nodes);
-    const preventsQuorum = (node: NodeStatus): boolean =>
-      neededVoters.includes(node) &&
-      node.state === 'running' &&
-      node.damage !== undefined &&
-      this.nodes.findDiskFault(node.name) === undefined;
-    const nodesToStart =
-      downNodes.length === nodes.length
-        ? downNodes
-        : nodes.filter((node) => (isDown(node) && !isDownByFault(node)) || preventsQuorum(node));
+    const nodesToStart = selectNodesToStart(status, this.faults.list());
     if (nodesToStart.length === 0) return this.#reportDamage(emit);
     const startedAt = clock.now();
     const step = { kind: 'step', name: 'nodes that were off' } as const;
