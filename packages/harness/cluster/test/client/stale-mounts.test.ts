@@ -22,7 +22,7 @@ it('reboots each node once and the leader last, and spares a node with a fault',
   const act = (node: string) => Promise.resolve(events.push(node));
   const cluster = { plan, status, settle: status, act };
 
-  const names = (await planMountRepairs(cluster, (text) => warnings.push(text))).map(
+  const names = (await planMountRepairs(cluster, (text) => events.push(text))).map(
     ({ node }) => node,
   );
   await repairMounts(cluster, names, {
@@ -31,5 +31,5 @@ it('reboots each node once and the leader last, and spares a node with a fault',
     },
   });
 
-  expect(events).toEqual(['w1', 'n2', expect.stringContaining('n3 keeps its stale mounts'), 'n1']);
+  expect(events).toEqual([expect.stringContaining('n3 keeps its stale mounts'), 'w1', 'n2', 'n1']);
 });
