@@ -156,6 +156,10 @@ describeEachRuntime('mounts on %s nodes', { timeout: 240_000 }, (runtime) => {
     cpSync(app, copy, { recursive: true });
     rmSync(app, { recursive: true });
     expect.soft(await readStatus()).toContain(`${app} no longer exists`);
+    const withoutSource = await cluster.run(['corral', 'up']);
+    expect
+      .soft([withoutSource.code, withoutSource.stderr])
+      .toEqual([0, expect.stringContaining('keeps its stale mounts')]);
     cpSync(copy, app, { recursive: true });
     renameSync(conf, `${conf}~`);
     writeFileSync(conf, 'replaced\n');

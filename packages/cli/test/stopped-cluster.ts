@@ -7,7 +7,7 @@ export function writeStoppedCluster(home: string, name: string, nodeName = 'n1')
   const clusterDir = join(home, 'clusters', name);
   const cloudConfig = { file: 'own.yaml', text: '#cloud-config\n' };
   const node = { name: nodeName, role: 'central', number: 1, address: '127.7.0.1', cloudConfig };
-  const nodes = [{ ...node, environment: {}, store: {} }];
+  const nodes = [{ ...node, hostname: nodeName, environment: {}, store: {} }];
   mkdirSync(join(clusterDir, 'nodes', nodeName, 'log'), { recursive: true });
   const plan = {
     schema: 1,

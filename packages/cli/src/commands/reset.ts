@@ -1,7 +1,7 @@
 // Implements `corral reset`, which cleans a cluster for the next test and is faster than booting a
 // new one. Also builds the note that `corral up` prints if an existing cluster is not clean.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
-import { describeData, explainAbsent, nameFlag } from '@corral/cluster';
+import { describeData, explainAbsent } from '@corral/cluster';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr, printOut } from '../context/context.js';
@@ -29,7 +29,7 @@ export async function runReset(
   // Ask first, because opening a cluster may restart its nodes.
   const selected = await selectCluster(name, flags, context);
   await confirmForeignCluster('reset', selected, withClusterName(name, flags), context);
-  const cluster = await openCluster(selected.name, flags, context);
+  const cluster = await openCluster(selected.name, { quiet: true }, context);
   const startedAt = performance.now();
   const progress = createProgress(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));
@@ -67,6 +67,7 @@ export async function describeExistingState(
       : [`${v2Keys.slice(0, 3).join(' ')}${v2Keys.length > 3 ? ' ...' : ''} in the v2 API`]),
   ];
   if (leftovers.length === 0) return '';
-  const hint: Hint = `to reset it: corral reset${nameFlag(cluster.name)}`;
+  // Even "default" is named, because in a project the command would delete another cluster's keys.
+  const hint: Hint = `to reset it: corral reset -n ${cluster.name}`;
   return `  note   existing state: ${leftovers.join(', ')}; ${hint}\n`;
 }

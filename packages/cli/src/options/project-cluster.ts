@@ -54,7 +54,7 @@ export async function noProjectClusterError(
     details: { name, clusterFile: path },
     remedies: [
       plan !== undefined && relateToFile(plan, path) === 'orphaned'
-        ? formatMoveCommand(path, context)
+        ? formatMoveCommand(plan.name, path, context)
         : formatProjectUp(path, context),
       'corral ls  # lists the clusters that -n NAME can select',
     ],
@@ -71,8 +71,8 @@ export function formatProjectUp(path: string, context: Context): Remedy {
     : uncheckedRemedy(`cd ${shellQuote(dir)} && corral up`);
 }
 
-export function formatMoveCommand(path: string, context: Context): Remedy {
-  return `corral up --config ${shellQuote(toRelativePath(path, context))}  # if the project has moved here; keeps the data`;
+export function formatMoveCommand(name: string, path: string, context: Context): Remedy {
+  return `corral stop ${name} && corral up ${name} --config ${shellQuote(toRelativePath(path, context))}  # if the project has moved here; keeps the data`;
 }
 
 function toRelativePath(path: string, { folder }: Context): string {

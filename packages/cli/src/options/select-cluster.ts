@@ -3,6 +3,7 @@ import { Cluster, recoverClusters } from '@corral/cluster';
 import { findProject } from '@corral/cluster/internal';
 import type { Project } from '@corral/cluster/internal';
 import { ClusterError, escapeControls } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
@@ -36,6 +37,10 @@ export function resolveClusterName(
  */
 export function listSelectableClusters({ home }: Context): readonly string[] {
   return Cluster.list(home).filter((name) => !new Cluster(home, name).isTemporary);
+}
+
+export function attachIfExists(home: string, name: string): Cluster | undefined {
+  return Cluster.list(home).includes(name) ? Cluster.attach(home, name) : undefined;
 }
 
 /** Whether the command line or `CORRAL_NAME` names a cluster. */
@@ -87,7 +92,7 @@ export async function selectCluster(
     if (!Cluster.list(context.home).includes(explicit)) {
       await recoverClusters(context.home, context.environment);
     }
-    if (explicit === 'default' && announce === 'always') await warnOfUnnamedHints(options, context);
+    if (explicit === 'default') await warnOfUnnamedHints(options, context);
     return Cluster.attach(context.home, explicit);
   }
   const { name, reason } = await chooseName(context);
@@ -122,7 +127,7 @@ export async function warnOfUnnamedHints(
 
 /**
  * Asks before a command deletes the data of a cluster that the user may have mistaken for the
- * project's. Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines.
+ * project's. See `confirm`.
  */
 export async function confirmForeignCluster(
   command: 'down' | 'reset',
@@ -130,17 +135,32 @@ export async function confirmForeignCluster(
   flags: ConfirmFlags,
   context: Context,
 ): Promise<void> {
-  if (context.ask === undefined || flags.yes === true || flags.input === false) return;
   if (isClusterNamed(undefined, flags, context)) return;
   const project = await findProject(context.home, context.folder);
   if (project === undefined || project.clusters.includes(name)) return;
   const action = command === 'down' ? 'Remove it with its data' : 'Reset it, and delete its keys';
-  const reply = await context.ask(
-    `"${name}" was not created from ${escapeControls(project.path)}. ${action}? [y/N] `,
+  const question = `"${name}" was not created from ${escapeControls(project.path)}. ${action}?`;
+  await confirm(
+    { name, question, remedy: `corral ${command} -n ${name}  # does not ask` },
+    flags,
+    context,
   );
-  if (/^y(es)?$/i.test(reply.trim())) return;
+}
+
+/** Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines. */
+export async function confirm(
+  {
+    name,
+    question,
+    remedy,
+  }: { readonly name: string; readonly question: string; readonly remedy: Remedy },
+  flags: ConfirmFlags,
+  { ask }: Context,
+): Promise<void> {
+  if (ask === undefined || flags.yes === true || flags.input === false) return;
+  if (/^y(es)?$/i.test((await ask(`${question} [y/N] `)).trim())) return;
   throw new ClusterError('E_FAILED', `not confirmed: "${name}" was not changed`, {
-    remedies: [`corral ${command} -n ${name}  # does not ask`],
+    remedies: [remedy],
   });
 }
 

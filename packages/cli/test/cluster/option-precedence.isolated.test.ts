@@ -82,11 +82,16 @@ it.each<[line: string, file: string, expected: object]>([
   expect(specs.splice(0), stderr).toMatchObject([expected]);
 });
 
-it('up takes omitted options from the existing cluster', async () => {
+it.each([
+  ['up', '', { would: 'start', central: 1, workers: 0 }],
+  ['up --runtime auto', '', { would: 'start' }],
+  ['CORRAL_RUNTIME=docker up', '', { details: { differences: ['runtime: process -> docker'] } }],
+  ['up --config FILE', 'workers: 1', { details: { differences: ['worker: 0 -> 1'] } }],
+])('%s, with the file %j and an existing cluster', async (line, file, expected) => {
   const home = createTempHome(onTestFinished);
   writeStoppedCluster(home, 'default');
 
-  const { stdout } = await run('up --dry-run -o json', '', home);
+  const { stdout } = await run(`${line} --dry-run -o json`, file, home);
 
-  expect(JSON.parse(stdout)).toMatchObject({ would: 'start', central: 1, workers: 0 });
+  expect(JSON.parse(stdout)).toMatchObject(expected);
 });

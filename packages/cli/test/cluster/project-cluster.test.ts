@@ -101,6 +101,11 @@ describe.each(['stop', 'down'])('%s', (command) => {
     ],
     ['with only a temporary cluster', 'E_UNKNOWN_CLUSTER', { clusters: { temporary: shop, blog } }],
     ["with only another project's cluster", 'E_UNKNOWN_CLUSTER', { clusters: { blog } }],
+    [
+      'with a file of unknown keys',
+      'E_UNKNOWN_CLUSTER',
+      { clusters: { blog }, files: { [shop]: 'nodes: 3' } },
+    ],
     ['in a second checkout', 'E_UNKNOWN_CLUSTER', { clusters: { shop: blog } }],
     [
       'in a nested project',
@@ -198,7 +203,18 @@ describe('up', () => {
       'second',
       { clusters: { shop: blog, second: shop } },
     ],
-    ['beside a file without a name', 'shop', { files: { [shop]: '' } }],
+    [
+      'with --config and a file without a name',
+      'default',
+      { files: { [shop]: '' } },
+      '--config=corral.yaml',
+    ],
+    [
+      'below a file without a cluster, with --recreate',
+      'E_CONFIG',
+      { cwd: 'shop/src', clusters: { default: '' } },
+      '--recreate',
+    ],
   ])('%s results in %s', async (_title, expected, layout, ...args) => {
     expect(await createProjects(layout).select('up', '--dry-run', ...args)).toBe(expected);
   });
@@ -214,13 +230,23 @@ describe('up', () => {
 
 describe('a project at a new path', () => {
   const layout = { cwd: 'new', clusters: { shop, blog } };
-  const moveCommand = 'corral up --config corral.yaml';
+  const moveCommand = 'corral stop shop && corral up shop --config corral.yaml';
 
   it('keeps its cluster after a rename', async () => {
     const { at, select } = createProjects(layout);
     renameSync(at('shop'), at('new'));
 
     expect(await select('stop')).toBe('shop');
+  });
+
+  it('does not lose its cluster to a new checkout at the old path, or to another file', async () => {
+    const { at, corral, select } = createProjects({ ...layout, cwd: 'shop' });
+    renameSync(at('shop'), at('new'));
+    const { stdout } = await corral('up', 'shop', '--config', at(blog), '--dry-run');
+    cpSync(at('new'), at('shop'), { recursive: true });
+
+    expect(stdout).toBe('would start "shop" with its 1 node\n');
+    expect(await select('down')).toBe('E_UNKNOWN_CLUSTER');
   });
 
   it.each(['up', 'stop'])(

@@ -26,6 +26,7 @@ import {
   isClusterNamed,
   resolveClusterName,
   warnOfUnnamedHints,
+  attachIfExists,
 } from '../../options/select-cluster.js';
 
 export type UpTarget = {
@@ -47,13 +48,13 @@ export async function selectUpTarget(
   const file = await selectClusterFile(explicitName, flags, context);
   const name = resolveClusterName(
     explicitName ??
-      (file ? findFileCluster(file, context) : await selectWithoutFile(flags, context)),
+      (file ? findFileCluster(file, flags, context) : await selectWithoutFile(flags, context)),
     flags,
     context,
   );
   await waitForPendingShutdown(home, name);
   if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
-  const existing = Cluster.list(home).includes(name) ? Cluster.attach(home, name) : undefined;
+  const existing = attachIfExists(home, name);
   if (file !== undefined && explicitName === undefined) {
     if (existing === undefined) warnOfEarlierClusters(file, name, context);
     else if (flags.config === undefined) requireCreatedFrom(file, existing.plan, context);
@@ -79,20 +80,29 @@ async function selectClusterFile(
   return file;
 }
 
-/** A checkout that was booted under a name of its own keeps it, unless the file names a cluster that is free. */
-function findFileCluster(file: ClusterFile, context: Context): string | undefined {
+/** While another project holds the file's name, a second checkout uses the cluster that it has under another name. */
+function findFileCluster(
+  file: ClusterFile,
+  { config }: TargetFlags,
+  context: Context,
+): string | undefined {
   const name = listValues(file, 'name')?.[0];
-  const mayKeepName =
-    name === undefined
-      ? !isClusterNamed(undefined, {}, context)
-      : Cluster.list(context.home).includes(name);
-  const clusters = mayKeepName ? listProjectClusters(context.home, file.path) : [];
-  return clusters.length === 1 ? clusters[0] : name;
+  if (config !== undefined || (name === undefined && isClusterNamed(undefined, {}, context)))
+    return name;
+  const wanted = name ?? 'default';
+  const [own = wanted, second] = listProjectClusters(context.home, file.path);
+  if (own === wanted || second !== undefined || !Cluster.list(context.home).includes(wanted))
+    return name;
+  printErr(
+    context,
+    `"${wanted}" was not created from ${file.file}, so it applies to "${own}", which was\n`,
+  );
+  return own;
 }
 
 /**
  * In a project whose file `up` does not read, says how to use the file, and returns the project's
- * cluster. Throws ClusterError E_CONFIG instead of recreating that cluster without its file, or of
+ * cluster. Throws ClusterError E_CONFIG instead of recreating a cluster without the file, or of
  * falling back on another file's cluster.
  */
 async function selectWithoutFile(
@@ -100,7 +110,7 @@ async function selectWithoutFile(
   context: Context,
 ): Promise<string | undefined> {
   const project = await findProject(context.home, context.folder);
-  if (project === undefined) return undefined;
+  if (project === undefined || project.isDoubtful === true) return undefined;
   const { path } = project;
   const isUnusable = path === join(canonicalPath(context.folder), 'corral.yaml');
   const reason = isUnusable
@@ -109,9 +119,9 @@ async function selectWithoutFile(
   const remedy = isUnusable ? 'corral up --config corral.yaml' : formatProjectUp(path, context);
   const isNamed = isClusterNamed(undefined, {}, context);
   const name = isNamed ? undefined : await chooseProjectCluster(project);
-  const isDefaultForeign =
-    Cluster.list(context.home).includes('default') && !wasCreatedWithoutFile('default', context);
-  if (!isNamed && (name === undefined ? isDefaultForeign : recreate)) {
+  const exists = Cluster.list(context.home).includes(name ?? 'default');
+  const isForeign = name === undefined && !wasCreatedWithoutFile('default', context);
+  if (!isNamed && exists && (recreate || isForeign)) {
     throw new ClusterError('E_CONFIG', `found ${path}, but ${reason}`, {
       remedies: [remedy, 'corral up NAME  # ignores the file'],
     });
@@ -143,11 +153,11 @@ function requireCreatedFrom(
   const origin = clusterFile === undefined ? 'without a file' : `from ${clusterFile}`;
   const message = `"${name}" was created ${origin}${isOrphaned ? ' (now gone)' : ''}, so this directory's ${file} does not change it`;
   const renameRemedy =
-    `set another name in ${file} to boot a second cluster, as in name: myapp` as const;
+    `set another name in ${file} to boot a second cluster, as in name: myapp, or run corral up OTHER-NAME --config ${file}` as const;
   const downRemedy = `corral down ${name}  # deletes its data, and frees the name` as const;
   throw new ClusterError('E_CLUSTER_EXISTS', message, {
     remedies: isOrphaned
-      ? [formatMoveCommand(path, context), renameRemedy, downRemedy]
+      ? [formatMoveCommand(name, path, context), renameRemedy, downRemedy]
       : [renameRemedy, `corral up ${name}  # ignores the file`, downRemedy],
   });
 }

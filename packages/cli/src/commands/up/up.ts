@@ -1,6 +1,6 @@
 // Implements `corral up` and `corral start`, which return once the cluster is running and has
 // committed a test write.
-import { ClusterError, hasErrorCode } from '@corral/kit';
+import { hasErrorCode } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { Cluster, chooseRuntime, formatUpCommand } from '@corral/cluster';
 import {
@@ -27,7 +27,7 @@ import { withTimeout } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import { createProgress } from '../../options/options.js';
-import { openCluster } from '../../options/select-cluster.js';
+import { attachIfExists, confirm, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
 import { selectUpTarget } from './select-file.js';
@@ -80,7 +80,8 @@ async function resolveFlags(
   context: Context,
 ): Promise<ResolvedSpec> {
   const kept = flags.recreate === true ? undefined : existing;
-  const movedPlan = kept && file && planMove(kept.plan, file.path);
+  const isRunning = await kept?.isRunning();
+  const movedPlan = kept && file && planMove(kept.plan, file.path, isRunning);
   const keptPlan = movedPlan ?? kept?.plan;
   const warnings: string[] = [];
   const request = parseOptions(pickOptions({ ...flags, name }), (texts) =>
@@ -92,7 +93,7 @@ async function resolveFlags(
     file,
     environment: context.environment,
     existing: keptPlan,
-    isRunning: movedPlan === undefined && (await kept?.isRunning()),
+    isRunning: movedPlan === undefined && isRunning,
     detectRuntime: flags.dev === true ? () => detectDevRuntime(existing, context) : undefined,
   });
   const { spec, runtimeReason } = resolved;
@@ -214,8 +215,7 @@ function printWarnings(texts: readonly string[], context: Context): void {
 
 /** Says what is left after Ctrl-C or a timeout. */
 function describeCleanup({ spec, keepOnFailure }: UpOptions, { was }: UpChanges): string {
-  if (was === 'running')
-    return 'The node in progress was either updated or rolled back; the remaining nodes are unchanged';
+  if (was === 'running') return 'The cluster keeps running, and may have only some of the changes';
   if (keepOnFailure === true) return 'The cluster is stopped and kept';
   if (was === 'stopped') return stoppedAgainMessage;
   return `"${spec.name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
@@ -258,7 +258,6 @@ async function printDryRun(
   printOut(context, `would ${action} "${name}" with ${nodes}\n${formatChanges(texts)}`);
 }
 
-/** Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines. */
 async function confirmAndRemove(
   cluster: Cluster,
   spec: ClusterSpec,
@@ -266,15 +265,12 @@ async function confirmAndRemove(
   context: Context,
 ): Promise<void> {
   const description = await describeCluster(cluster);
-  const prompt = flags.yes === true || !flags.input ? undefined : context.ask;
-  if (prompt !== undefined) {
-    const reply = await prompt(`This removes ${description}. Continue? [y/N] `);
-    if (!/^y(es)?$/i.test(reply.trim())) {
-      throw new ClusterError('E_FAILED', `not confirmed: "${cluster.name}" was not changed`, {
-        remedies: [formatUpCommand(spec, '--recreate --yes')],
-      });
-    }
-  }
+  const question = `This removes ${description}. Continue?`;
+  await confirm(
+    { name: spec.name, question, remedy: formatUpCommand(spec, '--recreate --yes') },
+    flags,
+    context,
+  );
   await cluster.down();
   if (flags.quiet !== true) printErr(context, `removed ${description}\n`);
 }
@@ -282,8 +278,4 @@ async function confirmAndRemove(
 async function describeCluster(cluster: Cluster): Promise<string> {
   const bytes = await diskUsage(cluster.folder);
   return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${formatBytes(bytes)} of data`;
-}
-
-function attachIfExists(home: string, name: string): Cluster | undefined {
-  return Cluster.list(home).includes(name) ? Cluster.attach(home, name) : undefined;
 }

@@ -31,7 +31,7 @@ export async function checkImages(plan: ClusterPlan, requests: readonly string[]
   await requireHostImages(await connect(plan), rules);
 }
 
-/** Lists the running nodes to which `loadImages` would copy each image. Throws as `checkImages` does. */
+/** Lists the running nodes to which `loadImages` would copy each image. Call `checkImages` first. */
 export async function listOutdatedImages(
   cluster: RunningCluster,
   requests: readonly string[],
@@ -41,7 +41,6 @@ export async function listOutdatedImages(
   const { plan } = cluster;
   const rules = parseRequests(plan, requests);
   const engine = await connect(plan);
-  await requireHostImages(engine, rules);
   const { nodes } = await cluster.status({ units: false });
   const isOutdated = async (image: string, node: NodePlan): Promise<boolean> => {
     if (!selectRules(rules, node).some((rule) => rule.image === image)) return false;

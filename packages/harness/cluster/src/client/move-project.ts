@@ -3,7 +3,6 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { ClusterError, tryOrUndefined } from '@corral/kit';
 import { relateToFile, withProjectIdentity } from '../model/cluster-file/project-identity.js';
-import { checkNewMounts } from '../model/mounts/check-mounts.js';
 import { isWithin } from '../model/mounts/path-overlap.js';
 import type { CloudConfigFile, ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
@@ -13,9 +12,14 @@ import { holdReplacementLock } from './outdated-daemon.js';
 
 /**
  * Returns the plan with its new paths, or undefined if the project has not moved to `clusterFile`.
- * A cluster whose own file is gone counts as moved, so the caller needs the user's consent for it.
+ * A cluster whose own file is gone counts as moved, so pass only a file that the user has named for it.
+ * Such a cluster is not restarted for the move, unless its mounts need that.
  */
-export function planMove(plan: ClusterPlan, clusterFile: string): ClusterPlan | undefined {
+export function planMove(
+  plan: ClusterPlan,
+  clusterFile: string,
+  isRunning = false,
+): ClusterPlan | undefined {
   const relation = relateToFile(plan, clusterFile);
   if (plan.clusterFile === undefined || relation === 'unrelated') return undefined;
   if (relation === 'same' && plan.project?.isMoving !== true) return undefined;
@@ -27,6 +31,8 @@ export function planMove(plan: ClusterPlan, clusterFile: string): ClusterPlan | 
     return { ...config, path, file: config.file === config.path ? path : config.file };
   };
   const { nodes, roleCloudConfigs, mount, etcd, data } = plan;
+  const movesMounts = mount?.some(({ source }) => move(source) !== source) === true;
+  if (relation === 'orphaned' && isRunning && !movesMounts) return undefined;
   return withProjectIdentity({
     ...plan,
     clusterFile,
@@ -48,10 +54,9 @@ export function planMove(plan: ClusterPlan, clusterFile: string): ClusterPlan | 
  */
 export async function moveProject(
   state: ClusterState,
-  { name, clusterFile }: ClusterPlan,
+  clusterFile: string,
   signal?: AbortSignal,
 ): Promise<void> {
-  if (clusterFile === undefined) return;
   await holdReplacementLock(state, async () => {
     // The daemon or another command may have changed the plan since the caller read it.
     const plan = state.readPlan();
@@ -60,11 +65,14 @@ export async function moveProject(
     const provider = createProviderFromState(state);
     const daemon = new DaemonClient(state, () => provider);
     if ((await daemon.isListening()) || (await provider.hasRunningNodes(state))) {
-      throw new ClusterError('E_FAILED', `cannot move "${name}" to ${clusterFile}: it is running`, {
-        remedies: ['stop the cluster, and run corral up again'],
-      });
+      throw new ClusterError(
+        'E_FAILED',
+        `cannot move "${plan.name}" to ${clusterFile}: it is running`,
+        {
+          remedies: ['stop the cluster, and run corral up again'],
+        },
+      );
     }
-    checkNewMounts(movedPlan, dirname(dirname(state.dir)));
     state.writePlan({ ...plan, project: { ...plan.project, isMoving: true } });
     signal?.throwIfAborted();
     await provider.rebindMounts?.(state, movedPlan, signal);

@@ -144,6 +144,8 @@ function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
     } = readStoredOptions(existing);
     layers.set('cluster', {
       ...stored,
+      // The imported files may be gone.
+      from: undefined,
       ...(preset && { cloudConfigs: {} }),
       // Repeating the stored settings of a running cluster could undo those of a concurrent command.
       ...(isRunning === true && { set: {} }),

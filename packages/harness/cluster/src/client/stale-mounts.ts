@@ -1,5 +1,5 @@
 // Lists and repairs the mounts whose source was replaced on the host while their node was running.
-import { systemClock } from '@corral/kit';
+import { errorMessage, systemClock } from '@corral/kit';
 import { groupLeaderLast } from '../daemon/rollout/select-nodes.js';
 import { requireMounts } from '../model/mounts/check-mounts.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
@@ -20,7 +20,7 @@ const settleTimeoutMs = 10_000;
 
 /**
  * Lists the nodes to reboot. A node with a fault is left out with a warning, because a reboot could
- * end the fault, or fail under it. Throws ClusterError if a source is gone.
+ * end the fault, or fail under it. So is a node with a missing source.
  */
 export async function planMountRepairs(
   cluster: RunningCluster,
@@ -32,12 +32,16 @@ export async function planMountRepairs(
   return nodes.flatMap(({ name, faults, problems = [] }) => {
     const paths = problems.flatMap(({ mount }) => mount?.path ?? []);
     if (paths.length === 0) return [];
-    requireMounts(
-      plan,
-      plan.nodes.filter((node) => node.name === name),
-    );
-    if (faults.length === 0) return { node: name, paths };
-    warn(describeSkippedNode(name, plan));
+    try {
+      requireMounts(
+        plan,
+        plan.nodes.filter((node) => node.name === name),
+      );
+      if (faults.length === 0) return { node: name, paths };
+      warn(describeSkippedNode(name, plan));
+    } catch (error) {
+      warn(`${name} keeps its stale mounts: ${errorMessage(error)}`);
+    }
     return [];
   });
 }

@@ -2,7 +2,7 @@
 // run applies the same result.
 import { hasErrorCode } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
-import { requireMounts } from '../model/mounts/check-mounts.js';
+import { checkNewMounts, requireMounts } from '../model/mounts/check-mounts.js';
 import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
 import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
 import {
@@ -120,6 +120,7 @@ export async function requireApplicable(
   spec: ClusterSpec,
   plan: ClusterPlan,
   isRunning: boolean,
+  wasRunning = isRunning,
 ): Promise<void> {
   checkSpec(spec, plan);
   checkCloudConfigTargets(spec, plan.nodes);
@@ -132,7 +133,7 @@ export async function requireApplicable(
   if (listDifferences(spec, plan, isRunning).length === 0) return;
   // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
   withCloudConfigs(plan, spec);
-  throw clusterExistsError(spec, plan, isRunning);
+  throw clusterExistsError(spec, plan, wasRunning);
 }
 
 async function planUpdate(
@@ -141,25 +142,28 @@ async function planUpdate(
   options: UpOptions,
 ): Promise<UpChanges> {
   const { clusterFile } = options.spec;
-  const movedPlan = clusterFile === undefined ? undefined : planMove(cluster.plan, clusterFile);
+  const wasRunning = await cluster.isRunning();
+  const movedPlan =
+    clusterFile === undefined ? undefined : planMove(cluster.plan, clusterFile, wasRunning);
   // A move stops the cluster.
-  const isRunning = movedPlan === undefined && (await cluster.isRunning());
+  const isRunning = movedPlan === undefined && wasRunning;
   const plan = movedPlan ?? cluster.plan;
   const spec = await withValidators(options.spec, state);
-  await requireApplicable(spec, plan, isRunning);
+  await requireApplicable(spec, plan, isRunning, wasRunning);
   await checkPorts(state, spec);
   await checkImages(plan, spec.loadImage ?? []);
   if (isRunning) return planRollout(cluster, state, spec, options.signal);
   const start = planStart(cluster, state, spec, plan);
-  if (movedPlan === undefined) return start;
+  if (clusterFile === undefined || movedPlan === undefined) return start;
+  checkNewMounts(movedPlan, options.home);
   const move: Step = {
     changes: [
-      ...((await cluster.isRunning()) ? ['restart all nodes'] : []),
+      ...(wasRunning ? ['restart all nodes'] : []),
       `move from ${cluster.plan.clusterFile} to ${clusterFile}, with all data`,
     ],
     async apply({ onProgress, signal }) {
       await cluster.stop(onProgress);
-      await moveProject(state, movedPlan, signal);
+      await moveProject(state, clusterFile, signal);
     },
   };
   return { ...start, steps: [move, ...start.steps] };
@@ -209,7 +213,9 @@ async function planRollout(
   // The nodes cannot be inspected while another command boots them for the first time.
   const status = state.isVerified ? await cluster.status({ units: false }) : undefined;
   const downNodes = status ? selectNodesToStart(status, await cluster.faults()) : [];
-  const images = status ? await listOutdatedImages(cluster, loadImage, signal) : [];
+  const images = status
+    ? await listOutdatedImages(cluster, loadImage, signal)
+    : loadImage.map((image) => ({ image, nodes: ['the nodes that lack it'] }));
   const repairs = status ? await planMountRepairs(cluster, (text) => warnings.push(text)) : [];
   const steps: (Step & { readonly isNeeded?: boolean })[] = [
     {
@@ -229,8 +235,8 @@ async function planRollout(
     },
     {
       changes: images.map(({ image, nodes }) => `load ${image} into ${nodes.join(' ')}`),
-      // A node that could not be inspected gets the image or a warning.
-      isNeeded: status?.nodes.every((node) => node.state === 'running') !== true,
+      // A node that is not running gets the image once it has started, or a warning.
+      isNeeded: status?.nodes.some((node) => node.state !== 'running') === true,
       apply: (observer) => loadImages(cluster, loadImage, observer),
     },
     {

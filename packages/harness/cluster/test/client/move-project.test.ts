@@ -59,7 +59,7 @@ it.each([
   const { at, plan, state } = createProject();
   renameSync(at(from), at(to));
 
-  await moveProject(state, planMove(plan, at(file))!);
+  await moveProject(state, at(file));
 
   expect(state.readPlan()).toEqual(replacePath(plan, at(from), at(to)));
   expect(planMove(state.readPlan(), at(file))).toBeUndefined();
@@ -84,9 +84,17 @@ it('does not move to a second checkout', () => {
 it('reports an interrupted move again, even if the rename is undone', async () => {
   const { at, plan, state } = createProject();
   renameSync(at('repo/a'), at('b'));
-  const move = moveProject(state, planMove(plan, at('b/corral.yaml'))!, AbortSignal.abort());
+  const move = moveProject(state, at('b/corral.yaml'), AbortSignal.abort());
   await expect(move).rejects.toThrow('aborted');
   renameSync(at('b'), at('repo/a'));
 
   expect(planMove(state.readPlan(), at('repo/a/corral.yaml'))).toEqual(plan);
+});
+
+it('does not restart a cluster without mounts only because its file is gone', () => {
+  const { at, plan } = createProject();
+  const orphan = { ...plan, mount: [], project: {}, clusterFile: at('gone/corral.yaml') };
+
+  expect(planMove(orphan, at('repo/a/corral.yaml'), true)).toBeUndefined();
+  expect(planMove(orphan, at('repo/a/corral.yaml'), false)).toBeDefined();
 });

@@ -38,6 +38,6 @@ it('does not recommend `corral up` for a port that is in use', async () => {
 
   await expect(LocalPorts.bind([port])).rejects.toMatchObject({
     code: 'E_PORT_TAKEN',
-    remedies: [expect.any(String), 'use another port with --port'],
+    suggestions: [{ temporary: 'use another port with --port' }],
   });
 });

@@ -21,7 +21,9 @@ export async function findMountProblems(
       {
         service: `mount ${path}`,
         cause: `is stale: ${source} ${isGone ? 'no longer exists' : 'was replaced on the host'}`,
-        remedy: `corral up ${plan.name}  # ${isGone ? 'after you have put the source back' : 'reboots the nodes with stale mounts'}`,
+        remedy: isGone
+          ? `put it back and run "corral up ${plan.name}", or run "corral up" in the project if that has moved`
+          : `corral up ${plan.name}  # reboots the nodes with stale mounts`,
         mount: { source, path },
       },
     ];

@@ -1,7 +1,7 @@
 // Decides whether a cluster was created from a cluster file, even if the file's directory has been
 // renamed since.
-import { existsSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 
@@ -15,17 +15,23 @@ export type FileRelation = 'same' | 'renamed' | 'orphaned' | 'unrelated';
 
 export function relateToFile({ clusterFile, project }: ClusterPlan, path: string): FileRelation {
   if (clusterFile === undefined) return 'unrelated';
-  if (clusterFile === path) return 'same';
   const [oldDir, dir] = [dirname(clusterFile), dirname(path)];
   const isProjectDir = (candidate: string): boolean =>
     project?.dirId !== undefined && project.dirId === identifyDir(candidate);
+  const isStillInParent = (): boolean => {
+    const parent = dirname(oldDir);
+    const names = project?.dirId === undefined ? [] : tryOrUndefined(() => readdirSync(parent));
+    return names?.some((name) => isProjectDir(join(parent, name))) === true;
+  };
+  // A new checkout at the same path replaces the project, unless the project was only renamed.
+  if (clusterFile === path) return isProjectDir(dir) || !isStillInParent() ? 'same' : 'unrelated';
   if (isProjectDir(dir) || tryOrUndefined(() => realpathSync(oldDir)) === dir) {
     if (basename(clusterFile) === basename(path)) return 'renamed';
     if (existsSync(`${dir}/${basename(clusterFile)}`)) return 'unrelated';
     return basename(clusterFile, '.yml') === basename(path, '.yaml') ? 'renamed' : 'orphaned';
   }
   // A checkout keeps its cluster while it is on a branch without the file.
-  return existsSync(clusterFile) || isProjectDir(oldDir) ? 'unrelated' : 'orphaned';
+  return existsSync(clusterFile) || isStillInParent() ? 'unrelated' : 'orphaned';
 }
 
 /** Records the identity of the directory that holds the plan's cluster file, if it has one. */

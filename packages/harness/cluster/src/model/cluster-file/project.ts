@@ -11,12 +11,15 @@ export type Project = {
   /** The absolute path of the cluster file. */
   readonly path: string;
   readonly clusters: readonly string[];
+  /** Set if the file looks like another tool's. It may also be Corral's, with guessed keys. */
+  readonly isDoubtful?: boolean;
 };
 
 const fileNames = ['corral.yaml', 'corral.yml'];
 
-/** Returns the nearest project at or above `cwd`. Skips the files of other tools. */
+/** Returns the nearest project at or above `cwd`. A doubtful one counts only if there is no other. */
 export async function findProject(home: string, cwd: string): Promise<Project | undefined> {
+  let doubtful: Project | undefined;
   for (const dir of listAncestors(cwd)) {
     const candidates = fileNames
       .map((name) => join(dir, name))
@@ -27,9 +30,10 @@ export async function findProject(home: string, cwd: string): Promise<Project | 
       // Most commands return before this, and do not wait for the YAML library to load.
       const { belongsToAnotherTool } = await import('./parse.js');
       if (!belongsToAnotherTool(readTextOrEmpty(project.path))) return project;
+      doubtful ??= { ...project, isDoubtful: true };
     }
   }
-  return undefined;
+  return doubtful;
 }
 
 /** Lists the clusters that were created from the file at `path`, except for temporary ones. */

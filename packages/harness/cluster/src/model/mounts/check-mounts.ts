@@ -10,7 +10,8 @@ import { mountError } from './mount-error.js';
 import { checkMountPaths } from './mount-paths.js';
 import { pathsOverlap } from './path-overlap.js';
 
-const restoreRemedy = 'put it back, or recreate the cluster without this mount';
+const restoreRemedy =
+  'put it back, or recreate the cluster without this mount. If the project has moved, run corral up in its new directory';
 
 /** Checks the mounts of a new cluster in `home`. Throws ClusterError E_CONFIG. */
 export function checkNewMounts(plan: ClusterPlan, home: string): readonly PlanWarning[] {

@@ -367,7 +367,7 @@ export function clusterExistsError(
         spec.devCodeDir !== undefined
           ? []
           : running
-            ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
+            ? ([`corral reset -n ${name}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
         suggestRecreate(newSpec),
         `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined, clusterFile: undefined })}  # boots a second cluster`,

@@ -12,11 +12,11 @@ export type Ownership = 'corral' | 'foreign' | 'absent';
 /**
  * The names that earlier releases used in a cluster's directory. They deleted the marker in no
  * particular order, so an interrupted removal may have left any of these without it. Today the
- * marker is deleted last, so this list does not grow.
+ * marker is deleted last.
  */
 const releasedNamePattern = new RegExp(
   `^(${[
-    'maker|kept|proven|secret|hold|keeper\\.log|ca\\.pem|page\\.html|plan\\.json\\.tmp',
+    'maker|build-time|kept|proven|secret|hold|keeper\\.log|ca\\.pem|page\\.html|plan\\.json\\.tmp',
     '(plan|owner|members|page|system-calls)\\.json',
     'nodes|discovery|dev|ssh|shell|tls|kubernetes|initial-data|in-front|discarded',
     'corral-etcd-shim|system-\\w{6}',

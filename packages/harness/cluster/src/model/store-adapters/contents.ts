@@ -222,7 +222,7 @@ function rejectionError(text: string): ClusterError {
   const credentialsRemedy =
     "pass root's credentials, because authentication is enabled: reset accepts --user root:PASSWORD, or ETCDCTL_USER";
   return new ClusterError('E_FAILED', `the store refused access to its keys: ${reason}`, {
-    remedies: [isAuthError(reason) ? credentialsRemedy : 'start over: corral up --recreate'],
+    remedies: [isAuthError(reason) ? credentialsRemedy : 'start over: corral up NAME --recreate'],
   });
 }
 
