@@ -69,3 +69,11 @@ it.each([
     expect(stdout.match(/(?<=^ {2}change ).*/gm) ?? []).toEqual(changes);
   },
 );
+
+it('names the cluster that holds a port', async () => {
+  const [published] = Cluster.attach(home, 'default').plan.publishedPorts!;
+
+  const { stderr } = await corral(`up other --publish n1=${published!.hostPort}:80`);
+
+  expect(stderr).toMatch(/in use by the cluster "default".*corral stop default/s);
+});

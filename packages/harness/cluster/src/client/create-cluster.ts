@@ -1,6 +1,6 @@
 // Validates the spec of a new cluster, creates its state directory, and boots it.
 import { mkdirSync } from 'node:fs';
-import { identifyProcess } from '@corral/kit';
+import { ClusterError, identifyProcess } from '@corral/kit';
 import { startDaemon } from '../daemon/start-daemon.js';
 import type { ClusterSpec, PlanWarning } from '../model/plan/cluster-plan.js';
 import { parsePublishRule } from '../model/plan/rule-syntax.js';
@@ -9,7 +9,7 @@ import { clusterExistsError } from '../model/planner/differences.js';
 import { checkPlan, preparePlan } from '../model/planner/prepare-plan.js';
 import { suggestUp } from '../model/planner/up-command.js';
 import type { UpOptions } from '../model/planner/up-options.js';
-import { ClusterState } from '../model/state/cluster-state.js';
+import { ClusterState, readPlans } from '../model/state/cluster-state.js';
 import { checkHome } from '../model/state/directory-errors.js';
 import { adjustRemediesAfterRollback } from '../model/status/boot-errors.js';
 import { explainFullDisk } from '../model/status/disk-check.js';
@@ -19,11 +19,17 @@ import { DaemonClient, waitForPreviousDaemon } from './daemon-client.js';
 import { DataImport } from './data-import.js';
 import { installPrograms, withValidators } from './dev/cluster-code.js';
 import { withProjectIdentity } from '../model/cluster-file/project-identity.js';
+import { findListenerOwner } from '../nodes/host/socket-owner.js';
 
 /** Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
   const { home, signal, pull, keepOnFailure = false, onProgress = () => undefined } = options;
   const spec = await withValidators(withDefaultRuntime(options.spec));
+  if (typeof home !== 'string')
+    throw new ClusterError(
+      'E_CONFIG',
+      'Cluster.up needs home, the directory in which clusters are stored',
+    );
   checkHome(home);
   mkdirSync(home, { recursive: true, mode: 0o700 });
   const state = new ClusterState(home, spec.name);
@@ -32,7 +38,7 @@ export async function createCluster(options: UpOptions): Promise<void> {
   if (state.exists)
     throw clusterExistsError(spec, state.readPlan(), await daemon.isClusterRunning());
   await waitForPreviousDaemon(state);
-  await checkPorts(state, spec);
+  await checkPorts(home, spec);
   const data = await DataImport.read(spec, onProgress);
   const provider = createProvider(spec, options.environment);
   try {
@@ -80,7 +86,7 @@ export async function checkNewCluster({
   checkHome(home);
   const state = new ClusterState(home, spec.name);
   state.rejectForeignDir('create');
-  await checkPorts(state, spec);
+  await checkPorts(home, spec);
   await DataImport.read(spec);
   const fullSpec = await withValidators(withDefaultRuntime(spec));
   const provider = createProvider(fullSpec, environment);
@@ -88,14 +94,33 @@ export async function checkNewCluster({
 }
 
 /** Throws ClusterError if a port in `spec` is in use, unless the cluster itself holds it. */
-export async function checkPorts(state: ClusterState, spec: ClusterSpec): Promise<void> {
+export async function checkPorts(home: string, spec: ClusterSpec): Promise<void> {
   if (spec.ports === undefined && spec.publish === undefined) return;
   if (spec.ports !== undefined) checkSpec({ ...spec, set: undefined });
   const hostPorts = (spec.publish ?? []).flatMap((text) => parsePublishRule(text).hostPort ?? []);
-  const isRunning = state.exists && (await new DaemonClient(state).isClusterRunning());
-  const { ports = [], publishedPorts = [] } = isRunning ? state.readPlan() : {};
-  const isNew = (port: number): boolean =>
-    !ports.includes(port) && !publishedPorts.some(({ hostPort }) => hostPort === port);
-  await requireLocalPorts(spec.ports?.filter(isNew));
-  await requirePublishedPorts(hostPorts.filter(isNew));
+  const unchecked = new Set([...(spec.ports ?? []), ...hostPorts]);
+  for (const { name, ports = [], publishedPorts = [] } of readPlans(home)) {
+    const held = [...ports, ...publishedPorts.map(({ hostPort }) => hostPort)].filter((port) =>
+      unchecked.has(port),
+    );
+    const [port] = held;
+    if (port === undefined || !(await new DaemonClient(new ClusterState(home, name)).isListening()))
+      continue;
+    if (name !== spec.name) {
+      throw new ClusterError(
+        'E_PORT_TAKEN',
+        `localhost port ${port} is in use by the cluster "${name}"`,
+        {
+          details: { port, pid: findListenerOwner('127.0.0.1', port)?.pid, cluster: name },
+          remedies: [
+            `stop that cluster, which keeps its data: corral stop ${name}`,
+            'use another port, or publish without a host port to get a free one',
+          ],
+        },
+      );
+    }
+    for (const ownPort of held) unchecked.delete(ownPort);
+  }
+  await requireLocalPorts(spec.ports?.filter((port) => unchecked.has(port)));
+  await requirePublishedPorts(hostPorts.filter((port) => unchecked.has(port)));
 }

@@ -1,6 +1,6 @@
 // Works out what `up` must do to make a cluster match a spec. A dry run prints the result, and a real
 // run applies the same result.
-import { hasErrorCode } from '@corral/kit';
+import { hasErrorCode, systemClock } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
 import { checkNewMounts, requireMounts } from '../model/mounts/check-mounts.js';
 import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
@@ -150,7 +150,7 @@ async function planUpdate(
   const plan = movedPlan ?? cluster.plan;
   const spec = await withValidators(options.spec, state);
   await requireApplicable(spec, plan, isRunning, wasRunning);
-  await checkPorts(state, spec);
+  await checkPorts(options.home, spec);
   await checkImages(plan, spec.loadImage ?? []);
   if (isRunning) return planRollout(cluster, state, spec, options.signal);
   const start = planStart(cluster, state, spec, plan);
@@ -162,8 +162,13 @@ async function planUpdate(
       `move from ${cluster.plan.clusterFile} to ${clusterFile}, with all data`,
     ],
     async apply({ onProgress, signal }) {
+      const step = { kind: 'step', name: 'move' } as const;
+      const startedAt = systemClock.now();
+      onProgress?.({ ...step, state: 'started' });
       await cluster.stop(onProgress);
       await moveProject(state, clusterFile, signal);
+      const ms = Math.round(systemClock.now() - startedAt);
+      onProgress?.({ ...step, state: 'done', ms, text: clusterFile });
     },
   };
   return { ...start, steps: [move, ...start.steps] };

@@ -64,3 +64,7 @@ it.each<[spec: TestSpec, file: string, expected: object]>([
 
   await expect(boot).rejects.toMatchObject({ spec: expected });
 });
+
+it('Cluster.up says that it needs a home directory', async () => {
+  await expect(Cluster.up({} as { home: string })).rejects.toThrow('needs home');
+});

@@ -73,7 +73,10 @@ function publishedPortError(port: number, cause: unknown): ClusterError {
     details: { port, pid: owner?.pid },
     remedies: [
       owner === undefined ? 'free the port' : `stop pid ${owner.pid}`,
-      'use another host port with corral up --publish NODE=HOST_PORT:PORT',
+      advise(
+        'use another host port with corral up --publish NODE=HOST_PORT:PORT',
+        'use another host port in the cluster file',
+      ),
     ],
   });
 }
