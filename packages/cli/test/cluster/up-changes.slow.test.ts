@@ -70,6 +70,10 @@ it.each([
   },
 );
 
+it('does not suggest a reset for an option that only a new cluster can have', async () => {
+  expect((await corral('up --runtime docker')).stderr).toMatch(/fix +corral up default --recreate/);
+});
+
 it('names the cluster that holds a port', async () => {
   const [published] = Cluster.attach(home, 'default').plan.publishedPorts!;
 

@@ -2,7 +2,6 @@
 import { ClusterError, escapeControls } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import {
-  Cluster,
   describeData,
   describeWriteProblems,
   membersOf,
@@ -16,7 +15,7 @@ import {
 } from '@corral/cluster';
 import { summarizeProblems, noProxyChanges, findProxyVariable } from '@corral/cluster/internal';
 import type { UpChanges } from '@corral/cluster/internal';
-import type { ClusterStatus } from '@corral/cluster';
+import type { Cluster, ClusterStatus } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';
 import { pluralize } from '../../render/table.js';

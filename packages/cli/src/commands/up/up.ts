@@ -148,7 +148,10 @@ async function bringUp(
     throw error;
   });
   const format = readOutputFormat(flags);
-  if (dryRun) return printDryRun(spec, planned, recreate ? cluster : undefined, format, context);
+  if (dryRun) {
+    await printDryRun(spec, planned, recreate ? cluster : undefined, format, context);
+    return;
+  }
   if (recreate) {
     await confirmAndRemove(cluster, spec, flags, context);
     startedAt = performance.now();
@@ -171,7 +174,10 @@ async function bringUp(
   if (!quiet && !(await bootsCurrentCode))
     printWarnings(await listOutdatedCode(home, status), context);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
-  if (format !== 'table') return printObject(context, format, status);
+  if (format !== 'table') {
+    await printObject(context, format, status);
+    return;
+  }
   const seconds = (performance.now() - startedAt) / 1000;
   await printResult(
     { cluster, status, changes, seconds, denialReason: denial?.reason },

@@ -360,8 +360,9 @@ export function clusterExistsError(
         // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
         // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from` or
-        // `--mount` differs or with `--dev`, because neither command applies those.
-        ...(remedies.length > 0 ||
+        // `--mount` differs or with `--dev`, because neither command applies those. A reset deletes
+        // data, and resolves no difference.
+        ...((running ? diffs : remedies).length > 0 ||
         requestsDifferentData(spec, plan) ||
         compareMounts(spec, plan).length > 0 ||
         spec.devCodeDir !== undefined
