@@ -402,7 +402,11 @@ async function createCorralRunner(
   cwd?: string,
 ): Promise<(...args: string[]) => Promise<string>> {
   const plan = readFileSync(join(home, 'clusters', name, 'plan.json'), 'utf8');
-  await lockAddresses((JSON.parse(plan) as { readonly number: number }).number);
+  const { number, discoveryPort } = JSON.parse(plan) as Record<'number' | 'discoveryPort', number>;
+  await lockAddresses(number);
+  // Another test's cluster may have drawn the same addresses.
+  await once((await listenWhenFree(`127.${number}.0.1`, 2380)).close(), 'close');
+  await once((await listenWhenFree('127.0.0.1', discoveryPort)).close(), 'close');
   const env = { ...process.env, CORRAL_HOME: home };
   const corral = async (...args: string[]): Promise<string> => {
     const bin = join(repoRoot, 'packages/cli/bin/corral');
@@ -419,10 +423,15 @@ async function createCorralRunner(
  * address in its range. The addresses are fixed, so only one test run at a time can use the cluster.
  */
 async function lockAddresses(clusterNumber: number): Promise<void> {
-  const lockServer = await poll(
+  const lockServer = await listenWhenFree(`127.${clusterNumber}.0.200`, 2379);
+  onTestFinished(() => void lockServer.close());
+}
+
+function listenWhenFree(host: string, port: number) {
+  return poll(
     async () => {
-      const server = createServer();
-      server.listen({ host: `127.${clusterNumber}.0.200`, port: 2379 });
+      const server = createServer((socket) => socket.destroy());
+      server.listen({ host, port });
       return once(server, 'listening').then(
         () => server,
         () => undefined,
@@ -430,7 +439,4 @@ async function lockAddresses(clusterNumber: number): Promise<void> {
     },
     { clock: systemClock, what: "the released cluster's addresses to be free", timeoutMs: 100_000 },
   );
-  onTestFinished(() => {
-    lockServer.close();
-  });
 }

@@ -258,6 +258,12 @@ describe('a running cluster', () => {
       orphan.once('exit', (_code, signal) => resolve(signal)),
     );
 
+    // A process shows no environment in the middle of an exec.
+    const readProc = (name: string) => readFileSync(`/proc/${orphan.pid}/${name}`, 'utf8');
+    await expect
+      .poll(() => readProc('cmdline') + readProc('environ'), { timeout: 10_000 })
+      .toMatch(/^sleep.*CORRAL_NODE/s);
+
     const dryRun = await corral('gc', '--dry-run');
     const collected = await corral('gc');
 
