@@ -50,12 +50,19 @@ export const killedUnitsFile = '/etc/corral/killed-units';
 export const leafWrapper = '/usr/lib/corral/leaf';
 
 /**
+ * Without SYS_PTRACE, root cannot enter a container that runs as another user, as `docker exec` and
+ * the `reset` fault do. Databases commonly ask for IPC_LOCK and SYS_NICE. Never add SYS_TIME or
+ * SYS_MODULE, which act on the host.
+ *
  * Docker grants the last three by default, but Podman does not. sshd needs AUDIT_WRITE to open a
  * terminal, ping needs NET_RAW, and Docker inside the node needs all three for its containers.
  */
 export const nodeCapabilities = [
   'SYS_ADMIN',
   'NET_ADMIN',
+  'SYS_PTRACE',
+  'IPC_LOCK',
+  'SYS_NICE',
   'AUDIT_WRITE',
   'MKNOD',
   'NET_RAW',
@@ -100,7 +107,11 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
       // While the discovery container is down, Docker's DNS would resolve its name to the public service.
       ExtraHosts: [`${publicHost}:${spec.discoveryAddress}`],
       CapAdd: [...nodeCapabilities],
-      SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
+      SecurityOpt: [
+        `seccomp=${JSON.stringify(seccompProfile)}`,
+        'apparmor=unconfined',
+        'label=disable',
+      ],
       ...cgroupConfig,
       Init: false,
       RestartPolicy: { Name: 'on-failure' },
