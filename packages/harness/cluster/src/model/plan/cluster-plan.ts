@@ -110,6 +110,9 @@ export type MountRule = NodeRule & {
   readonly isWritable: boolean;
 };
 
+/** A file system of the node's own. `path` is absolute. */
+export type DiskRule = NodeRule & { readonly path: string; readonly bytes: number };
+
 export type ImageRule = NodeRule & { readonly image: string };
 
 export type PublishedPort = {
@@ -215,6 +218,7 @@ export type ClusterPlan = {
   /** These rules also apply to nodes that are added later. Each is absent if it is empty. */
   readonly publish?: readonly PublishRule[];
   readonly mount?: readonly MountRule[];
+  readonly disk?: readonly DiskRule[];
   readonly loadImage?: readonly ImageRule[];
   /** The host ports that the daemon has assigned for `publish`. */
   readonly publishedPorts?: readonly PublishedPort[];

@@ -24,7 +24,16 @@ export type PowerLossResult = {
   readonly lostWrites: number;
 };
 
+/** What the disk faults and power losses of a node apply to. */
+export type DiskCoverage = {
+  /** The paths from `--disk`. The faults reach every program that uses them. */
+  readonly disks: readonly string[];
+  /** How they reach the data of the node's etcd. `none` is a real etcd whose data is on no disk. */
+  readonly store: 'simulated' | 'disk' | 'none';
+};
+
 export interface MachineFaultControl {
+  getDiskCoverage(): Promise<DiskCoverage>;
   /** Returns why these faults cannot be injected, for example on a node that an older release started. */
   findUnsupportedReason(): Promise<string | undefined>;
   /**

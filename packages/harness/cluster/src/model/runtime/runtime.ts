@@ -197,6 +197,9 @@ export type LinkRule = {
   readonly lossRatio: number;
 };
 
+/** As one end of a link, the programs on the host that use the other end's ports from `--publish`. */
+export const publishedEndpoint = 'client:published';
+
 export const healthyLinkRule: LinkRule = {
   cut: false,
   refuse: false,

@@ -8,6 +8,7 @@ import type { Clock } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type {
+  DiskCoverage,
   MachineFaultControl,
   MachineRule,
   PowerLossResult,
@@ -53,6 +54,11 @@ export abstract class Machine implements MachineFaultControl {
     if (args.some((arg) => basename(arg) === machineScripts.clock))
       return `${storeUnit} on ${node.name} starts etcd2 through another program; use ExecStart=/usr/bin/etcd2, or --runtime docker`;
     return `${storeUnit} on ${node.name} does not run Corral's /usr/bin/etcd2, and these faults apply only to Corral's own programs`;
+  }
+
+  async getDiskCoverage(): Promise<DiskCoverage> {
+    const isSimulated = (await this.findUnsupportedReason()) === undefined;
+    return { disks: [], store: isSimulated ? 'simulated' : 'none' };
   }
 
   setRule(rule: MachineRule): Promise<void> {
