@@ -31,9 +31,15 @@ export class MachineFaults {
   /** The nodes whose member may still suffer from a disk fault, even if that is healed. */
   readonly #affected = new Set<string>();
   readonly #restarting = new Set<string>();
+  readonly #rebooting = new Set<string>();
 
   constructor(options: MachineFaultsOptions) {
     this.#options = options;
+  }
+
+  /** Whether the node is rebooting because a failed disk was healed. */
+  isRebooting(node: string): boolean {
+    return this.#rebooting.has(node);
   }
 
   /** Applies the node's active disk and clock faults. */

@@ -34,6 +34,12 @@ export type DiskCoverage = {
 
 export interface MachineFaultControl {
   getDiskCoverage(): Promise<DiskCoverage>;
+  /** Whether an older release created the node, so that it cannot enter containers that do not run as root. */
+  isOutdated?(): Promise<boolean>;
+  /** Returns why the node's disks cannot have this effect. */
+  checkRule?(effect: Partial<MachineRule>): Promise<string | undefined>;
+  /** Replaces `NodeHandle.kill` in a power loss. It also discards what was not synced to the node's disks. */
+  cutPower?(): Promise<void>;
   /** Returns why these faults cannot be injected, for example on a node that an older release started. */
   findUnsupportedReason(): Promise<string | undefined>;
   /**
