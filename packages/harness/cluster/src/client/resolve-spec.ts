@@ -113,11 +113,12 @@ export function selectRuntime({
   existing,
   environment,
 }: SpecInputs): ChosenRuntime | undefined {
-  const { runtime, preset = 'plain', loadImage = [] } = request;
+  const { runtime, preset = 'plain', loadImage = [], disk = [] } = request;
   if (runtime !== undefined && runtime !== 'auto') return { runtime, why: '' };
   if (presetLayouts[preset].runtime === 'docker')
     return { runtime: 'docker', why: `--preset ${preset} requires containers` };
   if (loadImage.length > 0) return { runtime: 'docker', why: '--load-image requires containers' };
+  if (disk.length > 0) return { runtime: 'docker', why: '--disk requires containers' };
   if (existing !== undefined) return { runtime: existing.runtime, why: '' };
   if (caller === 'up' || caller === 'check' || (caller === 'run' && runtime === 'auto'))
     return undefined;

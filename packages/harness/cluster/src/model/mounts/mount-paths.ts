@@ -1,6 +1,6 @@
 // Keeps mounts away from the paths of a node that Corral, etcd, the cloud-config or the operating
 // system write. There, a writable mount would change the user's files, and a read-only one would
-// break the node. Does no I/O.
+// break the node. A disk would hide the system's files. Does no I/O.
 import { posix } from 'node:path';
 import { planCloudConfig } from '@corral/cloudinit';
 import { getUserData } from '../plan/cloud-config.js';
@@ -26,7 +26,11 @@ const systemPaths = Object.entries({
 /** A boot sets the modes of these directories or creates entries in them. Mounts below them are safe. */
 const systemParentDirs = ['/opt', '/srv', '/var/cache', '/var/spool'];
 
-const otherPathRemedy = 'use another path on the node, such as a new directory in /opt or /srv';
+/** A disk starts empty and can fail, so it must also avoid the files that the system only reads. */
+const diskSystemPaths = ['/etc', ...systemPaths, '/media/root', '/var/lib/dbus', '/var/lib/dpkg'];
+
+export const otherPathRemedy =
+  'use another path on the node, such as a new directory in /opt or /srv';
 
 /** Throws ClusterError E_CONFIG. */
 export function checkMountPaths(plan: ClusterPlan, node: NodePlan): void {
@@ -45,6 +49,15 @@ export function checkMountPaths(plan: ClusterPlan, node: NodePlan): void {
     );
     if (conflict !== undefined) throw mountError(mount, conflict.reason, otherPathRemedy);
   }
+}
+
+/** Returns a path of the node's system that a disk at `path` would overlap. */
+export function findSystemPathForDisk(path: string): string | undefined {
+  return (
+    diskSystemPaths.find((systemPath) => pathsOverlap(systemPath, path)) ??
+    /^\/var\/lib\/corral[^/]*/.exec(path)?.[0] ??
+    systemParentDirs.find((dir) => dir === path)
+  );
 }
 
 function listStorePaths({ runtime, etcd }: ClusterPlan, node: NodePlan): readonly ReservedPath[] {

@@ -76,6 +76,8 @@ export type ClusterSpec = {
   readonly publish?: readonly string[] | undefined;
   /** Host files or directories to show on nodes, as `[ROLE|NODE=]HOST_PATH:NODE_PATH[:rw]`. */
   readonly mount?: readonly string[] | undefined;
+  /** File systems of container nodes, for real disk faults, as `[NODES=]PATH[:SIZE]`. */
+  readonly disk?: readonly string[] | undefined;
   /** Images to copy from the host's Docker into the nodes' Docker, as `[ROLE|NODE=]IMAGE`. */
   readonly loadImage?: readonly string[] | undefined;
   /** The absolute path of the cluster file that this spec came from. It is recorded, not read. */

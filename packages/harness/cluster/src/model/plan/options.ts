@@ -184,6 +184,18 @@ export const clusterOptions: {
       example: '[worker=./app:/opt/app]',
     },
   },
+  disk: {
+    flag: 'disk',
+    ...textList('[nodes=]path[:size]'),
+    help: {
+      up: 'give container nodes a file system on which disk faults and power losses reach any program: worker=/data:512M (default size: 2G)',
+    },
+    key: {
+      description:
+        'File systems on which disk faults and power losses reach any program: [NODES=]PATH[:SIZE].',
+      example: '[worker=/data:512M]',
+    },
+  },
   loadImage: {
     flag: 'load-image',
     ...textList('[nodes=]image'),

@@ -1,14 +1,20 @@
-// Parses and formats the values of `--publish`, `--mount` and `--load-image`. Does no I/O.
+// Parses and formats the values of `--publish`, `--mount`, `--disk` and `--load-image`. Does no I/O.
 import { homedir } from 'node:os';
 import { posix } from 'node:path';
-import type { ImageRule, MountRule, NodeRule, PublishRule } from './cluster-plan.js';
+import type { DiskRule, ImageRule, MountRule, NodeRule, PublishRule } from './cluster-plan.js';
+import { defaultDiskBytes, formatDiskSize, parseDiskSize } from './disk-size.js';
 import { isCloudConfigTarget } from './node-slots.js';
 import { optionError } from './option-error.js';
 
 /** The fields of a spec that hold rules. */
-export const ruleFields = ['mount', 'loadImage', 'publish'] as const;
+export const ruleFields = ['mount', 'disk', 'loadImage', 'publish'] as const;
 
 export type RuleField = (typeof ruleFields)[number];
+
+type ScopedValue = NodeRule & { readonly value: string };
+
+/** An equals sign after a slash belongs to a path. */
+const targetPattern = /^([^=/]*)=(.*)$/;
 
 /** Throws ClusterError E_CONFIG, as do the other parsers. */
 export function parsePublishRule(text: string): PublishRule {
@@ -52,6 +58,24 @@ export function expandHome(path: string): string {
   return path.replace(/^~(?=\/|$)/, () => homedir());
 }
 
+/** Returns a rule for each role or node that `text` lists. */
+export function parseDiskRules(text: string): readonly DiskRule[] {
+  if (/\p{Cc}/u.test(text)) throw optionError('disk', text, 'it contains a control character');
+  return splitTargets('disk', text).map(({ value, ...scope }) => {
+    const [, nodePath, size] = /^(\/[^:]*)(?::([^:/]*))?$/.exec(value) ?? [];
+    if (nodePath === undefined) {
+      throw optionError('disk', text, 'expected [NODES=]PATH[:SIZE]', [
+        // YAML splits [w1,w2=/data] at the comma.
+        isCloudConfigTarget(text)
+          ? `use a value such as ${text}=/data; in a YAML list, quote one with commas: ["w1,w2=/data"]`
+          : 'use one absolute path on the node, as in worker=/data:512M; for a host directory, use --mount',
+      ]);
+    }
+    const bytes = size === undefined ? defaultDiskBytes : parseDiskSize(size, text);
+    return { ...scope, path: posix.resolve(nodePath), bytes };
+  });
+}
+
 export function parseImageRule(text: string): ImageRule {
   const { value: image, ...scope } = splitTarget('loadImage', text);
   if (/^[a-z\d][\w.:/@-]*$/i.test(image)) return { ...scope, image };
@@ -60,19 +84,29 @@ export function parseImageRule(text: string): ImageRule {
   ]);
 }
 
-export function formatRule(rule: PublishRule | MountRule | ImageRule): string {
+export function formatRule(rule: PublishRule | MountRule | DiskRule | ImageRule): string {
   const prefix = rule.target === undefined ? '' : `${rule.target}=`;
   if ('image' in rule) return `${prefix}${rule.image}`;
+  if ('bytes' in rule) return `${prefix}${rule.path}:${formatDiskSize(rule.bytes)}`;
   if ('source' in rule)
     return `${prefix}${rule.source}:${rule.path}${rule.isWritable ? ':rw' : ''}`;
   return `${prefix}${rule.hostPort === undefined ? '' : `${rule.hostPort}:`}${rule.port}`;
 }
 
-/** An equals sign after a slash belongs to a path. */
-export function splitTarget(field: RuleField, text: string): NodeRule & { readonly value: string } {
-  const [, target, value = text] = /^([^=/]*)=(.*)$/.exec(text) ?? [];
-  if (target === undefined) return { value };
-  if (isCloudConfigTarget(target)) return { target, value };
+/** Only `--disk` takes several targets, as in w1,w2=/data. */
+export function splitTargets(field: RuleField, text: string): readonly ScopedValue[] {
+  const [, targets, value = text] = targetPattern.exec(text) ?? [];
+  if (field !== 'disk' || targets === undefined) return [splitTarget(field, text)];
+  return targets.split(/, */).map((target) => ({ ...parseTarget(field, text, target), value }));
+}
+
+function splitTarget(field: RuleField, text: string): ScopedValue {
+  const [, target, value = text] = targetPattern.exec(text) ?? [];
+  return target === undefined ? { value } : { ...parseTarget(field, text, target), value };
+}
+
+function parseTarget(field: RuleField, text: string, target: string): NodeRule {
+  if (isCloudConfigTarget(target)) return { target };
   throw optionError(field, text, `"${target}" is not a role or a node`, [
     'use central, worker, or the position of a node, such as n1 or w2',
   ]);

@@ -13,7 +13,7 @@ import {
 } from '../plan/node-slots.js';
 import { addNodesCommand, addNodeWithFileCommand, nameFlag } from '../status/missing-nodes.js';
 import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
-import { planMounts, withAddedRules } from './node-rules.js';
+import { planDisks, planMounts, withAddedRules } from './node-rules.js';
 import { formatRule } from '../plan/rule-syntax.js';
 import { withCloudConfig } from './reload.js';
 import {
@@ -100,7 +100,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
       remedy: `corral stop ${name} && corral up ${name} ${toArguments(formatOptions({ ports: spec.ports })).join(' ')}`,
     });
   }
-  diffs.push(...compareMounts(spec, plan));
+  diffs.push(...compareMountsAndDisks(spec, plan));
   // The other settings are rolled out to a running cluster.
   const changed = findChangedSettings(spec.set ?? {}, plan).filter(
     (setting) => running && settingsWithOwnFlag.includes(setting.name),
@@ -146,13 +146,16 @@ function requestsDifferentData({ from }: ClusterSpec, { data }: ClusterPlan): bo
   return from !== undefined && resolve(from) !== data?.path;
 }
 
-/** A node gets its mounts when it is created. A spec without `mount` keeps them. */
-function compareMounts(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
-  if (spec.mount === undefined) return [];
-  const [current, requested] = [plan.mount ?? [], planMounts(spec, plan)].map(
-    (rules) => rules.map(formatRule).toSorted().join(' ') || 'none',
-  );
-  return current === requested ? [] : [{ text: `mounts: ${current} -> ${requested}` }];
+/** A node gets its mounts and disks when it is created. A spec that omits either option keeps them. */
+function compareMountsAndDisks(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
+  const planned = { mount: planMounts(spec, plan), disk: planDisks(spec, plan) };
+  return (['mount', 'disk'] as const).flatMap((field) => {
+    if (spec[field] === undefined) return [];
+    const [current, requested] = [plan[field] ?? [], planned[field]].map(
+      (rules) => rules.map(formatRule).toSorted().join(' ') || 'none',
+    );
+    return current === requested ? [] : [{ text: `${field}s: ${current} -> ${requested}` }];
+  });
 }
 
 function compareNodeCount(spec: ClusterSpec, plan: ClusterPlan, role: Role): readonly Difference[] {
@@ -359,12 +362,12 @@ export function clusterExistsError(
       remedies: [
         // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
-        // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from` or
-        // `--mount` differs or with `--dev`, because neither command applies those. A reset deletes
-        // data, and resolves no difference.
+        // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from`,
+        // `--mount` or `--disk` differs or with `--dev`, because neither command applies those. A
+        // reset deletes data, and resolves no difference.
         ...((running ? diffs : remedies).length > 0 ||
         requestsDifferentData(spec, plan) ||
-        compareMounts(spec, plan).length > 0 ||
+        compareMountsAndDisks(spec, plan).length > 0 ||
         spec.devCodeDir !== undefined
           ? []
           : running

@@ -1,11 +1,14 @@
-// Turns the ports, mounts and images of a spec into the rules of a plan, and checks them against
+// Turns the ports, mounts, disks and images of a spec into the rules of a plan, and checks them against
 // the cluster's nodes. Its only I/O is to resolve the sources of mounts.
 import { realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { errorMessage, systemErrorCode } from '@corral/kit';
+import { findSystemPathForDisk, otherPathRemedy } from '../mounts/mount-paths.js';
+import { pathsOverlap } from '../mounts/path-overlap.js';
 import type {
   ClusterPlan,
   ClusterSpec,
+  DiskRule,
   ImageRule,
   MountRule,
   NodeRule,
@@ -15,10 +18,11 @@ import type {
 import { countKeys, listSlots, roles, targetRole } from '../plan/node-slots.js';
 import {
   formatRule,
+  parseDiskRules,
   parseImageRule,
   parseMountRule,
   parsePublishRule,
-  splitTarget,
+  splitTargets,
 } from '../plan/rule-syntax.js';
 import type { RuleField } from '../plan/rule-syntax.js';
 import { suggestRecreate, suggestUp } from './up-command.js';
@@ -27,7 +31,12 @@ import { optionError } from '../plan/option-error.js';
 /** Returns the rules of a new cluster. Throws ClusterError E_CONFIG. */
 export function planNodeRules(spec: ClusterSpec): Pick<ClusterPlan, RuleField> {
   const mount = planMounts(spec);
-  return { ...(mount.length === 0 ? {} : { mount }), ...planAddableRules(spec) };
+  const disk = planDisks(spec);
+  return {
+    ...(mount.length === 0 ? {} : { mount }),
+    ...(disk.length === 0 ? {} : { disk }),
+    ...planAddableRules(spec),
+  };
 }
 
 /** Adds the ports and images of `spec` that `plan` lacks. Throws ClusterError E_CONFIG. */
@@ -55,9 +64,46 @@ export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly 
         'use another path on the node, or mount them on different nodes',
       ]);
     }
+    // `planDisks` checks the disks that the spec requests.
+    if (spec.disk === undefined) rejectOverlap('mount', text, rule, existing?.disk ?? []);
     rules.push({ ...rule, source: resolveSource(rule.source, text) });
   }
   return rules;
+}
+
+/** Throws ClusterError E_CONFIG. */
+export function planDisks(spec: ClusterSpec, existing?: ClusterPlan): readonly DiskRule[] {
+  const mounts = spec.mount?.map(parseMountRule) ?? existing?.mount ?? [];
+  const rules: DiskRule[] = [];
+  for (const { text } of listRequests('disk', spec, existing)) {
+    for (const rule of parseDiskRules(text)) {
+      const systemPath = findSystemPathForDisk(rule.path);
+      if (systemPath !== undefined)
+        throw optionError('disk', text, `the node's system manages ${systemPath}`, [
+          otherPathRemedy,
+        ]);
+      rejectOverlap('disk', text, rule, [...mounts, ...rules]);
+      rules.push(rule);
+    }
+    requireContainers('disk', text, spec, existing);
+  }
+  return rules;
+}
+
+function rejectOverlap(
+  field: RuleField,
+  text: string,
+  rule: MountRule | DiskRule,
+  others: readonly (MountRule | DiskRule)[],
+): void {
+  const conflict = others.find(
+    (other) => overlap(other, rule) && pathsOverlap(other.path, rule.path),
+  );
+  if (conflict === undefined) return;
+  const kind = 'source' in conflict ? 'mount' : 'disk';
+  throw optionError(field, text, `it overlaps the ${kind} ${formatRule(conflict)}`, [
+    'use paths that do not contain each other, or put them on different nodes',
+  ]);
 }
 
 export function planAddableRules(
@@ -118,16 +164,25 @@ export function planImages(spec: ClusterSpec, existing?: ClusterPlan): readonly 
   const rules = [...(existing?.loadImage ?? [])];
   for (const { text } of listRequests('loadImage', spec, existing)) {
     const rule = parseImageRule(text);
-    if ((spec.runtime ?? existing?.runtime) !== 'docker') {
-      const reason = 'this needs container nodes, because process nodes have no Docker daemon';
-      const containerSpec = { ...spec, runtime: 'docker' } as const;
-      throw optionError('loadImage', text, reason, [
-        existing === undefined ? suggestUp(containerSpec) : suggestRecreate(containerSpec),
-      ]);
-    }
+    requireContainers('loadImage', text, spec, existing);
     if (!rules.some((other) => formatRule(other) === formatRule(rule))) rules.push(rule);
   }
   return rules;
+}
+
+function requireContainers(
+  field: 'disk' | 'loadImage',
+  text: string,
+  spec: ClusterSpec,
+  existing: ClusterPlan | undefined,
+): void {
+  if ((spec.runtime ?? existing?.runtime) === 'docker') return;
+  const missingFeature = field === 'disk' ? 'block devices' : 'Docker daemon';
+  const reason = `this needs container nodes, because process nodes have no ${missingFeature}`;
+  const containerSpec = { ...spec, runtime: 'docker' } as const;
+  throw optionError(field, text, reason, [
+    existing === undefined ? suggestUp(containerSpec) : suggestRecreate(containerSpec),
+  ]);
 }
 
 /** Returns each value with the nodes that it selects. A role may have no nodes yet. */
@@ -138,15 +193,17 @@ function listRequests(
 ): readonly { readonly text: string; readonly slots: readonly NodeSlot[] }[] {
   return (spec[field] ?? []).map((text, i, texts) => {
     if (texts.indexOf(text) !== i) throw optionError(field, text, 'specified twice');
-    const scope = splitTarget(field, text);
     const allSlots = roles.flatMap((role) =>
       listSlots(existing?.nodes ?? [], role, spec[countKeys[role]]),
     );
-    const slots = allSlots.filter((target) => overlap(scope, { target }));
-    if (slots.length > 0 || scope.target === 'worker') return { text, slots };
-    throw optionError(field, text, `"${spec.name}" has no node ${scope.target}`, [
-      `use a role, or one of its nodes: ${allSlots.join(' ')}`,
-    ]);
+    const slots = splitTargets(field, text).flatMap((scope) => {
+      const selected = allSlots.filter((target) => overlap(scope, { target }));
+      if (selected.length > 0 || scope.target === 'worker') return selected;
+      throw optionError(field, text, `"${spec.name}" has no node ${scope.target}`, [
+        `use a role, or one of its nodes: ${allSlots.join(' ')}`,
+      ]);
+    });
+    return { text, slots };
   });
 }
 

@@ -24,7 +24,7 @@ import {
   slotName,
   slotOf,
 } from '../plan/node-slots.js';
-import { formatRule, ruleFields, splitTarget } from '../plan/rule-syntax.js';
+import { formatRule, ruleFields, splitTargets } from '../plan/rule-syntax.js';
 import type { RuleField } from '../plan/rule-syntax.js';
 import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-texts.js';
 import type { OptionTexts } from '../plan/option-texts.js';
@@ -212,9 +212,11 @@ function retargetRules(
     const texts = spec[field] ?? plan[field]?.map(formatRule);
     if (texts === undefined) continue;
     rules[field] = texts.flatMap((text) => {
-      const { target, value } = splitTarget(field, text);
-      if (target === undefined) return text;
-      return newTargets.has(target) ? `${newTargets.get(target)}=${value}` : [];
+      const scopes = splitTargets(field, text);
+      const [first] = scopes;
+      if (first?.target === undefined) return text;
+      const targets = scopes.flatMap(({ target }) => (target && newTargets.get(target)) ?? []);
+      return targets.length === 0 ? [] : `${targets.join(',')}=${first.value}`;
     });
   }
   return rules;
