@@ -19,8 +19,19 @@ import {
   nodeFaults,
   getUnsupportedReason,
 } from '@corral/check/faults';
-import { needsMachineControl, getParameterValues } from '@corral/check/internal/faults';
-import type { FaultRecord, LinkFaultKind, DirectedLink, NodeFaultKind } from '@corral/check/faults';
+import {
+  needsMachineControl,
+  getParameterValues,
+  listClientPeers,
+} from '@corral/check/internal/faults';
+import type {
+  Fault,
+  FaultRecord,
+  LinkFaultKind,
+  DirectedLink,
+  NodeFaultKind,
+} from '@corral/check/faults';
+import type { ParameterValues } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
@@ -37,6 +48,7 @@ import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view
 export type FaultFlags = CommonOptions & {
   readonly for?: string;
   readonly oneWay?: boolean;
+  readonly published?: boolean;
   readonly all?: boolean;
   /** If false, the command does not wait for the cluster to settle. */
   readonly wait?: boolean;
@@ -131,7 +143,7 @@ export async function partition(
   const status = await cluster.status({ units: false });
   const { leader } = status;
   const links = linksBetween(a, b, { oneWay });
-  requireRelayedLinks(cluster.plan, { kind: 'cut', links });
+  const spec = await createLinkFault(cluster, { kind: 'cut', links }, flags);
   const central = votersOf(withExternalVoters(status));
   // A leader that is cut off from the majority soon steps down, so work out whether to expect a new
   // one.
@@ -142,12 +154,37 @@ export async function partition(
   const reachableCount = central.filter((node) => !cutOffFromLeader.includes(node.name)).length;
   const losesQuorum = reachableCount <= central.length / 2;
   await injectAndReport(cluster, flags, context, {
-    inject: (options) => cluster.inject({ kind: 'cut', links }, options),
+    inject: (options) => cluster.inject(spec, options),
     description: `${a.join(',')} ${oneWay ? '-x>' : '-x-'} ${b.join(',')}`,
     lostNode: losesQuorum && leader !== null ? leader : undefined,
     losesLeader: losesQuorum,
   });
   warnOfUnaffectedAddresses(cluster, links, context);
+}
+
+/** Throws UsageError or ClusterError. */
+async function createLinkFault(
+  cluster: Cluster,
+  {
+    kind,
+    links,
+    values,
+  }: {
+    readonly kind: LinkFaultKind;
+    readonly links: readonly DirectedLink[];
+    readonly values?: ParameterValues;
+  },
+  { published = false, check = false }: FaultFlags,
+): Promise<Fault> {
+  if (published && listClientPeers(links).length === 0) {
+    throw new UsageError(
+      '--published needs a link with client at one end, such as client:w1, because only the host uses published ports',
+    );
+  }
+  const spec = parseFault({ kind, links, ...values, published });
+  requireRelayedLinks(cluster.plan, spec);
+  if (check && published) await cluster.checkFault(spec);
+  return spec;
 }
 
 /**
@@ -160,16 +197,14 @@ function warnOfUnaffectedAddresses(
   links: readonly DirectedLink[],
   context: Context,
 ): void {
-  const involvesClient = links.some(
-    ({ from, to }) => from === clientEndpoint || to === clientEndpoint,
-  );
+  const involvesClient = listClientPeers(links).length > 0;
   const [node] = cluster.plan.nodes;
   if (!involvesClient || cluster.plan.runtime !== 'docker' || node?.proxyPorts !== undefined)
     return;
   const example = node?.address ?? '';
   printErr(
     context,
-    `this fault affects connections to the addresses from "corral env", but not the host's connections to those that members advertise (such as ${example})\n`,
+    `this fault affects connections to the etcd endpoints from "corral env", but not the host's connections to the addresses that members advertise (such as ${example})\n`,
   );
 }
 
@@ -178,7 +213,7 @@ export async function isolate(target: string, flags: FaultFlags, context: Contex
   const cluster = await openRunningCluster(flags, context);
   const node = await findNode(cluster, target);
   const others = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node.name);
-  requireRelayedLinks(cluster.plan, { kind: 'cut', links: linksBetween([node.name], others) });
+  await createLinkFault(cluster, { kind: 'cut', links: linksBetween([node.name], others) }, flags);
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.isolate(node.name, options),
     description: `isolated ${node.name}`,
@@ -209,8 +244,7 @@ export async function injectLinkFault(
   const { values, texts } = readFaultParameters(kind, flags);
   const cluster = await openRunningCluster(flags, context);
   const links = await readLinks(cluster, text);
-  const spec = parseFault({ kind, links, ...values });
-  requireRelayedLinks(cluster.plan, spec);
+  const spec = await createLinkFault(cluster, { kind, links, values }, flags);
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
   const description = `${linkText} ${linkFaults[kind].formatReport?.(texts) ?? linkFaults[kind].past}`;
   if (Object.keys(values).length === 0) {

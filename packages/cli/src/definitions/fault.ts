@@ -21,6 +21,11 @@ import {
 
 const load = () => import('../commands/fault.js');
 
+const publishedOption = [
+  '--published',
+  'on a link of client, include the ports from --publish',
+] as const;
+
 export function addFaultCommands(program: Command, context: Context): void {
   const fault = program
     .command('fault')
@@ -34,13 +39,15 @@ Targets:
   discovery service.
 
 Disks, power and clocks:
-  These faults apply to Corral's own programs on a node, so they are not available with --store
-  etcd. Disk and clock faults last until they are healed, even if the node restarts.
+  Disk faults and power losses reach Corral's etcd, and every program that uses a path from --disk.
+  Clock faults reach only Corral's own programs. A fault warns if it misses one of your units.
+  Disk and clock faults last until they are healed, even if the node restarts.
 
 Links:
   FROM:TO is the traffic from one node to another, in that direction. FROM without :TO is the
   traffic from that node to all nodes. Either end can be client, which stands for the applications
-  on this machine that connect to the addresses from "corral env".
+  on this machine that connect to the etcd endpoints from "corral env". With --published, it also
+  stands for those that connect to the ports from --publish.
 
 Process nodes:
   A partition stalls the traffic on a link, and a connection opened during the partition gets no
@@ -77,7 +84,8 @@ function addPartitions(fault: Command, context: Context): void {
         '<groups...>',
         'two groups of nodes separated by a slash; a single group is cut off from all other nodes',
       )
-      .option('--one-way', 'block only the traffic from the first group to the second'),
+      .option('--one-way', 'block only the traffic from the first group to the second')
+      .option(...publishedOption),
   ).action(async (args: readonly string[], flags: FaultFlags) =>
     (await load()).partition(args, flags, context),
   );
@@ -85,7 +93,8 @@ function addPartitions(fault: Command, context: Context): void {
     fault
       .command('isolate')
       .description('cut a node off from all other nodes')
-      .argument('<target>'),
+      .argument('<target>')
+      .option(...publishedOption),
   ).action(async (target: string, flags: FaultFlags) =>
     (await load()).isolate(target, flags, context),
   );
@@ -96,7 +105,11 @@ function addPartitions(fault: Command, context: Context): void {
 
 function addLinkFaults(fault: Command, context: Context): void {
   for (const kind of linkFaultKinds.filter((candidate) => candidate !== 'cut')) {
-    const command = fault.command(kind).description(linkFaults[kind].help).argument('<link>');
+    const command = fault
+      .command(kind)
+      .description(linkFaults[kind].help)
+      .argument('<link>')
+      .option(...publishedOption);
     // A fault without a rule is instantaneous, so it takes no `--for`.
     const addOptions =
       linkFaults[kind].linkRule === undefined ? addFaultOptions : addTimedFaultOptions;

@@ -85,7 +85,8 @@ export function formatFaultTarget({ spec }: FaultRecord): string {
     return amounts.length === 0 ? spec.node : `${spec.node} (${amounts.join(', ')})`;
   }
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).where;
-  return spec.links.map(({ from, to }) => `${from}:${to}`).join(' ');
+  const links = spec.links.map(({ from, to }) => `${from}:${to}`).join(' ');
+  return spec.published === true ? `${links} (with published ports)` : links;
 }
 
 export function formatFaultExpiry({ until }: FaultRecord, wallTime: number): string {

@@ -34,7 +34,11 @@ type FieldsOf<Descriptor> =
         readonly node: string;
       } & Values
     : Descriptor extends LinkFaultDescriptor<infer Values>
-      ? { readonly links: readonly DirectedLink[] } & Values
+      ? {
+          readonly links: readonly DirectedLink[];
+          /** Whether the links of `client` include the nodes' ports from `--publish`. */
+          readonly published?: boolean | undefined;
+        } & Values
       : unknown;
 
 /** A fault that a user may request. Earlier releases named the node of `clock` and `disk` in `on`. */
@@ -237,6 +241,15 @@ export function getAffectedNodes(spec: Fault): readonly string[] {
   if (!('links' in spec)) return [];
   const endpoints = new Set(spec.links.flatMap(({ from, to }) => [from, to]));
   return [...endpoints].filter((name) => name !== clientEndpoint);
+}
+
+/** Returns the nodes at the other end of the links of `client`. */
+export function listClientPeers(links: readonly DirectedLink[]): readonly string[] {
+  const peers = links.flatMap(({ from, to }) => {
+    if (from === clientEndpoint) return [to];
+    return to === clientEndpoint ? [from] : [];
+  });
+  return [...new Set(peers)];
 }
 
 export function getFaultParameters(

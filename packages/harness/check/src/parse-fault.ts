@@ -6,6 +6,7 @@ import {
   isClusterKind,
   isLinkKind,
   isNodeKind,
+  listClientPeers,
   listParameters,
   toParameterSchema,
 } from './faults.js';
@@ -24,12 +25,25 @@ type Fields = Readonly<Record<string, unknown>>;
 export function parseFault(value: unknown): Fault {
   const fields = isRecord(value) ? value : {};
   const { kind } = fields;
+  const published = parsePublished(fields);
   if (isClusterKind(kind)) return { kind };
   if (!isNodeKind(kind) && !isLinkKind(kind))
     throw createInvalidError('kind', `one of ${faultKinds.join(' ')}`, kind);
   const values = parseValues(kind, fields);
   const target = isNodeKind(kind) ? { node: parseNodeList(fields) } : { links: parseLinks(fields) };
-  return { kind, ...target, ...values } as Fault;
+  return { kind, ...target, ...values, ...(published && { published }) } as Fault;
+}
+
+function parsePublished(fields: Fields): boolean {
+  const { kind, published = false } = fields;
+  if (typeof published !== 'boolean')
+    throw createInvalidError('published', 'true or false', published);
+  if (!published || (isLinkKind(kind) && listClientPeers(parseLinks(fields)).length > 0))
+    return published;
+  throw new ClusterError(
+    'E_CONFIG',
+    'invalid fault: "published" needs a link with client at one end, such as client:w1, because only the host uses published ports',
+  );
 }
 
 function parseValues(kind: NodeFaultKind | LinkFaultKind, fields: Fields): ParameterValues {

@@ -1,12 +1,18 @@
 // Convenience methods for tests, one for each kind of fault. They all call `inject`.
 import { linksBetween } from '@corral/check';
 import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
+import type { LinkFault } from '@corral/check/faults';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';
 
 export type FaultOptions = {
   /** The fault heals automatically after this time. */
   readonly forMs?: number;
+};
+
+type LinkFaultOptions = FaultOptions & {
+  /** Makes a fault on a link of `client` include the node's ports from `publish`. */
+  readonly published?: boolean | undefined;
 };
 
 /** Names or roles of nodes, or `all`. A fault hits them together. */
@@ -77,38 +83,48 @@ export abstract class FaultShorthands {
   async partition(
     a: string | readonly string[],
     b: string | readonly string[],
-    options: FaultOptions & { readonly oneWay?: boolean } = {},
+    options: LinkFaultOptions & { readonly oneWay?: boolean } = {},
   ): Promise<FaultRecord | undefined> {
     const [sideA, sideB] = await Promise.all([this.#resolveLinkEnds(a), this.#resolveLinkEnds(b)]);
-    return this.inject({ kind: 'cut', links: linksBetween(sideA, sideB, options) }, options);
+    return this.#injectOnLinks(
+      { kind: 'cut', links: linksBetween(sideA, sideB, options) },
+      options,
+    );
   }
 
   /** Delays or throttles the traffic from `from` to `to`. */
   async slow(
     from: string | readonly string[],
     to: string | readonly string[],
-    options: FaultOptions & Partial<SlowLinkOptions>,
+    options: LinkFaultOptions & Partial<SlowLinkOptions>,
   ): Promise<FaultRecord | undefined> {
     const { delayMs = 0, jitterMs = 0, bytesPerSecond } = options;
     const links = await this.#resolveLinks(from, to);
-    return this.inject({ kind: 'slow', links, delayMs, jitterMs, bytesPerSecond }, options);
+    return this.#injectOnLinks({ kind: 'slow', links, delayMs, jitterMs, bytesPerSecond }, options);
   }
 
   /** Resets the connections from `from` to `to`, and refuses new ones. */
   async refuse(
     from: string | readonly string[],
     to: string | readonly string[],
-    options: FaultOptions = {},
+    options: LinkFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'refuse', links: await this.#resolveLinks(from, to) }, options);
+    return this.#injectOnLinks(
+      { kind: 'refuse', links: await this.#resolveLinks(from, to) },
+      options,
+    );
   }
 
   /** Resets the current connections from `from` to `to`. New connections are not affected. */
   async resetConnections(
     from: string | readonly string[],
     to: string | readonly string[],
+    options: Omit<LinkFaultOptions, 'forMs'> = {},
   ): Promise<void> {
-    await this.inject({ kind: 'reset', links: await this.#resolveLinks(from, to) });
+    await this.#injectOnLinks(
+      { kind: 'reset', links: await this.#resolveLinks(from, to) },
+      options,
+    );
   }
 
   /**
@@ -118,10 +134,10 @@ export abstract class FaultShorthands {
   async drop(
     from: string | readonly string[],
     to: string | readonly string[],
-    options: FaultOptions & { readonly lossRatio: number },
+    options: LinkFaultOptions & { readonly lossRatio: number },
   ): Promise<FaultRecord | undefined> {
     const { lossRatio } = options;
-    return this.inject(
+    return this.#injectOnLinks(
       { kind: 'drop', links: await this.#resolveLinks(from, to), lossRatio },
       options,
     );
@@ -133,11 +149,16 @@ export abstract class FaultShorthands {
   }
 
   /** Partitions a node from all other nodes. */
-  async isolate(target: string, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+  async isolate(target: string, options: LinkFaultOptions = {}): Promise<FaultRecord | undefined> {
     const node = await this.linkEnd(target);
     const { nodes } = await this.status({ units: false });
     const peers = nodes.map((peer) => peer.name).filter((name) => name !== node);
     return this.partition([node], peers, options);
+  }
+
+  #injectOnLinks(spec: LinkFault, options: LinkFaultOptions): Promise<FaultRecord | undefined> {
+    const { published } = options;
+    return this.inject(published === undefined ? spec : { ...spec, published }, options);
   }
 
   async #resolveLinks(

@@ -60,7 +60,7 @@ export class Controller implements ControllerParts {
           this.lifecycle.start(name, { isHealing: true }),
         );
       },
-      store: options.plan.etcd === undefined ? 'corral' : 'etcd',
+      getPlan: () => this.nodes.plan,
       hasRecovered: async (name) => hasWorkingDisk(await this.nodes.status({ units: false }), name),
       chooseSeed: () => options.prng.below(2 ** 31),
       listMemberLinks: () => listMemberLinks(this.nodes.plan),

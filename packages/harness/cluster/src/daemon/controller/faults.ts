@@ -8,8 +8,8 @@ import { parseFault } from '@corral/check';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import {
   blockedLinks,
+  clientEndpoint,
   getAffectedNodes,
-  getUnsupportedReason,
   linkFaults,
   nodeFaults,
 } from '@corral/check/faults';
@@ -17,13 +17,14 @@ import {
   getLinkEffect,
   getMachineEffect,
   getParameterValues,
-  needsMachineControl,
   takesDown,
 } from '@corral/check/internal/faults';
 import type { NodeFault } from '@corral/check/internal/faults';
 import type { RecordEvent } from '../../model/events/events.js';
-import { healthyLinkRule } from '../../model/runtime/runtime.js';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { healthyLinkRule, publishedEndpoint } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import { requireAvailable } from './fault-availability.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
 
@@ -32,7 +33,7 @@ type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | un
 
 export type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
-  readonly store: 'corral' | 'etcd';
+  readonly getPlan: () => ClusterPlan;
   readonly hasRecovered: MachineFaultsOptions['hasRecovered'];
   /** Returns the seed for a power loss that has none. */
   readonly chooseSeed: () => number;
@@ -64,7 +65,9 @@ export class FaultManager {
   }
 
   isInjecting(node: string): boolean {
-    return [...this.#injecting].some((spec) => takesDown(spec, node));
+    return (
+      this.#machines.isRebooting(node) || [...this.#injecting].some((spec) => takesDown(spec, node))
+    );
   }
 
   /** Returns labels such as `kill`, `no-leader` or `cut:n1>n2` for the active faults that affect a node. */
@@ -85,18 +88,11 @@ export class FaultManager {
    */
   async check(request: FaultSpec): Promise<Fault> {
     const spec = 'on' in request ? parseFault(request) : request;
-    const { runtime, store } = this.#options;
-    rejectIfUnsupported(spec, getUnsupportedReason(spec, runtime.kind, store));
+    const { runtime, getPlan } = this.#options;
     const handles = getAffectedNodes(spec).map((node) => this.#options.getHandle(node));
     if ('node' in spec && nodeFaults[spec.kind].action === 'pause' && handles.length > 1)
       await Promise.all(handles.map((handle) => requireRunning(handle, spec)));
-    if (needsMachineControl(spec.kind)) {
-      const reasons = await Promise.all(handles.map(findMachineProblem));
-      rejectIfUnsupported(
-        spec,
-        reasons.find((reason) => reason !== undefined),
-      );
-    }
+    await requireAvailable(spec, handles, { ...getPlan(), runtime: runtime.kind });
     return spec;
   }
 
@@ -113,7 +109,7 @@ export class FaultManager {
     // before all its processes have exited.
     const at = clock.wallTime();
     if ('links' in spec && getLinkEffect(spec) === undefined) {
-      for (const link of spec.links) await runtime.resetLink(link);
+      for (const link of this.#affectedLinks(spec)) await runtime.resetLink(link);
       this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
     }
@@ -256,7 +252,10 @@ export class FaultManager {
     // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
     this.#injecting.add(spec);
     const nodes = getAffectedNodes(spec);
-    const actions = runOnNodes(nodes, (node) => getHandle(node)[action]());
+    const actions = runOnNodes(nodes, (node) => {
+      const handle = getHandle(node);
+      return (losesUnsyncedData && handle.machine?.cutPower?.()) ?? handle[action]();
+    });
     // Queue this now, so that no node can start between its kill and the loss of its data.
     const killed = actions.then(({ succeeded }) => succeeded);
     const losses =
@@ -304,7 +303,9 @@ export class FaultManager {
     const links = spec.links.filter((link) => !involvesNode(node)(link));
     if (links.length === 0) this.#deactivate(id);
     else fault.record = { ...fault.record, spec: { ...spec, links } };
-    await this.#applyLinks(spec.links.filter(involvesNode(node)));
+    await this.#applyLinks(
+      this.#affectedLinks({ ...spec, links: spec.links.filter(involvesNode(node)) }),
+    );
   }
 
   /** Keeps a fault whose healing failed, until it is healed again. */
@@ -375,7 +376,10 @@ export class FaultManager {
 
   #affectedLinks(spec: Fault): readonly DirectedLink[] {
     if (spec.kind === 'no-leader') return this.#options.listMemberLinks();
-    return 'links' in spec ? spec.links : [];
+    if (!('links' in spec)) return [];
+    return spec.published === true
+      ? [...spec.links, ...spec.links.flatMap(toPublishedLinks)]
+      : spec.links;
   }
 
   #deactivate(id: number, replacedAt?: number): void {
@@ -388,18 +392,6 @@ export class FaultManager {
     const at = replacedAt === undefined ? undefined : Math.max(replacedAt, fault.at);
     this.#options.recordEvent?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
   }
-}
-
-async function findMachineProblem({ machine, plan }: NodeHandle): Promise<string | undefined> {
-  if (machine === undefined) return `the runtime cannot reach the disk and clock of ${plan.name}`;
-  return machine.findUnsupportedReason();
-}
-
-/** Throws ClusterError E_FAULT_UNAVAILABLE. */
-function rejectIfUnsupported(spec: Fault, reason: string | undefined): void {
-  if (reason === undefined) return;
-  const message = `fault ${spec.kind} is not available here: ${reason}`;
-  throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
 }
 
 async function requireRunning(handle: NodeHandle, { kind, node }: NodeFault): Promise<void> {
@@ -444,6 +436,11 @@ function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
     bytesPerSecond: rates.length === 0 ? undefined : Math.min(...rates),
     lossRatio: 1 - (1 - rule.lossRatio) * (1 - added.lossRatio),
   };
+}
+
+function toPublishedLinks({ from, to }: DirectedLink): readonly DirectedLink[] {
+  if (from === clientEndpoint) return [{ from: publishedEndpoint, to }];
+  return to === clientEndpoint ? [{ from, to: publishedEndpoint }] : [];
 }
 
 function involvesNode(node: string): (link: DirectedLink) => boolean {

@@ -24,7 +24,7 @@ export function formatFaultLabel(spec: Fault): string {
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).title;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${formatList(right, 4)}`;
-  return `${linkText} ${describeEffect(spec)}`;
+  return `${linkText} ${describeEffect(spec)}${formatPublishedSuffix(spec)}`;
 }
 
 /** Returns a past-tense sentence without a final period, such as "n2 was killed". */
@@ -37,8 +37,8 @@ export function describeInjection(spec: Fault): string {
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).story;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   if (spec.kind === 'cut' && isMutual)
-    return `${withWasOrWere(left)} cut off from ${formatList(right)}`;
-  return `${describeLink(spec)} was ${linkFaults[spec.kind].past}`;
+    return `${withWasOrWere(left)} cut off from ${formatList(right)}${formatPublishedSuffix(spec)}`;
+  return `${describeLink(spec)} was ${linkFaults[spec.kind].past}${formatPublishedSuffix(spec)}`;
 }
 
 /** Returns a sentence such as "n2 is back" or "the link between n1 and n3 is healed". */
@@ -50,6 +50,10 @@ export function describeHealing(spec: Fault): string {
   }
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).healed;
   return `${describeLink(spec)} is healed`;
+}
+
+function formatPublishedSuffix({ published }: LinkFault): string {
+  return published === true ? ', including published ports' : '';
 }
 
 function describeLink({ links }: LinkFault): string {

@@ -38,7 +38,7 @@ async function createFixture(): Promise<{
   const start = (name: string): Promise<void> => getNode(name).start();
   const faults = new FaultManager({
     runtime,
-    store: 'corral',
+    getPlan: () => plan,
     hasRecovered: () => Promise.resolve(true),
     chooseSeed: () => 1,
     clock,
