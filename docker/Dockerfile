@@ -87,5 +87,7 @@ ENV container=docker
 LABEL io.corral.tells-boot=yes
 # This one tells it that `launch` and `node-init` support disk, power and clock faults.
 LABEL io.corral.machine-faults=yes
+# And this one, that it mounts the disks from `--disk`.
+LABEL io.corral.disks=yes
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/usr/lib/corral/node-init"]

@@ -174,7 +174,8 @@ async function findSystem(
   }
   if (from !== undefined) return buildSystem(state, from, onProgress, signal);
   if (provider.systemImage !== undefined) {
-    const imageOptions = { signal, pull, mayBuild: mayBuildImage };
+    const needsDisks = state.readPlan()?.disk !== undefined;
+    const imageOptions = { signal, pull, needsDisks, mayBuild: mayBuildImage };
     return {
       image: await provider.systemImage(to, onProgress, imageOptions),
       code: null,

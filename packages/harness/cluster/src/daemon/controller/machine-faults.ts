@@ -16,6 +16,8 @@ export type MachineFaultsOptions = {
   readonly listFaults: () => readonly FaultRecord[];
   /** Whether the node's member responds, and has noticed that its disk works again. */
   readonly hasRecovered: (node: string) => Promise<boolean>;
+  /** Starts a node, subject to the boot timeout. */
+  readonly start: (node: string) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 };
@@ -53,7 +55,11 @@ export class MachineFaults {
 
   /** Call this before a node starts. Its handle may be new, and then does not know the rule. */
   async prepareStart(node: string): Promise<void> {
-    await this.#changes.get(node);
+    await this.#enqueue(node, async () => {
+      const handle = this.#options.getHandle(node);
+      // Its units could not shut down cleanly on the failed disk.
+      if ((await handle.machine?.needsReboot?.()) === true) await handle.kill();
+    });
     if (listMachineFaults(this.#options.listFaults(), node).length > 0) await this.update(node);
   }
 
@@ -85,6 +91,7 @@ export class MachineFaults {
    */
   async recover(node: string): Promise<void> {
     const { getHandle, listFaults, hasRecovered, clock } = this.#options;
+    await this.#rebootIfNeeded(node);
     const deadline = clock.now() + recoveryTimeoutMs;
     let isRestarted = false;
     while (this.#affected.has(node) && clock.now() < deadline) {
@@ -103,6 +110,15 @@ export class MachineFaults {
       }
       await clock.sleep(pollIntervalMs);
     }
+  }
+
+  /** `prepareStart` kills the node, so one that is paused reboots when it is resumed. */
+  async #rebootIfNeeded(node: string): Promise<void> {
+    const handle = this.#options.getHandle(node);
+    if ((await handle.machine?.needsReboot?.()) !== true) return;
+    if ((await handle.inspect({ units: false, fresh: true })).state !== 'running') return;
+    this.#rebooting.add(node);
+    await this.#options.start(node).finally(() => this.#rebooting.delete(node));
   }
 
   /** Does not wait, because the unit may become active only when there is a quorum. */

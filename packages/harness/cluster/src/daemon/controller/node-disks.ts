@@ -4,7 +4,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Remedy } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
 import { resolveInRoot } from '@corral/units';
-import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { checkDisk, findMountPoint, mayBeDiskError } from '../../model/status/disk-check.js';
 import { reportDisks } from '../../model/status/disks.js';
@@ -15,12 +15,14 @@ import { isCentral } from '../../model/status/status.js';
 import type { ClusterStatus, DiskProblem, NodeStatus } from '../../model/status/status.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { combineMachineRule } from './machine-faults.js';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 
 type Problem = DiskProblem['problem'];
 
 /** The effect of the faults that were injected into a node's disk. */
 export type DiskFault = Required<Pick<DiskProblem, 'fault' | 'remedy'>> & {
-  /** Undefined for a delay that the member copes with. */
+  /** Undefined if the member may cope with the fault. */
   readonly problem: Problem | undefined;
   readonly isError: boolean;
 };
@@ -55,7 +57,9 @@ export async function findDiskProblem(
   const problem = checkNodeDirs(handle.plan, root);
   if (problem !== undefined) return problem;
   // An idle member has not noticed the fault yet, but cannot save the next write.
-  const injectedProblem = injected?.problem ?? (view.disk === 'stalled' ? view.disk : undefined);
+  const injectedProblem =
+    injected?.problem ??
+    (view.disk === 'stalled' || injected?.isError === true ? view.disk : undefined);
   if (injected !== undefined && injectedProblem !== undefined) {
     const { path } = locate(injectedProblem, handle.plan, root);
     return { problem: injectedProblem, path, fault: injected.fault, remedy: injected.remedy };
@@ -85,6 +89,21 @@ export function findDiskFault(
   const errorProblem = diskError && ({ ENOSPC: 'full', EIO: 'failed' } as const)[diskError];
   const problem = errorProblem ?? (syncDelayMs >= stallMs ? 'stalled' : undefined);
   return { fault: cause.id, remedy, problem, isError: diskError !== undefined };
+}
+
+/** Like `findDiskFault`, but only as far as the faults affect the node's etcd. */
+export function findStoreDiskFault(
+  faults: readonly FaultRecord[],
+  plan: ClusterPlan,
+  name: string,
+): DiskFault | undefined {
+  const fault = findDiskFault(faults, name, plan.name);
+  const node = plan.nodes.find((candidate) => candidate.name === name);
+  if (fault === undefined || node === undefined) return fault;
+  const disks = selectRules(plan.disk, node).map(({ path }) => path);
+  if (!isStoreOnDisk(node, disks)) return plan.etcd === undefined ? fault : undefined;
+  // On a real disk, a member can write until its preallocated log is used up.
+  return fault.problem === 'full' ? { ...fault, problem: undefined } : fault;
 }
 
 /** Whether the node's member responds and has no disk problem apart from active faults, or its proxy has started. */

@@ -8,7 +8,7 @@ import { PortPublisher } from '../publish/port-publisher.js';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { FaultManager } from './faults.js';
 import { DamageTracker } from './node-damage.js';
-import { findDiskFault, withDiskWatch } from './node-disks.js';
+import { findStoreDiskFault, withDiskWatch } from './node-disks.js';
 import type { DiskFault } from './node-disks.js';
 import { StatusCollector } from './status-collector.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
@@ -141,7 +141,7 @@ export class NodeSet {
   }
 
   findDiskFault(name: string): DiskFault | undefined {
-    return findDiskFault(this.#faults.list(), name, this.#plan.name);
+    return findStoreDiskFault(this.#faults.list(), this.plan, name);
   }
 
   /** The log covers a removal while no daemon was watching, when the other members may not be up yet. */

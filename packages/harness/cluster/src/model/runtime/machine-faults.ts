@@ -1,5 +1,5 @@
 // The interface through which the daemon breaks a node's disk, power and wall clock. These faults
-// apply to Corral's own programs on the node.
+// apply to Corral's own programs on the node, and to the disks from `--disk`.
 
 /** The combined effect of a node's active disk and clock faults. */
 export type MachineRule = {
@@ -40,7 +40,9 @@ export interface MachineFaultControl {
   checkRule?(effect: Partial<MachineRule>): Promise<string | undefined>;
   /** Replaces `NodeHandle.kill` in a power loss. It also discards what was not synced to the node's disks. */
   cutPower?(): Promise<void>;
-  /** Returns why these faults cannot be injected, for example on a node that an older release started. */
+  /** Whether a disk still fails although the rule no longer says so. */
+  needsReboot?(): Promise<boolean>;
+  /** Returns why these faults cannot be simulated, for example on a node that an older release started. */
   findUnsupportedReason(): Promise<string | undefined>;
   /**
    * Resolves when the running programs have confirmed the rule. A node that is down or paused applies it before its
@@ -49,7 +51,7 @@ export interface MachineFaultControl {
   setRule(rule: MachineRule): Promise<void>;
   /**
    * Drops or tears what the node's programs had not synced, as chosen by `seed`. Call it after `NodeHandle.kill`, and
-   * before the node starts again.
+   * before the node starts again. Returns undefined if nothing on the node is simulated.
    */
-  loseUnsyncedData(seed: number): Promise<PowerLossResult>;
+  loseUnsyncedData(seed: number): Promise<PowerLossResult | undefined>;
 }

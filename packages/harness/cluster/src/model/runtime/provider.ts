@@ -17,6 +17,11 @@ export type PrepareOptions = {
   readonly pull?: boolean | undefined;
 };
 
+export type SystemImageOptions = PrepareOptions & {
+  readonly mayBuild?: boolean;
+  readonly needsDisks?: boolean;
+};
+
 export interface ClusterProvider {
   /**
    * Chooses free addresses and ports, and returns a plan that uses them. If the provider has
@@ -42,7 +47,7 @@ export interface ClusterProvider {
   systemImage?(
     name: string | undefined,
     onStep: (step: Step) => void,
-    options?: PrepareOptions & { readonly mayBuild?: boolean },
+    options?: SystemImageOptions,
   ): Promise<string>;
   /**
    * Checks that the host has what the plan needs, before anything is created. Returns a summary

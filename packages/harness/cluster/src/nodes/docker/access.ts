@@ -30,6 +30,7 @@ import { clusterLabels, resourceName, toClusterKey } from './engine/labels.js';
 import { leafWrapper } from './container/node-container.js';
 import { sshPort } from './published-ports.js';
 import { execStreaming, isTerminal } from './exec/streaming-exec.js';
+import { selectRules } from '../../model/plan/node-rules.js';
 
 const [notFoundCode, notExecutableCode] = [127, 126];
 const dockerPort = 2375;
@@ -60,7 +61,10 @@ export class DockerAccess implements NodeAccess {
       isRunning: node.state === 'running',
       container: () => this.#getContainer(),
     };
-    this.files = new DockerFiles(commonOptions);
+    const disks = plan.nodes
+      .flatMap((nodePlan) => (nodePlan.name === node.name ? selectRules(plan.disk, nodePlan) : []))
+      .map(({ path }) => path);
+    this.files = new DockerFiles({ ...commonOptions, disks });
     this.#journal = new Journal({
       ...commonOptions,
       labels: clusterLabels(toClusterKey(state)),

@@ -1,5 +1,6 @@
 // Chooses the network and the ports of a new container cluster, and runs its preflight checks.
 import { statfsSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { isRootless, readEngineInfo, runsInVm } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
@@ -13,6 +14,7 @@ import { choosePlanInputs, firstContainerPort } from '../host/plan-inputs.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { checkNewMounts } from '../../model/mounts/check-mounts.js';
 import { requireSharedSources } from './container/shared-sources.js';
+import { checkDisks } from './disks/check-disks.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
@@ -51,7 +53,15 @@ export async function chooseDockerPlan(
   };
   const nodes = await publishPorts(plan.nodes, usedPorts, { ...location, number });
   const fullPlan = { ...plan, nodes, ...engineFields(engine), ...location };
-  return { plan: fullPlan, warnings: [...warnings, ...checkNewMounts(fullPlan, home)] };
+  const diskWarnings = checkDisks(fullPlan, {
+    kernelVersion: info.KernelVersion,
+    // A virtual machine's disk cannot be queried, but it cannot outgrow the host's.
+    freeBytes: readFreeBytes(runsInVm(info) ? homedir() : info.DockerRootDir),
+  });
+  return {
+    plan: fullPlan,
+    warnings: [...warnings, ...diskWarnings, ...checkNewMounts(fullPlan, home)],
+  };
 }
 
 export function engineFields({

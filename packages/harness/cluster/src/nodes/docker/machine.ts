@@ -1,7 +1,11 @@
 // The disk, power and clock faults of a container node. Files are copied in and out with the Docker
 // API, which works on every engine and in every state of the container.
 import type Docker from 'dockerode';
-import type { PowerLossResult } from '../../model/runtime/machine-faults.js';
+import type {
+  DiskCoverage,
+  MachineRule,
+  PowerLossResult,
+} from '../../model/runtime/machine-faults.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { Machine } from '../machine/machine.js';
 import type { MachineOptions } from '../machine/machine.js';
@@ -13,8 +17,14 @@ import { toNodeState } from './container/node-container.js';
 import { machineFaultsLabel } from './engine/labels.js';
 import type { ExecResult } from './exec/exec.js';
 import { parseStoreProcess, parseUnits, waitAtMost } from './exec/units.js';
+import type { NodeDisks } from './disks/node-disks.js';
+import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 
 export type ContainerMachineOptions = MachineOptions & {
+  readonly disks: NodeDisks;
+  readonly getNode: () => NodePlan;
+  readonly cutPower: () => Promise<void>;
   readonly getContainer: () => Docker.Container;
   /** Returns undefined if the node has no container. */
   readonly inspect: () => Promise<Docker.ContainerInspectInfo | undefined>;
@@ -54,6 +64,31 @@ export class ContainerMachine extends Machine {
     return super.findUnsupportedReason();
   }
 
+  override async getDiskCoverage(): Promise<DiskCoverage> {
+    const { paths: disks } = this.#options.disks;
+    if (isStoreOnDisk(this.#options.getNode(), disks)) return { disks, store: 'disk' };
+    return { ...(await super.getDiskCoverage()), disks };
+  }
+
+  async isOutdated(): Promise<boolean> {
+    const info = await this.#options.inspect();
+    return info !== undefined && !String(info.HostConfig.CapAdd).includes('SYS_PTRACE');
+  }
+
+  async checkRule({ syncDelayMs = 0 }: Partial<MachineRule>): Promise<string | undefined> {
+    const { disks, node } = this.#options;
+    if (syncDelayMs === 0 || (await disks.canLimit())) return undefined;
+    return `slowing the disks of ${node.name} needs the cgroup I/O controller (io or blkio), which this engine does not give to containers`;
+  }
+
+  cutPower(): Promise<void> {
+    return this.#options.cutPower();
+  }
+
+  needsReboot(): Promise<boolean> {
+    return this.#options.disks.needsReboot();
+  }
+
   /**
    * Uploads one at a time, so that the latest rule is the last to arrive. `otherFiles` go into the
    * same archive, because each upload makes Docker mount the container and start a program.
@@ -63,15 +98,17 @@ export class ContainerMachine extends Machine {
       const info = await this.#options.inspect();
       if (info === undefined) return;
       const rule = { path: `${machineDir}/${ruleFileName}`, text: this.ruleText };
+      const isSlow = this.rule.syncDelayMs > 0;
       const files = supportsFaults(info) ? [...otherFiles, rule] : otherFiles;
       if (files.length > 0) await this.#upload(...files);
+      await this.#options.disks.apply(isSlow);
     });
     this.#lastUpload = upload.catch(() => undefined);
     return upload;
   }
 
   protected async isConfirmed(ruleId: string): Promise<boolean> {
-    if (!(await this.#isRunning())) return true;
+    if (!(await this.#isRunning()) || (await this.#hasOnlyRealDisks())) return true;
     return [ruleId, 'down'].includes((await this.#query(confirmationScript)).trim());
   }
 
@@ -86,14 +123,15 @@ export class ContainerMachine extends Machine {
     return (await this.#options.inspect())?.State.Running === true;
   }
 
-  protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {
+  protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult | undefined> {
     const result = this.#runPowerLoss(seed).finally(() => (this.#powerLoss = undefined));
     this.#powerLoss = result.catch(() => undefined);
     return result;
   }
 
   /** The Docker API cannot change part of a file or delete one, so the container has to do it. */
-  async #runPowerLoss(seed: number): Promise<PowerLossResult> {
+  async #runPowerLoss(seed: number): Promise<PowerLossResult | undefined> {
+    if (await this.#hasOnlyRealDisks()) return undefined;
     const info = await this.#options.inspect();
     if (info === undefined || info.State.Status === 'created')
       return { keptWrites: 0, tornWrites: 0, lostWrites: 0 };
@@ -112,6 +150,11 @@ export class ContainerMachine extends Machine {
     const output = await readSingleFile(await container.getArchive({ path: resultPath }));
     if (!output.startsWith('{')) throw new Error(output.trim());
     return JSON.parse(output) as PowerLossResult;
+  }
+
+  async #hasOnlyRealDisks(): Promise<boolean> {
+    if (this.#options.disks.paths.length === 0) return false;
+    return (await this.getDiskCoverage()).store !== 'simulated';
   }
 
   async #upload(...files: readonly ArchiveFile[]): Promise<void> {

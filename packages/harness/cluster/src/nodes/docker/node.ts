@@ -65,6 +65,14 @@ import { nameFlag, replaceNodeCommand } from '../../model/status/missing-nodes.j
 import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
 import { MountProbe } from './exec/mount-probe.js';
+import { NodeDisks } from './disks/node-disks.js';
+
+type Boot = {
+  readonly bootReport: BootReport | undefined;
+  readonly images: readonly string[];
+  readonly isHealing: boolean;
+  readonly isFirst: boolean;
+};
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
@@ -84,6 +92,7 @@ export class DockerNode implements NodeHandle {
   readonly #options: DockerNodeOptions;
   readonly #unitCache: UnitCache;
   readonly #mountProbe: MountProbe;
+  readonly #disks: NodeDisks;
   readonly #starts = new StartCoordinator(this);
   /** The pending creation, start or image change of the container. Stopping the node waits for it. */
   #containerOperation: Promise<unknown> = Promise.resolve();
@@ -107,10 +116,18 @@ export class DockerNode implements NodeHandle {
     this.#factory = new NodeContainerFactory(options);
     this.containerName = this.#factory.name;
     this.devDir = this.#factory.mountedDirs.dev;
-    this.machine = new ContainerMachine({
+    const containerOptions = {
       ...options,
       getContainer: () => this.#container,
       inspect: () => this.#inspectContainer(),
+    };
+    const paths = selectRules(options.plan.disk, options.node).map(({ path }) => path);
+    this.#disks = new NodeDisks({ ...containerOptions, paths });
+    this.machine = new ContainerMachine({
+      ...containerOptions,
+      disks: this.#disks,
+      getNode: () => this.plan,
+      cutPower: () => this.#kill((kill) => this.#disks.cutPower(kill)),
       prepareStart: () => this.#prepareStart(true, () => undefined),
       run: (script) => this.run(script),
     });
@@ -162,22 +179,14 @@ export class DockerNode implements NodeHandle {
     });
   }
 
-  async kill(): Promise<void> {
-    await this.#cancelStart();
-    const info = await this.#inspectContainer();
-    if (info === undefined) return;
-    await this.#setRestartPolicy('no');
-    if (!info.State.Running) return;
-    await this.stateCache.bypassDuring(async () => {
-      await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
-      await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
-    });
+  kill(): Promise<void> {
+    return this.#kill((kill) => this.#disks.withoutLimit(kill));
   }
 
   async pause(): Promise<void> {
     const { state } = await this.#readState();
     if (state !== 'running') throw notPausableError(this, state);
-    const pause = (): Promise<unknown> => this.#container.pause();
+    const pause = (): Promise<void> => this.#disks.withoutLimit(() => this.#container.pause());
     await this.stateCache.bypassDuring(pause).catch((error: unknown) => {
       throw this.#wrapError('paused', error);
     });
@@ -205,8 +214,12 @@ export class DockerNode implements NodeHandle {
   }
 
   /** Also replaces the rule that a previous daemon has left on the node. */
-  syncMachineRule(): Promise<void> {
-    return this.#runIfPresent('given its disk and clock faults', () => this.machine.writeRule());
+  async syncMachineRule(): Promise<void> {
+    await this.#runIfPresent('given its disk and clock faults', () => this.machine.writeRule());
+    if (!(await this.#disks.needsReboot())) return;
+    await this.kill();
+    // The boot may wait for a quorum. The status reports it if it fails.
+    this.start({ isHealing: true }).catch(() => undefined);
   }
 
   /** A node that is not running applies the routes when it boots or resumes. See member-routes.ts. */
@@ -248,7 +261,7 @@ export class DockerNode implements NodeHandle {
     await recoverImageChange(this.#containerRef);
   }
 
-  /** Kills the node, and removes its container and its volume. */
+  /** Kills the node, and removes its container and its volumes. */
   async remove(): Promise<void> {
     await this.#cancelStart();
     await this.recoverImageChange();
@@ -256,7 +269,7 @@ export class DockerNode implements NodeHandle {
     const { engine } = this.#options;
     if (exists)
       await this.stateCache.bypassDuring(() => removeContainer(engine, this.containerName));
-    await removeVolume(engine, this.#factory.volume);
+    for (const volume of this.#factory.volumes) await removeVolume(engine, volume);
   }
 
   async applySettings(settings: NodeSettings): Promise<void> {
@@ -359,6 +372,19 @@ export class DockerNode implements NodeHandle {
     return { engine, key, node: node.name, name: this.containerName };
   }
 
+  async #kill(handleDisks: (kill: () => Promise<void>) => Promise<void>): Promise<void> {
+    await this.#cancelStart();
+    const info = await this.#inspectContainer();
+    if (info === undefined) return;
+    await this.#setRestartPolicy('no');
+    if (!info.State.Running) return;
+    const kill = async (): Promise<void> => {
+      await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
+      await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
+    };
+    await this.stateCache.bypassDuring(() => handleDisks(kill));
+  }
+
   async #stopNow(): Promise<NodeStopResult> {
     await this.#waitForContainer();
     const info = await this.#inspectContainer();
@@ -399,6 +425,17 @@ export class DockerNode implements NodeHandle {
     this.#containerOperation = containerStart;
     const bootReport = await containerStart;
     throwIfCanceled();
+    const boot = { bootReport, images, isHealing, isFirst: info === undefined };
+    await this.#finishBoot(boot, throwIfCanceled).catch(async (error: unknown) => {
+      throwIfCanceled();
+      throw (await this.#disks.findMountError(this.plan.name)) ?? error;
+    });
+  }
+
+  async #finishBoot(
+    { bootReport, images, isHealing, isFirst }: Boot,
+    throwIfCanceled: () => void,
+  ): Promise<void> {
     await this.#options.onStarted(this.plan);
     if (images.length > 0) {
       const { engine } = this.#options;
@@ -406,7 +443,7 @@ export class DockerNode implements NodeHandle {
       this.#imageWarnings = [];
       await loadBootImages({ ...destination, keepsExisting: isHealing }, images)
         .catch((error: unknown) => {
-          if (info === undefined) throw error;
+          if (isFirst) throw error;
           // A missing image must not keep the user from the node's data.
           this.#imageWarnings = [errorMessage(error)];
         })

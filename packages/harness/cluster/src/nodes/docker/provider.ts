@@ -16,6 +16,7 @@ import type {
   ClusterProvider,
   Environment,
   PrepareOptions,
+  SystemImageOptions,
 } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { ClusterState, canonicalPath, readPlans } from '../../model/state/cluster-state.js';
@@ -85,13 +86,13 @@ export class DockerProvider implements ClusterProvider {
   async systemImage(
     name: string | undefined,
     onStep: (step: Step) => void,
-    { mayBuild = true, ...options }: PrepareOptions & { readonly mayBuild?: boolean } = {},
+    { mayBuild = true, needsDisks, ...options }: SystemImageOptions = {},
   ): Promise<string> {
     const { buildImages, findNodeImage, nodeImageReference } = await import('@corral/images');
     const engine = await this.#connect();
     if (name !== undefined) {
       const { requireNodeImage } = await import('./container/change-image.js');
-      await requireNodeImage(engine, name);
+      await requireNodeImage(engine, name, needsDisks);
       // Prefer the content-hash tag, which will still name the same image later. `latest` may not.
       const { RepoTags: tags } = await engine.docker.getImage(name).inspect();
       const names = engine.isPodman ? tags.map(shortenImageReference) : tags;

@@ -133,7 +133,8 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   create(node: NodePlan): DockerNode {
-    const mountPaths = selectRules(this.#plan.mount, node).map(({ path }) => path);
+    const { mount = [], disk = [] } = this.#plan;
+    const mountPaths = selectRules([...mount, ...disk], node).map(({ path }) => path);
     const dockerNode = new DockerNode({
       ...this.#options,
       node,

@@ -14,7 +14,7 @@ import {
   shadowedPaths,
 } from '../archive/migration-plan.js';
 import type { ArchiveSelection, FileChange } from '../archive/migration-plan.js';
-import { clusterFilter, nodeLabel } from '../engine/labels.js';
+import { clusterFilter, disksLabel, nodeLabel } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { removeContainer } from '../engine/removal.js';
 import { readSingleFile, pickEntries, createTar } from '../archive/tar.js';
@@ -36,7 +36,11 @@ const newContainerName = (name: string): string => `${name}-next`;
 const oldContainerName = (name: string): string => `${name}-former`;
 
 /** Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
-export async function requireNodeImage({ docker }: Engine, image: string): Promise<void> {
+export async function requireNodeImage(
+  { docker }: Engine,
+  image: string,
+  needsDisks = false,
+): Promise<void> {
   const imageInfo = await docker
     .getImage(image)
     .inspect()
@@ -47,8 +51,11 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
       });
     });
   const labels = imageInfo.Config.Labels as Readonly<Record<string, string>> | null;
-  if (labels?.[imageLabel] === 'node') return;
-  const message = `"${image}" is not a node image`;
+  const isNodeImage = labels?.[imageLabel] === 'node';
+  if (isNodeImage && (!needsDisks || disksLabel in labels)) return;
+  const message = isNodeImage
+    ? `"${image}" is from an older release of Corral, and cannot mount the disks from --disk`
+    : `"${image}" is not a node image`;
   throw new ClusterError('E_CONFIG', message, { remedies });
 }
 

@@ -28,6 +28,7 @@ import { listCode } from '../../../model/installation/code-files.js';
 import type { NodeSettings } from '../../../model/plan/cluster-plan.js';
 import { listOptionDropIns } from '../../../model/store-settings/component-options.js';
 import { requireMounts } from '../../../model/mounts/check-mounts.js';
+import { requireNodeImage } from './change-image.js';
 
 /** Where a container has its scripts and its rule for disk, power and clock faults. docker/ has the same paths. */
 export const machineDir = '/usr/lib/corral/machine';
@@ -40,7 +41,7 @@ export type ContainerSource = Pick<
 
 export class NodeContainerFactory {
   readonly name: string;
-  readonly volume: string;
+  readonly volumes: readonly string[];
   readonly mountedDirs: MountedDirs;
   #options: DockerNodeOptions;
 
@@ -48,7 +49,7 @@ export class NodeContainerFactory {
     const { key, node } = options;
     this.#options = options;
     this.name = resourceName(key, node.name);
-    this.volume = getVolumeName(options);
+    this.volumes = Object.values(getVolumeNames(options));
     this.mountedDirs = getMountedDirs(options);
   }
 
@@ -69,6 +70,7 @@ export class NodeContainerFactory {
     requireMounts(plan, [node]);
     const configFiles = await this.#configFiles();
     const image = pinnedImage ?? (await this.#options.image());
+    if (selectRules(plan.disk, node).length > 0) await requireNodeImage(engine, image, true);
     // Development code may write other unit files than the installed coreos-cloudinit.
     const units = 'coreos-cloudinit' in listCode(this.mountedDirs.dev) ? [] : unitFiles(node);
     await this.mountedDirs.writeInitialFiles([...configFiles, ...units]);
@@ -119,7 +121,12 @@ export class NodeContainerFactory {
       caCert: await getCaCert(),
       publicKey: await publicKey(),
     });
-    const machineFiles = Object.entries(this.#options.machineFiles()).map(([name, text]) => ({
+    const disks = selectRules(plan.disk, node).map(({ bytes, path }) => `${bytes} ${path}\n`);
+    const machineTexts = {
+      ...this.#options.machineFiles(),
+      ...(disks.length > 0 && { disks: disks.join('') }),
+    };
+    const machineFiles = Object.entries(machineTexts).map(([name, text]) => ({
       path: `${machineDir}/${name}`,
       text,
     }));
@@ -146,7 +153,7 @@ export async function buildContainerOptions(
     ...container,
     key,
     node,
-    volume: getVolumeName(source),
+    ...getVolumeNames(source),
     mountedDirs: getMountedDirs(source),
     discoveryAddress: clusterNetwork(plan.number).discovery,
     etcd: plan.etcd?.file,
@@ -160,6 +167,11 @@ export function getMountedDirs({ clusterDir, node, plan }: ContainerSource): Mou
   return new MountedDirs(join(clusterDir, 'nodes', node.name), plan);
 }
 
-function getVolumeName({ key, node }: ContainerSource): string {
-  return resourceName(key, `${node.name}-docker`);
+function getVolumeNames({ key, node, plan }: ContainerSource): {
+  readonly volume: string;
+  readonly diskVolume?: string;
+} {
+  const volume = resourceName(key, `${node.name}-docker`);
+  if (selectRules(plan.disk, node).length === 0) return { volume };
+  return { volume, diskVolume: resourceName(key, `${node.name}-disks`) };
 }

@@ -13,6 +13,7 @@ import type { MountedDirs } from './mounted-dirs.js';
 import { resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { limitedLogConfig } from '../engine/log-config.js';
+import { diskFilesDir, loopDeviceRules } from '../engine/disk-tool.js';
 
 export type NodeContainerSpec = {
   readonly key: ClusterKey;
@@ -23,6 +24,8 @@ export type NodeContainerSpec = {
   readonly name: string;
   /** The name of the volume for the Docker daemon inside the node. */
   readonly volume: string;
+  /** The name of the volume for the files behind the node's disks, if it has any. */
+  readonly diskVolume?: string | undefined;
   readonly mountedDirs: MountedDirs;
   readonly discoveryAddress: string;
   /** The host path of the etcd binary, if the node runs real etcd. */
@@ -113,6 +116,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
         'label=disable',
       ],
       ...cgroupConfig,
+      ...(spec.diskVolume !== undefined && { DeviceCgroupRules: loopDeviceRules }),
       Init: false,
       RestartPolicy: { Name: 'on-failure' },
       LogConfig: limitedLogConfig,
@@ -145,22 +149,24 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
 }
 
 function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
-  const { key, node, volume, mountedDirs, etcd, data, hostMounts = [] } = spec;
+  const { key, node, volume, diskVolume, mountedDirs, etcd, data, hostMounts = [] } = spec;
+  const toVolumeMount = (name: string, path: string): Docker.MountSettings => ({
+    Type: 'volume',
+    Source: name,
+    Target: path,
+    VolumeOptions: {
+      NoCopy: true,
+      Labels: nodeLabels(key, node),
+      DriverConfig: { Name: 'local', Options: {} },
+    },
+  });
   return [
     ...mountedDirs.mounts,
     ...hostMounts.map(toBindMount),
     ...(etcd === undefined ? [] : [readOnlyMount(etcd, etcdPathOnNode.docker)]),
     ...(data === undefined ? [] : [readOnlyMount(data, initialDataContainerPath)]),
-    {
-      Type: 'volume',
-      Source: volume,
-      Target: '/var/lib/docker',
-      VolumeOptions: {
-        NoCopy: true,
-        Labels: nodeLabels(key, node),
-        DriverConfig: { Name: 'local', Options: {} },
-      },
-    },
+    toVolumeMount(volume, '/var/lib/docker'),
+    ...(diskVolume === undefined ? [] : [toVolumeMount(diskVolume, diskFilesDir)]),
   ];
 }
 

@@ -16,6 +16,7 @@ import {
 import type { ClusterKey, Labels } from './labels.js';
 import { removeNetwork } from './network.js';
 import { removeContainer, removeVolume } from './removal.js';
+import { diskFilesDir, runDiskTool } from './disk-tool.js';
 
 /**
  * Covers the clusters in `home` that have a network and at least one node on the engine. If a plan
@@ -120,6 +121,15 @@ async function listAll(
   return { containers, volumes, networks };
 }
 
+/** A program whose write is held back cannot be killed. A node that fails here may still be removable. */
+async function liftDiskLimits(engine: Engine, key: ClusterKey): Promise<void> {
+  const lifts = (await listNodes(engine, key)).map(async ({ Id: id, Mounts: mounts }) => {
+    if (!mounts.some(({ Destination: path }) => path === diskFilesDir)) return;
+    await runDiskTool(engine, key, await engine.docker.getContainer(id).inspect(), 'lift');
+  });
+  await Promise.allSettled(lifts);
+}
+
 /**
  * Repeats until no resource is left, because one can appear late if a process died while Docker was
  * creating it. Throws ClusterError E_FAILED if some remain.
@@ -134,6 +144,7 @@ export async function destroyCluster(
     volumes: [],
     networks: [],
   };
+  await liftDiskLimits(engine, key);
   const deadline = clock.now() + destroyTimeoutMs;
   for (;;) {
     const resources = await listResources(engine, clusterFilter(key));

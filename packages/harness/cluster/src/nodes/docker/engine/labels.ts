@@ -26,6 +26,8 @@ export const caCertLabel = 'io.corral.ca';
 export const reportsBootLabel = 'io.corral.tells-boot';
 /** Marks a node whose image supports disk, power and clock faults. It is inherited from the image too. */
 export const machineFaultsLabel = 'io.corral.machine-faults';
+/** Marks an image that can mount the disks from `--disk`. */
+export const disksLabel = 'io.corral.disks';
 
 export type ClusterKey = { readonly home: string; readonly name: string };
 

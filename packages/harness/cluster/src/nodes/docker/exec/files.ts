@@ -14,6 +14,7 @@ import { tarPackCommand, toTarError, tarUnpackCommand } from '../../access/host-
 import { mapArchive } from '../../access/tar-transform.js';
 import { collectOutput } from './exec.js';
 import { execStreaming } from './streaming-exec.js';
+import { isWithin, pathsOverlap } from '../../../model/mounts/path-overlap.js';
 
 const messageBytesMax = 16_384;
 /** The bits of Go's os.FileMode, in which Docker reports a file's type. */
@@ -23,6 +24,8 @@ const modeSpecialFile = 2 ** 26 + 2 ** 25 + 2 ** 24 + 2 ** 21 + 2 ** 19;
 export type DockerFilesOptions = {
   readonly node: string;
   readonly isRunning: boolean;
+  /** The paths from `--disk`. */
+  readonly disks?: readonly string[];
   readonly container: () => Promise<Docker.Container>;
 };
 
@@ -57,6 +60,7 @@ export class DockerFiles implements FileAccess {
     if (!this.#options.isRunning) {
       const container = await this.#options.container();
       const path = name === '.' ? `${dir}/.` : posix.join(dir, name);
+      this.#rejectDisk(path, pathsOverlap);
       const archive = await container.getArchive({ path });
       return pipeline(archive, new PassThrough(), () => undefined);
     }
@@ -76,6 +80,7 @@ export class DockerFiles implements FileAccess {
   async unpack(dir: string, archive: Readable): Promise<void> {
     const displayPath = `${this.prefix}${dir}`;
     if (!this.#options.isRunning) {
+      this.#rejectDisk(dir, pathsOverlap);
       await this.#unpackViaArchiveApi(dir, archive);
       return;
     }
@@ -110,6 +115,7 @@ export class DockerFiles implements FileAccess {
   }
 
   async #kindViaArchiveApi(path: string, follow: boolean): Promise<FileKind | undefined> {
+    this.#rejectDisk(path);
     const container = await this.#options.container();
     try {
       const response = (await container.infoArchive({ path })) as IncomingMessage;
@@ -155,6 +161,15 @@ export class DockerFiles implements FileAccess {
     } catch (error) {
       throw this.#wrapError(error);
     }
+  }
+
+  /** The archive API would use the directory that the disk hides. */
+  #rejectDisk(path: string, touches = isWithin): void {
+    const { node, disks = [] } = this.#options;
+    const disk = disks.find((dir) => touches(posix.resolve('/', path), dir));
+    if (disk === undefined) return;
+    const message = `the disk at ${disk} can be accessed only while ${node} is running`;
+    throw new ClusterError('E_FAILED', message, { remedies: ['start the node, and retry'] });
   }
 
   #wrapError(error: unknown): ClusterError {

@@ -1,0 +1,38 @@
+// Checks that an engine can give nodes their disks, before anything is created. Does no I/O.
+import { ClusterError } from '@corral/kit';
+import type { ClusterPlan, PlanWarning } from '../../../model/plan/cluster-plan.js';
+import { selectRules } from '../../../model/plan/node-rules.js';
+
+export type DiskHost = {
+  readonly kernelVersion: string | undefined;
+  readonly freeBytes: number | undefined;
+};
+
+/** Throws ClusterError E_UNSUPPORTED_SYSTEM. */
+export function checkDisks(
+  plan: Pick<ClusterPlan, 'disk' | 'nodes' | 'isEngineRootless'>,
+  { kernelVersion = '', freeBytes = Infinity }: DiskHost,
+): readonly PlanWarning[] {
+  if (plan.disk === undefined) return [];
+  if (plan.isEngineRootless === true) {
+    const message = '--disk needs loop devices, which a rootless engine cannot attach';
+    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+      remedies: ["use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock"],
+    });
+  }
+  // Older kernels cannot set autoclear while they attach a device, so a crash could leave one behind.
+  if (/^([34]\.|5\.[0-7]\.)/.test(kernelVersion)) {
+    const message = `--disk needs Linux 5.8 or later, but Docker runs on ${kernelVersion}`;
+    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+      remedies: ['use a newer kernel, or omit --disk'],
+    });
+  }
+  const disks = plan.nodes.flatMap((node) => selectRules(plan.disk, node));
+  const totalBytes = disks.reduce((sum, { bytes }) => sum + bytes, 0);
+  if (totalBytes <= freeBytes) return [];
+  const [total, free] = [totalBytes, freeBytes].map((bytes) => (bytes / 2 ** 30).toFixed(1));
+  const text =
+    `the disks can grow to ${total} GiB, but only ${free} GiB are free: ` +
+    'writes fail with I/O errors once that is used up; choose smaller sizes, as in --disk /data:512M';
+  return [{ text }];
+}

@@ -1,0 +1,132 @@
+// The disks from `--disk` of one container node. Orders their faults with the node's kills and pauses.
+import type Docker from 'dockerode';
+import type { Engine } from '@corral/images/engine';
+import { ClusterError, errorMessage } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { readSingleFile } from '../archive/tar.js';
+import { machineDir } from '../container/container-factory.js';
+import { runDiskTool } from '../engine/disk-tool.js';
+import type { DiskCommand } from '../engine/disk-tool.js';
+import type { ClusterKey } from '../engine/labels.js';
+import { waitAtMost } from '../exec/units.js';
+
+export type NodeDisksOptions = {
+  readonly engine: Engine;
+  readonly key: ClusterKey;
+  readonly clock: Clock;
+  readonly paths: readonly string[];
+  readonly getContainer: () => Docker.Container;
+  /** Returns undefined if the node has no container. */
+  readonly inspect: () => Promise<Docker.ContainerInspectInfo | undefined>;
+};
+
+const exitTimeoutMs = 2_000;
+
+/** On a node without disks, the methods only run their `action`. */
+export class NodeDisks {
+  readonly paths: readonly string[];
+  readonly #options: NodeDisksOptions;
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #mayBeLimited = false;
+  /** The start time of the boot in which the disks failed, if the rule no longer asks for that. */
+  #failedBoot: string | undefined;
+
+  constructor(options: NodeDisksOptions) {
+    this.#options = options;
+    this.paths = options.paths;
+  }
+
+  /** Applies the rule that has been uploaded. A node that is down applies it when it boots. */
+  async apply(isSlow: boolean): Promise<void> {
+    if (this.paths.length === 0) return;
+    this.#mayBeLimited ||= isSlow;
+    await this.#enqueue(async () => {
+      const boot = await this.#readBoot();
+      this.#failedBoot = (await this.#run('apply')) === 'failed' ? boot : undefined;
+      this.#mayBeLimited = isSlow;
+    });
+  }
+
+  /** A file system that was shut down works again only after all its users have exited. */
+  async needsReboot(): Promise<boolean> {
+    return this.#failedBoot !== undefined && this.#failedBoot === (await this.#readBoot());
+  }
+
+  /** A program whose write is held back can be neither killed nor frozen. */
+  withoutLimit(action: () => Promise<void>): Promise<void> {
+    if (this.paths.length === 0) return action();
+    return this.#enqueue(async () => {
+      if (!this.#mayBeLimited) return action();
+      // A node that can run no command must still be killable.
+      await this.#run('lift').catch(() => undefined);
+      await action().finally(() => this.#run('apply'));
+    });
+  }
+
+  /** Drops the unsynced data, which the kernel would write back when `kill` unmounts the disks. */
+  cutPower(kill: () => Promise<void>): Promise<void> {
+    if (this.paths.length === 0) return kill();
+    return this.#enqueue(async () => {
+      if ((await this.#readBoot()) === undefined) return kill();
+      try {
+        // systemd must not restart the programs, and only a signal from outside can stop PID 1.
+        await this.#options.getContainer().kill({ signal: 'SIGSTOP' });
+        await this.#run('power-off');
+      } catch (cause) {
+        const message = `the node was killed, but its disks kept their unsynced data: ${errorMessage(cause)}`;
+        throw new ClusterError('E_FAILED', message, { cause });
+      } finally {
+        await kill();
+      }
+    });
+  }
+
+  async canLimit(): Promise<boolean> {
+    return (await this.#readStatus())[0] !== 'cannot-limit';
+  }
+
+  /** Returns why the node's last boot could not mount its disks. */
+  async findMountError(node: string): Promise<ClusterError | undefined> {
+    const reason = (await this.#readStatus()).slice(1).join(' ');
+    if (reason === '') return undefined;
+    return new ClusterError('E_FAILED', `${node} cannot mount its disk: ${reason}`, {
+      details: { node },
+      remedies: [
+        "check that the path is a directory, and that Docker's host has free space, loop devices and ext4",
+      ],
+    });
+  }
+
+  /** See `mount-disks` in docker/node. A node that has never booted has no status. */
+  async #readStatus(): Promise<readonly string[]> {
+    if (this.paths.length === 0) return [];
+    const archive = this.#options.getContainer().getArchive({ path: `${machineDir}/disk-status` });
+    return (await archive.then(readSingleFile, () => '')).trim().split('\n');
+  }
+
+  /** Succeeds if the node goes down in the meantime, because its next boot reads the rule. */
+  async #run(command: DiskCommand): Promise<string> {
+    const { engine, key, clock, inspect, getContainer } = this.#options;
+    const info = await inspect();
+    if (info === undefined) return '';
+    try {
+      return await runDiskTool(engine, key, info, command);
+    } catch (error) {
+      // Docker can report an exit late.
+      await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
+      if (command === 'power-off' || (await this.#readBoot()) === info.State.StartedAt) throw error;
+      return '';
+    }
+  }
+
+  async #readBoot(): Promise<string | undefined> {
+    const state = (await this.#options.inspect())?.State;
+    return state?.Running === true && !state.Restarting ? state.StartedAt : undefined;
+  }
+
+  #enqueue(change: () => Promise<void>): Promise<void> {
+    const result = this.#lastChange.then(change);
+    this.#lastChange = result.catch(() => undefined);
+    return result;
+  }
+}

@@ -1,0 +1,72 @@
+// Runs `disks` from docker/node on a node, even if that is paused.
+import type Docker from 'dockerode';
+import { createContainer } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
+import { collectOutput, execInContainer } from '../exec/exec.js';
+import type { ExecResult } from '../exec/exec.js';
+import { clusterLabels } from './labels.js';
+import type { ClusterKey } from './labels.js';
+import { removeContainer } from './removal.js';
+
+/** Where a node has the volume with the files behind its disks. An upgrade copies nothing from /usr. */
+export const diskFilesDir = '/usr/lib/corral/disk-files';
+/** Loop devices and /dev/loop-control. A device's number is not known until it is attached. */
+export const loopDeviceRules = ['b 7:* rwm', 'c 10:237 rwm'];
+
+export type DiskCommand = 'apply' | 'lift' | 'power-off';
+
+const timeoutMs = 45_000;
+
+/** Returns the output, or an empty string if the node is down. Throws the tool's message. */
+export async function runDiskTool(
+  engine: Engine,
+  key: ClusterKey,
+  node: Docker.ContainerInspectInfo,
+  command: DiskCommand,
+): Promise<string> {
+  if (!node.State.Running || node.State.Restarting) return '';
+  const args = ['/usr/lib/corral/disks', command];
+  // The other commands may find PID 1 stopped, which `leaf` would wait for.
+  const wrapper = command === 'apply' ? ['/usr/lib/corral/leaf'] : [];
+  const signal = AbortSignal.timeout(timeoutMs);
+  const { code, stdout, stderr } = node.State.Paused
+    ? await runInSidecar(engine, key, node, args, signal)
+    : await execInContainer(engine, node.Id, [...wrapper, ...args], undefined, signal);
+  if (code === 0) return stdout.trim();
+  throw new Error(`${stdout}${stderr}`.trim() || `disks ${command} exited with ${code}`);
+}
+
+/** The sidecar has a cgroup of its own, which is not frozen. It dies with the node's PID namespace. */
+async function runInSidecar(
+  engine: Engine,
+  key: ClusterKey,
+  node: Docker.ContainerInspectInfo,
+  args: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<ExecResult> {
+  const sidecar = await createContainer(engine, {
+    Image: node.Image,
+    Entrypoint: ['nsenter', '--target=1', '--mount', '--cgroup', ...args],
+    Labels: clusterLabels(key),
+    HostConfig: {
+      PidMode: `container:${node.Id}`,
+      NetworkMode: 'none',
+      CapAdd: ['SYS_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT'],
+      SecurityOpt: ['apparmor=unconfined', 'label=disable'],
+      DeviceCgroupRules: loopDeviceRules,
+      Init: false,
+    },
+  });
+  try {
+    const output = collectOutput();
+    const stream = await sidecar.attach({ stream: true, stdout: true, stderr: true });
+    engine.docker.modem.demuxStream(stream, output.stream, output.stream);
+    const closed = new Promise((resolve) => stream.once('close', resolve).on('error', resolve));
+    await sidecar.start();
+    const exit = (await sidecar.wait({ abortSignal })) as { readonly StatusCode: number };
+    await closed;
+    return { code: exit.StatusCode, stdout: output.text(), stderr: '' };
+  } finally {
+    await removeContainer(engine, sidecar.id);
+  }
+}
