@@ -18,6 +18,7 @@ export { hasProblem } from './model/status/status.js';
 export { roleTargets } from './model/status/targets.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { exportLogs } from './client/log-export/export-logs.js';
+export { formatDiskSize } from './model/plan/disk-size.js';
 export { loadImages } from './client/load-images.js';
 export { buildPrograms } from './client/dev/cluster-code.js';
 export { isBuildCurrent, listOutdatedCode } from './client/dev/outdated-code.js';

@@ -23,7 +23,7 @@ import { formatServiceProblems, formatUnitProblems } from '../../render/unit-pro
 import type { CommonOptions } from '../../options/output-format.js';
 import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
-import { formatMountsAndPorts } from './node-rules.js';
+import { formatNodeRules } from './node-rules.js';
 
 export type UpResult = {
   readonly cluster: Cluster;
@@ -150,7 +150,7 @@ function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: C
     (status.ports ?? [])
       .map((port) => `  port   localhost:${port} forwards to a live member\n`)
       .join('') +
-    formatMountsAndPorts(cluster.plan) +
+    formatNodeRules(cluster.plan) +
     (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
     (hasV3 ? '' : `  api    v2 only; to add the v3 API: ${enableV3Command(status.name)}\n`) +

@@ -30,6 +30,8 @@ it.each<[spec: TestSpec, file: string, variable: string, expected: object]>([
   [{ preset: 'easy' }, '', '', { central: 1, workers: 0 }],
   [{ preset: 'laptop' }, '', 'process', { runtime: 'docker' }],
   [{ loadImage: ['app'] }, '', 'process', { runtime: 'docker' }],
+  [{ disk: ['/data'] }, '', 'process', { runtime: 'docker', disk: ['/data'] }],
+  [{}, 'disk: w1,w2=/data:1G', '', { runtime: 'docker', disk: ['w1,w2=/data:1G'] }],
   [{ cloudConfigs: { w1: { file: 'a', text: '' } } }, '', '', { workers: 1 }],
   [{}, 'name: b', '', { name: expect.stringMatching(/^test-/) as unknown, central: 3, workers: 2 }],
   [{}, 'runtime: auto', '', { runtime: defaultRuntime() }],

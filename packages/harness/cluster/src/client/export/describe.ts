@@ -23,6 +23,7 @@ import {
   selectPortableSettings,
   listOmittedSettings,
 } from './omissions.js';
+import { selectRules } from '../../model/plan/node-rules.js';
 import { addNodesCommand } from '../../model/status/missing-nodes.js';
 import { selectSettings, services } from '../../model/store-settings/component-options.js';
 import { requestedSettings, toFlagEntries } from '../../model/store-settings/requested-settings.js';
@@ -70,6 +71,7 @@ export function describeForExport(
       ...omittedSettings.others,
       ...describeManualChanges(plan.nodes),
       ...describeServiceOptions(plan),
+      ...describeDisks(plan),
     ],
   };
 }
@@ -83,6 +85,15 @@ export function withFaults(
     why: 'faults can only be injected in Corral',
   }));
   return { ...cluster, omissions: [...cluster.omissions, ...faultOmissions] };
+}
+
+function describeDisks({ nodes, disk }: ClusterPlan): readonly Omission[] {
+  const groups = groupByNodes(nodes, (node) => selectRules(disk, node).map(({ path }) => path));
+  return groups.map(([, description]) => ({
+    what: `the disk ${description}`,
+    why: 'the file systems of --disk exist only in Corral',
+    instead: 'define a volume for the data of each service other than etcd',
+  }));
 }
 
 function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {

@@ -27,7 +27,7 @@ const systemPaths = Object.entries({
 const systemParentDirs = ['/opt', '/srv', '/var/cache', '/var/spool'];
 
 /** A disk starts empty and can fail, so it must also avoid the files that the system only reads. */
-const diskSystemPaths = ['/etc', ...systemPaths, '/media/root', '/var/lib/dbus', '/var/lib/dpkg'];
+const diskSystemPaths = ['/etc', ...systemPaths, '/var/lib/dbus', '/var/lib/dpkg'];
 
 export const otherPathRemedy =
   'use another path on the node, such as a new directory in /opt or /srv';
