@@ -23,7 +23,7 @@ import { createBuildError } from './disk-space.js';
 import { startTool } from './tool.js';
 import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.js';
 
-const debianSuite = 'bookworm';
+const debianSuite = 'trixie';
 const defaultMirror = 'http://deb.debian.org/debian';
 const defaultKeyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const installRemedy = 'sudo apt-get install mmdebstrap debian-archive-keyring';
