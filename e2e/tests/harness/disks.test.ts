@@ -25,7 +25,7 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
 
   /** The writer would need days, so whatever waits for it times out. */
   async function blockWriter({ skip }: TestContext): Promise<void> {
-    await cluster.slowDisk('w1', 600_000).catch((error: unknown) => {
+    await cluster.slowDisk('w1', { delayMs: 600_000 }).catch((error: unknown) => {
       skip(String(error).includes('I/O controller'), String(error));
       throw error;
     });
