@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { healthyMachineRule } from '../../src/model/runtime/machine-faults.js';
 import type {
+  DiskCoverage,
   MachineFaultControl,
   MachineRule,
   PowerLossResult,
@@ -32,6 +33,13 @@ export class MemoryMachine implements MachineFaultControl {
   rule = healthyMachineRule;
   unsupportedReason: string | undefined;
   readonly seeds: number[] = [];
+
+  getDiskCoverage(): Promise<DiskCoverage> {
+    return Promise.resolve({
+      disks: [],
+      store: this.unsupportedReason === undefined ? 'simulated' : 'none',
+    });
+  }
 
   findUnsupportedReason(): Promise<string | undefined> {
     return Promise.resolve(this.unsupportedReason);

@@ -37,6 +37,10 @@ const nodeList = {
   description: 'A node, or several separated by commas. Requests may also use roles, or `all`.',
 };
 const links = { ...list(ref('Link')), minItems: 1 };
+const published = {
+  type: 'boolean',
+  description: 'Whether the links of `client` include the ports from `--publish`.',
+};
 
 function faultSchema(
   name: NodeFaultKind | LinkFaultKind,
@@ -177,7 +181,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
     oneOf: [
       ...nodeFaultKinds.map((name) => faultSchema(name, { node: nodeList })),
       objectSchema({ kind: kind(...clusterFaultKinds) }),
-      ...linkFaultKinds.map((name) => faultSchema(name, { links })),
+      ...linkFaultKinds.map((name) => faultSchema(name, { links, 'published?': published })),
     ],
   },
   FaultRecord: objectSchema({

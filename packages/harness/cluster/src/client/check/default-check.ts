@@ -11,6 +11,7 @@ import type { ClusterStatus } from '../../model/status/status.js';
 import { listStoreAddresses } from '../../model/status/targets.js';
 import { findVersionIfApiMissing } from '../../model/store-adapters/require-api.js';
 import { preflight } from './run.js';
+import { listUnreachedMembers } from './store-disks.js';
 
 export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api' | 'faults'> & {
   /** Adds power losses. If the store does not sync, they destroy data, so the cluster must be disposable. */
@@ -44,7 +45,7 @@ export async function runDefaultCheck(
   const members = listStoreAddresses(status, undefined);
   const { apis, gaps: apiGaps } = await findApis(members[0]?.url ?? '');
   const { workers, readOnlyWorkers } = await findWorkers(status, apis);
-  const faults = chooseFaults(status, options);
+  const faults = chooseFaults(cluster, status, options);
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
   const scope = { apis, members, workers, faults, central, faultyNodesMax, canRunSequences };
@@ -113,7 +114,8 @@ async function tryWrite(url: string, api: ApiName): Promise<string> {
 }
 
 function chooseFaults(
-  { nodes, tolerates, etcd }: ClusterStatus,
+  { plan }: Cluster,
+  { nodes, tolerates }: ClusterStatus,
   { loseQuorum, isDisposable }: DefaultCheckOptions,
 ): readonly CheckFaultKind[] {
   if (tolerates === 0 && loseQuorum !== true) return [];
@@ -121,6 +123,8 @@ function chooseFaults(
     'kill',
     ...(votersOf(nodes).length > 1 ? (['partition'] as const) : []),
     'pause',
-    ...(isDisposable === true && etcd === undefined ? (['power-loss'] as const) : []),
+    ...(isDisposable === true && listUnreachedMembers(plan, votersOf(nodes)).length === 0
+      ? (['power-loss'] as const)
+      : []),
   ];
 }

@@ -16,6 +16,8 @@ import type { Remedy } from '@corral/kit';
 import { needsMachineControl } from '@corral/check/internal/faults';
 import type { Cluster } from '../cluster.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';
+import { listUnreachedMembers } from './store-disks.js';
+import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
 import { requireApi } from '../../model/store-adapters/require-api.js';
 import { describeWriteProblems } from '../../model/status/disks.js';
 import { describeProblems } from '../../model/status/problems.js';
@@ -84,9 +86,29 @@ export async function preflight(
       await cluster.checkFault(parseFault({ kind, node, ...nodeFaults[kind].chooseValues?.(0) }));
     else await checkFaultSupported(cluster, kind, names);
   }
+  requireStoreDisks(cluster, status, options.faults);
   checkSize(options, { central, tolerates: status.tolerates, name: cluster.name });
   const faultyNodesMax = options.loseQuorum === true ? central : Math.max(1, status.tolerates);
   return { status, central, faultyNodesMax };
+}
+
+function requireStoreDisks(
+  { plan }: Cluster,
+  { nodes }: ClusterStatus,
+  faults: readonly CheckFaultKind[],
+): void {
+  const fault = faults.find((kind) => kind === 'disk' || kind === 'power-loss');
+  if (fault === undefined) return;
+  const names = listUnreachedMembers(plan, votersOf(nodes));
+  if (names.length === 0) return;
+  throw new ClusterError(
+    'E_FAULT_UNAVAILABLE',
+    `fault ${fault} would miss the real etcd on ${names.join(', ')}, whose data is on no disk`,
+    {
+      details: { fault },
+      remedies: [formatDiskRemedy(storeDiskRule, plan.runtime)],
+    },
+  );
 }
 
 /** Returns the full status, also after a timeout. */

@@ -32,16 +32,18 @@ export function formatCommand(action: UserAction, cluster: string): string {
 function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
   if ('node' in spec) return [[spec.kind, spec.node, ...faultParameterFlags(spec)]];
   if (!('links' in spec)) return [clusterFaults[spec.kind].command];
+  const published = spec.published === true ? ['--published'] : [];
   if (spec.kind !== 'cut') {
     return spec.links.map(({ from, to }) => [
       spec.kind,
       `${from}:${to}`,
       ...faultParameterFlags(spec),
+      ...published,
     ]);
   }
   const { left, right, isMutual } = getPartitionSides(spec.links);
   const groups = [left.join(','), '/', right.join(',')];
-  return [['partition', ...groups, ...(isMutual ? [] : ['--one-way'])]];
+  return [['partition', ...groups, ...(isMutual ? [] : ['--one-way']), ...published]];
 }
 
 function faultParameterFlags(spec: NodeFault | LinkFault): readonly string[] {

@@ -2,7 +2,7 @@
 // of the fault kinds define them.
 import { getDescriptor } from '@corral/check/internal/faults';
 import type { FaultParameter, ParameterValues } from '@corral/check/internal/faults';
-import type { DirectedLink, Fault, LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
+import type { Fault, LinkFault, LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 import { useSignal } from '@preact/signals';
 import { Button } from '../common/components.js';
 import { faultDurationMs } from './duration-select.js';
@@ -11,7 +11,7 @@ import { performAction } from './perform-action.js';
 type Kind = NodeFaultKind | LinkFaultKind;
 
 type TargetProps = {
-  readonly target: { readonly node: string } | { readonly links: readonly DirectedLink[] };
+  readonly target: { readonly node: string } | Pick<LinkFault, 'links' | 'published'>;
   readonly disabled?: boolean;
 };
 

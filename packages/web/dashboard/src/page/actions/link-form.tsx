@@ -1,15 +1,21 @@
 // The form that injects faults on the link between two nodes, in one or both directions.
 import { linkFaultKinds, linksBetween } from '@corral/check/faults';
+import { listClientPeers } from '@corral/check/internal/faults';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { select } from '../diagram/selection.js';
 import { Button } from '../common/components.js';
+import { clusterState } from '../common/state.js';
 import { FaultButtons, FaultRows } from './fault-buttons.js';
 import { LinkTargetSelect } from './link-target-select.js';
 
 export function LinkForm({ from, to }: { readonly from: string; readonly to: string }) {
   const oneWay = useSignal(false);
   const links = linksBetween([from], [to], { oneWay: oneWay.value });
+  const published = useSignal(false);
+  const ports = clusterState.value?.status.publishedPorts ?? [];
+  const hasPorts = ports.some(({ node }) => listClientPeers(links).includes(node));
+  const target = { links, ...(hasPorts && published.value && { published: true }) };
   return (
     <>
       <div class="title">
@@ -23,10 +29,20 @@ export function LinkForm({ from, to }: { readonly from: string; readonly to: str
       </div>
       <LinkTargetSelect from={from} to={to} />
       <DirectionChoice from={from} oneWay={oneWay} />
+      {hasPorts && (
+        <label>
+          <input
+            type="checkbox"
+            checked={published.value}
+            onChange={({ currentTarget }) => (published.value = currentTarget.checked)}
+          />{' '}
+          include published ports
+        </label>
+      )}
       <div class="effect">
-        <FaultButtons kinds={linkFaultKinds} target={{ links }} />
+        <FaultButtons kinds={linkFaultKinds} target={target} />
       </div>
-      <FaultRows kinds={linkFaultKinds} target={{ links }} />
+      <FaultRows kinds={linkFaultKinds} target={target} />
     </>
   );
 }

@@ -169,10 +169,11 @@ function generateFaultCall(
     return `cluster.${spec.kind}(${formatArgs(nameExpression(spec.node), forMs)})`;
   }
   if (spec.kind === 'no-leader') return `cluster.loseLeader(${formatArgs('', forMs)})`;
+  const published = 'links' in spec && spec.published === true ? ['published: true'] : [];
   if (spec.kind === 'cut') {
     const { left, right, isMutual } = getPartitionSides(spec.links);
     const sides = `${formatGroup(left)}, ${formatGroup(right)}`;
-    return `cluster.partition(${formatArgs(sides, forMs, isMutual ? [] : ['oneWay: true'])})`;
+    return `cluster.partition(${formatArgs(sides, forMs, isMutual ? published : ['oneWay: true', ...published])})`;
   }
   const fields = [`kind: '${spec.kind}'`];
   if ('node' in spec) fields.push(`node: ${nameExpression(spec.node)}`);
@@ -180,7 +181,7 @@ function generateFaultCall(
     const links = spec.links.map(
       ({ from, to }) => `{ from: ${nameExpression(from)}, to: ${nameExpression(to)} }`,
     );
-    fields.push(`links: [${links.join(', ')}]`);
+    fields.push(`links: [${links.join(', ')}]`, ...published);
   }
   const values = 'node' in spec || 'links' in spec ? getParameterValues(spec) : {};
   for (const [name, value] of Object.entries(values))
