@@ -121,7 +121,10 @@ describeEachRuntime('faults on %s nodes', { timeout: 240_000 }, (runtime) => {
 
     const output = await fault('power-loss all');
 
-    const [, seed] = /lost power, seed (\d+) · unsynced writes: n\d lost \d+/.exec(output) ?? [];
+    const [, seed] =
+      /lost power, seed (\d+) · unsynced writes on etcd's simulated disk: n\d lost \d+/.exec(
+        output,
+      ) ?? [];
     expect(seed, output).toBeDefined();
     expect(await cluster.corral('logs', '--events')).toContain(`lost power, seed ${seed ?? ''}`);
     for (const node of urls.keys()) expect(await request(node, 'durable'), node).toBeUndefined();
@@ -144,6 +147,20 @@ describeEachRuntime('faults on %s nodes', { timeout: 240_000 }, (runtime) => {
 
     await fault('heal all');
     await expect.poll(readOffsetHours, eventually).toBe(0);
+  });
+
+  it('warns of a running unit that it misses, but not of a finished one', async () => {
+    const script = `cd /etc/systemd/system
+printf '[Service]\nExecStart=/bin/sleep 600\n' >app.service
+printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n' >done.service
+systemctl daemon-reload && systemctl start app.service done.service`;
+    await cluster.corral('exec', 'n1', '--', 'sh', '-c', script);
+
+    const { stderr } = await cluster.run('corral fault clock all --offset 1s -q'.split(' '));
+    const result: unknown = JSON.parse(await fault('power-loss n1 --no-wait -o json'));
+
+    expect(stderr).toMatch(/^warning: the fault misses app\.service on n1: .*\n$/);
+    expect(result).toMatchObject({ reach: { missed: [{ node: 'n1', units: ['app.service'] }] } });
   });
 
   it('a list of nodes is killed as one fault, and comes back when that is healed', async () => {

@@ -9,17 +9,12 @@ import {
   requireRelayedLinks,
 } from '@corral/cluster';
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
-import { systemClock } from '@corral/kit';
+import { escapeControls, systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import { parseFault } from '@corral/check';
+import { clientEndpoint, linkFaults, linksBetween, nodeFaults } from '@corral/check/faults';
 import {
-  clientEndpoint,
-  linkFaults,
-  linksBetween,
-  nodeFaults,
-  getUnsupportedReason,
-} from '@corral/check/faults';
-import {
+  formatMiss,
   needsMachineControl,
   getParameterValues,
   listClientPeers,
@@ -31,7 +26,7 @@ import type {
   DirectedLink,
   NodeFaultKind,
 } from '@corral/check/faults';
-import type { ParameterValues } from '@corral/check/internal/faults';
+import type { FaultReach, ParameterValues } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
@@ -65,16 +60,10 @@ export async function injectNodeFault(
   const { values } = readFaultParameters(kind, flags);
   const cluster = await openRunningCluster(flags, context);
   if (nodeFaults[kind].acceptsDiscovery === true && target === 'discovery') {
-    if (isValidateOnly(flags)) return;
-    await cluster.inject({ kind: 'discovery' }, { forMs: readHealAfterMs(flags.for) });
-    await reportAction(
-      cluster,
-      await cluster.status(),
-      'the discovery service is down',
-      flags,
-      context,
-    );
-    return;
+    return injectAndReport(cluster, { ...flags, wait: false }, context, {
+      inject: (options) => cluster.inject({ kind: 'discovery' }, options),
+      description: 'the discovery service is down',
+    });
   }
   const nodes = await cluster.resolveAll(target);
   const spec = parseFault({ kind, node: nodes.map(({ name }) => name).join(','), ...values });
@@ -99,14 +88,14 @@ export async function injectNodeFault(
 }
 
 function formatLosses(record: FaultRecord | undefined): string {
-  if (record?.losses === undefined) return '';
+  if (record?.losses === undefined || record.losses.length === 0) return '';
   const texts = record.losses
     .filter(({ keptWrites, tornWrites, lostWrites }) => keptWrites + tornWrites + lostWrites > 0)
     .map(
       (loss) =>
         `${loss.node} lost ${loss.lostWrites}, tore ${loss.tornWrites} and kept ${loss.keptWrites}`,
     );
-  return ` · unsynced writes: ${texts.join('; ') || 'none'}`;
+  return ` · unsynced writes on etcd's simulated disk: ${texts.join('; ') || 'none'}`;
 }
 
 function formatNodeWithRole({ name, role, raft }: NodeStatus): string {
@@ -183,7 +172,7 @@ async function createLinkFault(
   }
   const spec = parseFault({ kind, links, ...values, published });
   requireRelayedLinks(cluster.plan, spec);
-  if (check && published) await cluster.checkFault(spec);
+  if (check) await cluster.checkFault(spec);
   return spec;
 }
 
@@ -228,11 +217,11 @@ export async function loseLeader(flags: FaultFlags, context: Context): Promise<v
   requireRelayedLinks(cluster.plan, { kind: 'no-leader' });
   if (isValidateOnly(flags)) return;
   const inject = (options: FaultOptions) => cluster.loseLeader(options);
-  const { status, healedNote } = await injectAndSettle(cluster, flags, context, { inject });
+  const { status, reach, healedNote } = await injectAndSettle(cluster, flags, context, { inject });
   const { leader } = status;
   const leaderNote = leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`;
   const message = `cut all links between central nodes${healedNote === '' ? leaderNote : healedNote}`;
-  await reportAction(cluster, status, message, flags, context);
+  await reportFault(cluster, status, { description: message, reach }, flags, context);
 }
 
 export async function injectLinkFault(
@@ -247,19 +236,12 @@ export async function injectLinkFault(
   const spec = await createLinkFault(cluster, { kind, links, values }, flags);
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
   const description = `${linkText} ${linkFaults[kind].formatReport?.(texts) ?? linkFaults[kind].past}`;
-  if (Object.keys(values).length === 0) {
-    await injectAndReport(cluster, flags, context, {
-      inject: (options) => cluster.inject(spec, options),
-      description,
-    });
-    warnOfUnaffectedAddresses(cluster, links, context);
-    return;
-  }
-  // Even with `--check`, pass an unsupported fault on to `inject`, which rejects it and explains why.
-  if (isValidateOnly(flags) && getUnsupportedReason(spec, cluster.plan.runtime) === undefined)
-    return;
-  await cluster.inject(spec, { forMs: readHealAfterMs(flags.for) });
-  await reportAction(cluster, await cluster.status(), description, flags, context);
+  // A slow or lossy link causes no election to wait for.
+  const wait = flags.wait !== false && Object.keys(values).length === 0;
+  await injectAndReport(cluster, { ...flags, wait }, context, {
+    inject: (options) => cluster.inject(spec, options),
+    description,
+  });
   warnOfUnaffectedAddresses(cluster, links, context);
 }
 
@@ -319,14 +301,36 @@ async function injectAndReport(
 ): Promise<void> {
   if (isValidateOnly(flags)) return;
   const startedAt = performance.now();
-  const { status, record, healedNote } = await injectAndSettle(cluster, flags, context, fault);
+  const { status, record, reach, healedNote } = await injectAndSettle(
+    cluster,
+    flags,
+    context,
+    fault,
+  );
   const description =
     typeof fault.description === 'string' ? fault.description : fault.description(record);
   const leaderNote =
     fault.losesLeader === true && flags.wait !== false
       ? describeNewLeader(status, startedAt, fault.lostNode)
       : '';
-  await reportAction(cluster, status, `${description}${leaderNote}${healedNote}`, flags, context);
+  const message = `${description}${leaderNote}${healedNote}`;
+  await reportFault(cluster, status, { description: message, reach }, flags, context);
+}
+
+async function reportFault(
+  cluster: Cluster,
+  status: ClusterStatus,
+  fault: { readonly description: string; readonly reach: FaultReach | undefined },
+  flags: FaultFlags,
+  context: Context,
+): Promise<void> {
+  await reportAction(cluster, status, fault, flags, context);
+  warnOfMisses(fault.reach, context);
+}
+
+function warnOfMisses(reach: FaultReach | undefined, context: Context, prefix = ''): void {
+  for (const miss of reach?.missed ?? [])
+    printErr(context, `warning: ${prefix}${escapeControls(formatMiss(miss))}\n`);
 }
 
 /** `healedNote` is non-empty if the fault expired while the cluster was settling. */
@@ -338,13 +342,15 @@ async function injectAndSettle(
 ): Promise<{
   readonly status: ClusterStatus;
   readonly record: FaultRecord | undefined;
+  readonly reach: FaultReach | undefined;
   readonly healedNote: string;
 }> {
   const forMs = readHealAfterMs(flags.for);
   let healedNote = '';
+  let reach: FaultReach | undefined;
   let record: FaultRecord | undefined;
   const status = await withSettlingProgress(flags, context, async () => {
-    record = await inject({ forMs });
+    record = await inject({ forMs, onReach: (result) => void (reach = result) });
     if (flags.wait === false) return cluster.status();
     const until = record?.until ?? null;
     const remainingMs =
@@ -358,7 +364,7 @@ async function injectAndSettle(
     if (isHealed) healedNote = ` · already healed automatically (--for ${flags.for ?? ''})`;
     return settledStatus;
   });
-  return { status, record, healedNote };
+  return { status, record, reach, healedNote };
 }
 
 /** Shows a spinner, because verifying a fault and waiting for an election take seconds. */
@@ -398,9 +404,19 @@ export async function runFaultList(
     formatAge(fault.since, wallTime),
     formatFaultExpiry(fault, wallTime),
     ...(wide ? [fault.since, fault.until ?? '-'] : []),
+    fault.reach?.reached.join('; ') ?? '-',
   ]);
-  const header = ['ID', 'FAULT', 'WHERE', 'AGE', 'ENDS', ...(wide ? ['SINCE', 'UNTIL'] : [])];
+  const header = [
+    'ID',
+    'FAULT',
+    'WHERE',
+    'AGE',
+    'ENDS',
+    ...(wide ? ['SINCE', 'UNTIL'] : []),
+    'REACHED',
+  ];
   printOut(context, `${formatTable([header, ...rows])}\n`);
+  for (const { id, reach } of faults) warnOfMisses(reach, context, `#${id}: `);
 }
 
 /**

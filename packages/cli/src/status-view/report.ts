@@ -3,6 +3,7 @@ import { isSettled, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import type { FaultReach } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
@@ -38,15 +39,18 @@ export async function loadStatusView(
 export async function reportAction(
   cluster: Cluster,
   status: ClusterStatus,
-  description: string,
+  action: string | { readonly description: string; readonly reach: FaultReach | undefined },
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
-  if (format !== 'table') return printObject(context, format, status);
+  const { description, reach } = typeof action === 'string' ? { description: action } : action;
+  if (format !== 'table')
+    return printObject(context, format, { ...status, ...(reach && { reach }) });
+  const reachLine = reach === undefined ? '' : ` reached ${reach.reached.join('; ')}\n`;
   const text =
     flags.quiet === true ? '' : renderStatus(await loadStatusView(cluster, status), context);
-  printOut(context, ` ${description}\n${text}`);
+  printOut(context, ` ${description}\n${reachLine}${text}`);
   if (flags.quiet !== true && !isSettled(status, undefined)) {
     const command: Remedy = `corral status --watch${nameFlag(cluster.name)}`;
     printErr(context, `the cluster has not settled yet; to watch it: ${command}\n`);

@@ -265,7 +265,7 @@ describe('injecting and healing faults', () => {
     expect(during.leader).not.toBe(before.leader);
     expect(faultList.stdout).toMatch(
       new RegExp(
-        `^ID +FAULT +WHERE +AGE +ENDS\\n\\d+ +kill +${before.leader} +\\d+ s +when healed\\n$`,
+        `^ID +FAULT +WHERE +AGE +ENDS +REACHED\\n\\d+ +kill +${before.leader} +\\d+ s +when healed +all processes of ${before.leader}\\n$`,
       ),
     );
   });
@@ -323,7 +323,7 @@ describe('injecting and healing faults', () => {
     expect(cut.stdout).toMatch(/^ n1 -> w1 cut\n/);
     expect(cut.stderr, 'a spinner is shown while the cluster settles').toContain(' settling ');
     expect(cut.stdout).toContain('cut:n1>w1');
-    expect(faultList.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s\n$/);
+    expect(faultList.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s +the traffic .*\n$/);
   });
 
   it('injects client faults at the addresses that `corral env` prints', async () => {
@@ -341,7 +341,7 @@ describe('injecting and healing faults', () => {
     const healed = await corral('fault', 'heal', 'client');
 
     expect(refuseResult.stdout).toMatch(
-      /^ client -> n1 refused\nDEGRADED {2}3 of 3 central nodes /,
+      /^ client -> n1 refused\n reached the host's clients of etcd on n1\nDEGRADED {2}3 of 3 central nodes /,
     );
     expect(during).toContain('ECONNREFUSED');
     expect(cut.stdout).toMatch(/^ client -x- n1,n2,n3,w1\n/);
@@ -359,6 +359,8 @@ describe('injecting and healing faults', () => {
       ['kill', 'client'],
       'means the applications on this machine, and is only valid in link faults',
     ],
+    [['isolate', 'n1', '--published'], '--published needs a link with client at one end'],
+    [['reset', 'client:n1', '--published'], 'no port of n1 is published'],
     [['refuse', 'client:n9'], 'No node "n9" in "default".'],
   ])('rejects the invalid fault %j', async (args, message) => {
     const { code, stderr } = await corral('fault', ...args);
@@ -380,9 +382,11 @@ describe('injecting and healing faults', () => {
     const healed = await corral('fault', 'heal', 'n2');
 
     expect(injected.stdout).toMatch(
-      /^ cut all links between central nodes · no leader\nNO QUORUM [^]*\n {2}#\d+ +no-leader +all central nodes /,
+      /^ cut all links between central nodes · no leader\n reached .*\nNO QUORUM [^]*\n {2}#\d+ +no-leader +all central nodes /,
     );
-    expect(faultList.stdout).toMatch(/\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s\n$/);
+    expect(faultList.stdout).toMatch(
+      /\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s +the traffic .*\n$/,
+    );
     expect(healed.stdout).toMatch(/^ healed n2\nHEALTHY /);
   });
 
@@ -409,7 +413,7 @@ describe('injecting and healing faults', () => {
 
     expect(slowed.stdout).toMatch(/^ n1 -> n3 slowed: 20ms, 1mbit\n/);
     expect((JSON.parse(refused.stdout) as Status).nodes[3]?.faults).toEqual(['refuse:w1>n1']);
-    expect(reset.stdout).toMatch(/^ n1 -> n2 reset\n/);
+    expect(reset.stdout).toMatch(/^ n1 -> n2 reset\n reached the traffic of etcd /);
     expect(faults.map(({ spec }) => spec)).toEqual([
       {
         kind: 'slow',

@@ -59,11 +59,46 @@ export type FaultRecord = {
   readonly since: string;
   /** When the fault heals by itself (ISO 8601), or null if it lasts until it is healed. */
   readonly until: string | null;
-  /** For a power loss, what happened to the writes that each node had not synced. */
+  /** Absent only if an older release injected the fault. */
+  readonly reach?: FaultReach;
+  /** For a power loss, what happened to the unsynced writes of each etcd whose disk is simulated. */
   readonly losses?: readonly ({ readonly node: string } & Readonly<
     Record<'keptWrites' | 'tornWrites' | 'lostWrites', number>
   >)[];
 };
+
+/** The result of a fault that is over at once, such as `reset`. */
+export type OneShotResult = Pick<FaultRecord, 'spec' | 'reach'> &
+  Partial<Record<'id' | 'until' | 'losses', undefined>>;
+
+/** What a fault applies to, given the programs that ran when it was injected. */
+export type FaultReach = {
+  /** Phrases such as "all processes of n1". */
+  readonly reached: readonly string[];
+  /** Each entry is a warning. */
+  readonly missed: readonly FaultMiss[];
+};
+
+export const missCauses = [
+  'clock',
+  'outside-disk',
+  'process-node',
+  'old-node',
+  'published-port',
+] as const;
+
+export type FaultMiss = {
+  readonly node: string;
+  readonly cause: (typeof missCauses)[number];
+  /** Unit names, and containers as `container NAME`. Empty for `published-port`. */
+  readonly units: readonly string[];
+  readonly message: string;
+  readonly remedy: string;
+};
+
+export function formatMiss({ message, remedy }: FaultMiss): string {
+  return `${message}; fix: ${remedy}`;
+}
 
 export const faultKinds = Object.keys(faultDescriptors) as readonly Fault['kind'][];
 export const nodeFaultKinds = faultKinds.filter(isNodeKind);
@@ -197,7 +232,7 @@ export function getMachineEffect(spec: Fault): MachineEffect | undefined {
     : undefined;
 }
 
-/** Whether the kind acts inside Corral's own programs on a node. */
+/** Whether the kind acts on a node's disk or clock. */
 export function needsMachineControl(kind: string): boolean {
   const descriptor = findNodeDescriptor(kind);
   return descriptor?.machineRule !== undefined || descriptor?.losesUnsyncedData === true;

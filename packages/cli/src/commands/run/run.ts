@@ -366,7 +366,20 @@ async function runFaultCommand(
   const code = await runCli(argv, { ...context, streams, adaptError });
   if (code !== 0)
     printErr(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
+  else printNewWarnings(errorOutput, context);
   return code;
+}
+
+/** Every run injects the same faults, so their warnings would repeat. */
+const printedWarnings = new WeakMap<Context, Set<string>>();
+
+function printNewWarnings(output: string, context: Context): void {
+  const printed = printedWarnings.get(context) ?? new Set();
+  printedWarnings.set(context, printed);
+  for (const [line] of output.matchAll(/warning: .*\n/g)) {
+    if (!printed.has(line)) context.streams.stderr(`corral: ${line}`);
+    printed.add(line);
+  }
 }
 
 function reportFailure(

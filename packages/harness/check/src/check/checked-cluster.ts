@@ -26,5 +26,12 @@ export interface BreakableCluster extends CheckedCluster {
     readonly signal?: AbortSignal | undefined;
   }): Promise<ClusterView>;
   /** Resolves when the fault is active. It heals by itself after `forMs`. */
-  inject(fault: FaultSpec, options: { readonly forMs: number }): Promise<unknown>;
+  inject(fault: FaultSpec, options: InjectOptions): Promise<unknown>;
+}
+
+export type InjectOptions = { readonly forMs: number; readonly onReach?: () => void };
+
+/** A check tests only the store, so it does not warn of the other programs that a fault misses. */
+export function withoutWarnings(forMs: number): InjectOptions {
+  return { forMs, onReach: () => undefined };
 }

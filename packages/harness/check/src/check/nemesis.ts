@@ -1,5 +1,6 @@
 // The nemesis alternately injects a fault and heals the cluster until the check's time is up.
 import { seededPrng, systemClock } from '@corral/kit';
+import { withoutWarnings } from './checked-cluster.js';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { CheckOptions } from './options.js';
 import { runFaultCycle } from './fault-cycle.js';
@@ -130,7 +131,7 @@ export function createNemesisPlan(
     nameOf: ({ kind }) => kind,
     strike: async (fault, { hold, violated }) => {
       const { victims: targets, healthyAfterMs } = await runFaultCycle(cluster, fault, {
-        inject: (spec) => cluster.inject(spec, { forMs: fault.holdMs + autoHealMarginMs }),
+        inject: (spec) => cluster.inject(spec, withoutWarnings(fault.holdMs + autoHealMarginMs)),
         hold,
         signal: violated,
       });

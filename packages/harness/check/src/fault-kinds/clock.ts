@@ -1,4 +1,4 @@
-// A jump of a node's wall clock. Its monotonic clock is not affected.
+// A jump of the wall clock of Corral's programs on a node. The monotonic clock is not affected.
 import type { NodeFaultDescriptor } from './descriptor.js';
 import { formatDuration } from './parameters.js';
 
@@ -6,7 +6,7 @@ const hourMs = 3_600_000;
 
 export const clock: NodeFaultDescriptor<{ readonly offsetMs: number }> = {
   target: 'node',
-  help: "set a node's wall clock ahead or back; its monotonic clock is not affected",
+  help: "set the wall clock of Corral's programs on a node ahead or back",
   past: 'skewed',
   parameters: {
     offsetMs: {
@@ -28,8 +28,8 @@ export const clock: NodeFaultDescriptor<{ readonly offsetMs: number }> = {
   listAmounts: ({ offsetMs }) => [formatOffset(offsetMs)],
   formatLabel: ({ offsetMs }) => `clock ${formatOffset(offsetMs)}`,
   formatInjection: (nodes, { offsetMs }) =>
-    `the clock of ${nodes} was set ${formatOffset(offsetMs)}`,
-  formatHealing: (nodes) => `the clock of ${nodes} is correct again`,
+    `the clock of Corral's programs on ${nodes} was set ${formatOffset(offsetMs)}`,
+  formatHealing: (nodes) => `the clock of Corral's programs on ${nodes} is correct again`,
 };
 
 function formatOffset(offsetMs: number): string {

@@ -16,7 +16,7 @@ export const disk: NodeFaultDescriptor<Disk> = {
     delayMs: {
       flag: 'delay',
       value: 'duration',
-      help: 'time that each sync takes',
+      help: 'time that each sync takes; approximate on a --disk',
       isOptional: true,
       max: 86_400_000,
     },
@@ -53,6 +53,6 @@ function listAmounts({ delayMs = 0, full, error }: Disk): readonly string[] {
   return [
     ...(error === true ? ['faulty'] : []),
     ...(full === true ? ['full'] : []),
-    ...(delayMs > 0 ? [`slow, ${formatDuration(delayMs, ' ')} for each sync`] : []),
+    ...(delayMs > 0 ? [`slow by ${formatDuration(delayMs, ' ')}`] : []),
   ];
 }

@@ -1,7 +1,7 @@
 // A crash of a node that also loses what its programs had not synced to disk.
 import type { NodeFaultDescriptor } from './descriptor.js';
 
-/** The daemon chooses a missing seed, and records it in the fault. */
+/** The daemon chooses a missing seed, and records it in the fault if a simulated disk uses it. */
 export const powerLoss: NodeFaultDescriptor<{ readonly seed?: number | undefined }> = {
   target: 'node',
   help: 'kill a node, and drop or tear the writes that it had not synced to disk',
@@ -10,7 +10,7 @@ export const powerLoss: NodeFaultDescriptor<{ readonly seed?: number | undefined
     seed: {
       flag: 'seed',
       value: 'number',
-      help: 'seed that chooses which unsynced writes are lost (default: random)',
+      help: 'seed that chooses which unsynced writes etcd loses, except on a --disk (default: random)',
       isOptional: true,
     },
   },

@@ -410,15 +410,21 @@ export class Cluster extends FaultShorthands {
    * no healing. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    const record = await this.#daemon.call('inject', {
+    // An older daemon would ignore `published`.
+    if ('links' in spec && spec.published === true)
+      await this.replaceOutdatedDaemon((progress) => {
+        if (progress.kind === 'warning') this.warnOnce(progress.text);
+      });
+    const result = await this.#daemon.call('inject', {
       spec: await this.#resolveNodeNames(spec),
       forMs: options.forMs ?? 0,
     });
     await this.#eventReader.syncTimeline(false);
-    return record;
+    if (result?.reach !== undefined) this.reportReach(result.reach, options);
+    return result?.id === undefined ? undefined : result;
   }
 
-  /** Throws the error that `inject` would throw for a node fault before it changes anything. */
+  /** Throws the error that `inject` would throw for a fault before it changes anything. */
   async checkFault(spec: FaultSpec): Promise<void> {
     await this.#daemon.call('checkFault', { spec: await this.#resolveNodeNames(spec) });
   }

@@ -2,12 +2,17 @@
 import { linksBetween } from '@corral/check';
 import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import type { LinkFault } from '@corral/check/faults';
+import { formatMiss } from '@corral/check/internal/faults';
+import type { FaultReach, OneShotResult } from '@corral/check/internal/faults';
+import { escapeControls } from '@corral/kit';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';
 
 export type FaultOptions = {
   /** The fault heals automatically after this time. */
   readonly forMs?: number;
+  /** Receives what the fault reached and missed. Without it, each miss is printed on stderr once. */
+  readonly onReach?: (reach: FaultReach) => void;
 };
 
 type LinkFaultOptions = FaultOptions & {
@@ -26,6 +31,8 @@ type SlowLinkOptions = {
 };
 
 export abstract class FaultShorthands {
+  readonly #printedWarnings = new Set<string>();
+
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
   abstract status(options?: Partial<InspectOptions>): Promise<ClusterStatus>;
   /** Accepts a node's name, a unique prefix of its name, its role, or `client`. */
@@ -49,7 +56,7 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'power-loss', node: toList(node), seed: options.seed }, options);
   }
 
-  /** Makes each sync on a node take `delayMs`. */
+  /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */
   slowDisk(
     node: Targets,
     options: FaultOptions & { readonly delayMs: number },
@@ -67,7 +74,7 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'disk', node: toList(node), error: true }, options);
   }
 
-  /** Adds `offsetMs`, which may be negative, to a node's wall clock. */
+  /** Adds `offsetMs`, which may be negative, to the wall clock of Corral's programs on a node. */
   shiftClock(
     node: Targets,
     options: FaultOptions & { readonly offsetMs: number },
@@ -120,11 +127,15 @@ export abstract class FaultShorthands {
     from: string | readonly string[],
     to: string | readonly string[],
     options: Omit<LinkFaultOptions, 'forMs'> = {},
-  ): Promise<void> {
-    await this.#injectOnLinks(
-      { kind: 'reset', links: await this.#resolveLinks(from, to) },
-      options,
-    );
+  ): Promise<Pick<OneShotResult, 'reach'>> {
+    const result: { reach?: FaultReach } = {};
+    const onReach = (reach: FaultReach): void => {
+      result.reach = reach;
+      this.reportReach(reach, options);
+    };
+    const links = await this.#resolveLinks(from, to);
+    await this.#injectOnLinks({ kind: 'reset', links }, { ...options, onReach });
+    return result;
   }
 
   /**
@@ -154,6 +165,17 @@ export abstract class FaultShorthands {
     const { nodes } = await this.status({ units: false });
     const peers = nodes.map((peer) => peer.name).filter((name) => name !== node);
     return this.partition([node], peers, options);
+  }
+
+  protected reportReach(reach: FaultReach, { onReach }: FaultOptions): void {
+    if (onReach === undefined) for (const miss of reach.missed) this.warnOnce(formatMiss(miss));
+    else onReach(reach);
+  }
+
+  protected warnOnce(text: string): void {
+    if (this.#printedWarnings.has(text)) return;
+    this.#printedWarnings.add(text);
+    process.stderr.write(`corral: warning: ${escapeControls(text)}\n`);
   }
 
   #injectOnLinks(spec: LinkFault, options: LinkFaultOptions): Promise<FaultRecord | undefined> {

@@ -3,6 +3,7 @@
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import { parseFault } from '@corral/check';
+import type { FaultReach, OneShotResult } from '@corral/check/internal/faults';
 import type { FastifyInstance } from 'fastify';
 import type { FaultRequest } from './api-types.js';
 import { readStatus } from './status.js';
@@ -14,8 +15,12 @@ const actions: readonly NodeAction[] = ['start', 'stop', 'restart', 'reboot'];
 
 export function actionRoutes(app: FastifyInstance, source: ClusterSource): void {
   app.post('/api/v1/faults', async ({ body }) => {
-    const { spec, ...options } = parseFaultRequest(body);
-    return (await source.inject(spec, options)) ?? null;
+    const { spec, reach: wantsReach, ...options } = parseFaultRequest(body);
+    let oneShot: OneShotResult | null = null;
+    const onReach = (reach: FaultReach): void => {
+      if (wantsReach === true) oneShot = { spec, reach };
+    };
+    return (await source.inject(spec, { ...options, onReach })) ?? oneShot;
   });
   app.post('/api/v1/heal', async ({ body }) => {
     await source.heal(parseHealTarget(body));
@@ -38,10 +43,16 @@ export function actionRoutes(app: FastifyInstance, source: ClusterSource): void 
   });
 }
 
-function parseFaultRequest(body: unknown): FaultRequest {
-  const { spec, forMs } = requireObject(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
+function parseFaultRequest(body: unknown): FaultRequest & Pick<OneShotResult, 'spec'> {
+  const {
+    spec,
+    forMs,
+    reach = false,
+  } = requireObject(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
+  if (typeof reach !== 'boolean') throw invalidFieldError('reach', 'true or false');
   return {
     spec: parseFault(spec),
+    reach,
     ...(forMs === undefined ? {} : { forMs: requireNonNegativeInteger('forMs', forMs) }),
   };
 }

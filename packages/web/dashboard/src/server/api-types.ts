@@ -32,6 +32,9 @@ export type StatusResponse = {
 };
 
 export type FaultRequest = {
+  /** Makes an instantaneous fault respond with its spec and reach instead of null. */
+  readonly reach?: boolean;
+
   readonly spec: FaultSpec;
   /** Heal the fault automatically after this many milliseconds. */
   readonly forMs?: number;

@@ -2,7 +2,7 @@
 // which later versions may add.
 import { supportedRequestFaultKinds } from '@corral/cluster';
 import { linkFaultKinds, nodeFaultKinds, clusterFaultKinds } from '@corral/check/faults';
-import { listParameters, toParameterSchema } from '@corral/check/internal/faults';
+import { listParameters, missCauses, toParameterSchema } from '@corral/check/internal/faults';
 import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -189,6 +189,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
     spec: ref('FaultSpec'),
     since: time,
     until: orNull(time),
+    'reach?': ref('FaultReach'),
     'losses?': {
       ...list(
         objectSchema({
@@ -198,10 +199,31 @@ export const schemas: Readonly<Record<string, Schema>> = {
           lostWrites: integer,
         }),
       ),
-      description: 'What a power loss did to the unsynced writes of each node.',
+      description:
+        'What a power loss did to the unsynced writes of each etcd whose disk is simulated.',
+    },
+  }),
+  OneShotResult: objectSchema({ spec: ref('FaultSpec'), reach: ref('FaultReach') }),
+  FaultReach: objectSchema({
+    reached: list(string),
+    missed: {
+      ...list(
+        objectSchema({
+          node: string,
+          cause: kind(...missCauses),
+          units: list(string),
+          message: string,
+          remedy: string,
+        }),
+      ),
+      description: 'Warnings about the programs and ports that the fault does not reach.',
     },
   }),
   FaultOrder: objectSchema({
+    'reach?': {
+      type: 'boolean',
+      description: 'Makes an instantaneous fault respond with its reach instead of null.',
+    },
     spec: ref('FaultSpec'),
     'forMs?': {
       ...integer,

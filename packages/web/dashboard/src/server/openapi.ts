@@ -84,11 +84,15 @@ const paths: Readonly<Record<string, Operation>> = {
     }),
   },
   '/api/v1/faults': {
-    post: operation('Inject a fault', json(orNull(ref('FaultRecord'))), {
-      description:
-        'Responds when the fault is active. The response is null for an instantaneous fault, such as `reset`.',
-      requestBody: { required: true, ...json(ref('FaultOrder')) },
-    }),
+    post: operation(
+      'Inject a fault',
+      json(orNull({ anyOf: [ref('FaultRecord'), ref('OneShotResult')] })),
+      {
+        description:
+          'Responds when the fault is active. The response is null for an instantaneous fault, such as `reset`, unless the request sets `reach`.',
+        requestBody: { required: true, ...json(ref('FaultOrder')) },
+      },
+    ),
   },
   '/api/v1/heal': {
     post: operation('Heal faults', json(ref('Standing')), {

@@ -36,6 +36,13 @@ const cases: readonly (readonly [UserAction, string])[] = [
   [{ kind: 'fault', spec: { kind: 'cut', links: [link] } }, 'fault partition n1 / n3 --one-way'],
   [{ kind: 'fault', spec: { kind: 'refuse', links: [link] } }, 'fault refuse n1:n3'],
   [
+    {
+      kind: 'fault',
+      spec: { kind: 'cut', links: linksBetween(['client'], ['n1']), published: true },
+    },
+    'fault partition client / n1 --published',
+  ],
+  [
     { kind: 'fault', spec: { kind: 'drop', links: [link], lossRatio: 0.3 } },
     'fault drop n1:n3 --loss 30%',
   ],

@@ -6,15 +6,14 @@ import type { ClusterWaiter } from '../../cluster-waiter.js';
 import type { FaultSpec } from '../../faults.js';
 import { linksBetween } from '../../faults.js';
 import type { RecordingClient } from '../../workload/recording-client.js';
+import { withoutWarnings } from '../checked-cluster.js';
+import type { InjectOptions } from '../checked-cluster.js';
 
 /** The part of a cluster's interface that a sequence needs. It must have at least three voting members. */
 export interface SequenceCluster {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy' | 'leader' | 'roles' | 'until'>;
   status(options: { readonly units: false }): Promise<ClusterView>;
-  inject(
-    fault: FaultSpec,
-    options: { readonly forMs: number },
-  ): Promise<{ readonly id: number } | undefined>;
+  inject(fault: FaultSpec, options: InjectOptions): Promise<{ readonly id: number } | undefined>;
   heal(target?: { readonly id: number }): Promise<unknown>;
 }
 
@@ -91,7 +90,7 @@ export async function inject(
   cluster: SequenceCluster,
   fault: FaultSpec,
 ): Promise<() => Promise<unknown>> {
-  const record = await cluster.inject(fault, { forMs: autoHealMs });
+  const record = await cluster.inject(fault, withoutWarnings(autoHealMs));
   return async () => record && cluster.heal({ id: record.id });
 }
 

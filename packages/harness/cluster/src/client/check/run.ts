@@ -208,6 +208,7 @@ async function checkFaultSupported(
   if (values === undefined) return;
   const record = await cluster.inject(parseFault({ kind, links, ...values }), {
     forMs: probeFaultMs,
+    onReach: () => undefined,
   });
   if (record !== undefined) await cluster.heal({ id: record.id });
 }

@@ -5,6 +5,7 @@ import { errorFields } from '@corral/kit/internal';
 import type { FaultRecord, FaultSpec } from '@corral/check';
 import { getAffectedNodes } from '@corral/check/faults';
 import { takesDown } from '@corral/check/internal/faults';
+import type { OneShotResult } from '@corral/check/internal/faults';
 import { bootCluster, joinNames } from './boot.js';
 import { BootRoster } from './boot-roster.js';
 import { resetCluster } from './reset.js';
@@ -240,8 +241,8 @@ export class Controller implements ControllerParts {
     await Promise.all(this.nodes.list().map((handle) => handle.kill()));
   }
 
-  /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
-  async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+  /** Throws ClusterError. */
+  async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
     requireRelayedLinks(this.nodes.plan, spec);
     if (spec.kind === 'power-loss' && this.nodes.plan.runtime === 'docker') {
       // The killed container must start once to drop its unsynced writes.

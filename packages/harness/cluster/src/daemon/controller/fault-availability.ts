@@ -9,55 +9,57 @@ import {
   needsMachineControl,
 } from '@corral/check/internal/faults';
 import { formatList } from '../../model/events/describe-fault.js';
-import type { ClusterPlan, RuntimeKind } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
+import type { DiskCoverage } from '../../model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
 
-type ClusterFeatures = Pick<ClusterPlan, 'etcd' | 'publish'> & { readonly runtime: RuntimeKind };
-
-/** `handles` are the nodes that the fault affects. Throws ClusterError E_FAULT_UNAVAILABLE. */
+/**
+ * `handles` are the nodes that the fault affects. For a disk fault or a power loss, returns the
+ * coverage of each, which is too slow to query twice. Throws ClusterError E_FAULT_UNAVAILABLE.
+ */
 export async function requireAvailable(
   spec: Fault,
   handles: readonly NodeHandle[],
-  cluster: ClusterFeatures,
-): Promise<void> {
+  cluster: ClusterPlan,
+): Promise<readonly (DiskCoverage | undefined)[]> {
   rejectIfUnsupported(spec, getUnsupportedReason(spec, cluster.runtime));
-  if (needsMachineControl(spec.kind))
-    await Promise.all(handles.map((handle) => requireMachineControl(spec, handle, cluster)));
-  if (!('links' in spec) || spec.published !== true) return;
-  const peers = listClientPeers(spec.links);
-  const hasPorts = handles.some(
-    ({ plan }) => peers.includes(plan.name) && selectRules(cluster.publish, plan).length > 0,
-  );
-  if (hasPorts) return;
-  rejectIfUnsupported(spec, `no port of ${formatList(peers)} is published`, [
-    'omit --published, or publish a port with --publish',
-  ]);
+  if ('links' in spec && spec.published === true) {
+    const peers = listClientPeers(spec.links);
+    const hasPorts = handles.some(
+      ({ plan }) => peers.includes(plan.name) && selectRules(cluster.publish, plan).length > 0,
+    );
+    rejectIfUnsupported(
+      spec,
+      hasPorts ? undefined : `no port of ${formatList(peers)} is published`,
+      ['omit --published, or publish a port with --publish'],
+    );
+  }
+  if (!needsMachineControl(spec.kind)) return [];
+  return Promise.all(handles.map((handle) => requireMachineControl(spec, handle, cluster)));
 }
 
 async function requireMachineControl(
   spec: Fault,
   { machine, plan }: NodeHandle,
-  { runtime, etcd }: ClusterFeatures,
-): Promise<void> {
+  { runtime, etcd }: ClusterPlan,
+): Promise<DiskCoverage | undefined> {
   const usesDisk = spec.kind !== 'clock';
-  if (usesDisk && machine !== undefined && (await machine.getDiskCoverage()).disks.length > 0) {
+  const coverage = usesDisk ? await machine?.getDiskCoverage() : undefined;
+  if (coverage !== undefined && coverage.disks.length > 0) {
     const effect = getMachineEffect(spec);
-    rejectIfUnsupported(spec, effect && (await machine.checkRule?.(effect)));
-    return;
-  }
-  if (etcd !== undefined) {
+    rejectIfUnsupported(spec, effect && (await machine?.checkRule?.(effect)));
+  } else if (etcd !== undefined) {
     const rule = plan.role === 'central' ? storeDiskRule : 'worker=PATH';
     const remedies = usesDisk ? [formatDiskRemedy(rule, runtime)] : [];
     rejectIfUnsupported(spec, getUnsupportedReason(spec, runtime, 'etcd'), remedies);
+  } else if (machine === undefined) {
+    rejectIfUnsupported(spec, `the runtime cannot reach the disk and clock of ${plan.name}`);
+  } else if (coverage?.store !== 'simulated') {
+    rejectIfUnsupported(spec, await machine.findUnsupportedReason());
   }
-  rejectIfUnsupported(
-    spec,
-    machine === undefined
-      ? `the runtime cannot reach the disk and clock of ${plan.name}`
-      : await machine.findUnsupportedReason(),
-  );
+  return coverage;
 }
 
 function rejectIfUnsupported(

@@ -19,17 +19,25 @@ import {
   getParameterValues,
   takesDown,
 } from '@corral/check/internal/faults';
-import type { NodeFault } from '@corral/check/internal/faults';
+import type { NodeFault, OneShotResult } from '@corral/check/internal/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { decideReach } from '../../model/reach/reach.js';
+import type { ReachFacts } from '../../model/reach/reach.js';
 import { healthyLinkRule, publishedEndpoint } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import { requireAvailable } from './fault-availability.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
+import { collectNodeFacts } from './reach-facts.js';
 
 /** `at` is the wall time at which the fault's injection was recorded in the event log. */
-type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
+type ActiveFault = {
+  record: FaultRecord;
+  readonly at: number;
+  readonly facts?: ReachFacts | undefined;
+  timer: Timer | undefined;
+};
 
 export type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
@@ -84,44 +92,50 @@ export class FaultManager {
 
   /**
    * Validates a fault for all its targets, so that it hits all of them or none. Throws ClusterError
-   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
+   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED. The facts about the nodes are collected here,
+   * because the fault may end the programs that it misses.
    */
-  async check(request: FaultSpec): Promise<Fault> {
+  async check(request: FaultSpec): Promise<{ readonly spec: Fault; readonly facts: ReachFacts }> {
     const spec = 'on' in request ? parseFault(request) : request;
-    const { runtime, getPlan } = this.#options;
+    const { runtime, getPlan, clock } = this.#options;
+    const plan = { ...getPlan(), runtime: runtime.kind };
     const handles = getAffectedNodes(spec).map((node) => this.#options.getHandle(node));
     if ('node' in spec && nodeFaults[spec.kind].action === 'pause' && handles.length > 1)
       await Promise.all(handles.map((handle) => requireRunning(handle, spec)));
-    await requireAvailable(spec, handles, { ...getPlan(), runtime: runtime.kind });
-    return spec;
+    const [coverages, nodeFacts] = await Promise.all([
+      requireAvailable(spec, handles, plan),
+      Promise.all(handles.map((handle) => collectNodeFacts(spec, handle, plan, clock))),
+    ]);
+    const nodes = nodeFacts.map((node, i) => ({ ...node, coverage: coverages[i] }));
+    return { spec, facts: { name: plan.name, runtime: plan.runtime, nodes } };
   }
 
   /**
    * Injects a fault, and resolves when it has taken effect. Links that it blocks are probed to
-   * verify that. Returns undefined for a one-shot fault. If `forMs` is positive, the fault heals
+   * verify that. A one-shot fault gets no ID. If `forMs` is positive, the fault heals
    * that long after it took effect, but not before the verification ends. Throws ClusterError
    * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes.
    */
-  async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+  async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
     const { runtime, clock } = this.#options;
-    const spec = await this.check(request);
+    const { spec, facts } = await this.check(request);
     // Take the event's timestamp before injecting, because applications notice that a node is dying
     // before all its processes have exited.
     const at = clock.wallTime();
     if ('links' in spec && getLinkEffect(spec) === undefined) {
       for (const link of this.#affectedLinks(spec)) await runtime.resetLink(link);
       this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
-      return undefined;
+      return { spec, reach: decideReach(spec, facts) };
     }
     if ('node' in spec && getMachineEffect(spec) === undefined)
-      return this.#takeDown(spec, at, forMs);
+      return this.#takeDown(spec, facts, at, forMs);
     if (spec.kind === 'discovery') {
       await runtime.discovery.stop();
-      return this.#healAfter(this.#register(spec, at), forMs, clock.now());
+      return this.#healAfter(this.#register(spec, facts, at), forMs, clock.now());
     }
     // Throws before the fault is registered if there are no links between members.
     this.#affectedLinks(spec);
-    const record = this.#register(spec, at);
+    const record = this.#register(spec, facts, at);
     try {
       await this.#apply(spec);
       const activeSince = clock.now();
@@ -215,11 +229,11 @@ export class FaultManager {
     for (const { timer } of this.#active.values()) timer?.cancel();
   }
 
-  #register(spec: Fault, at: number): FaultRecord {
+  #register(spec: Fault, facts: ReachFacts, at: number): FaultRecord {
     this.#lastId += 1;
     const since = new Date(this.#options.clock.wallTime()).toISOString();
-    const record = { id: this.#lastId, spec, since, until: null };
-    this.#active.set(record.id, { record, at, timer: undefined });
+    const record = { id: this.#lastId, spec, since, until: null, reach: decideReach(spec, facts) };
+    this.#active.set(record.id, { record, at, facts, timer: undefined });
     this.#options.recordEvent?.({ kind: 'fault', fault: record.id, spec }, at);
     return record;
   }
@@ -244,11 +258,21 @@ export class FaultManager {
   }
 
   /** If the action fails on some nodes, the fault is still registered for the others, so that they can be healed. */
-  async #takeDown(request: NodeFault, at: number, forMs: number): Promise<FaultRecord> {
+  async #takeDown(
+    request: NodeFault,
+    facts: ReachFacts,
+    at: number,
+    forMs: number,
+  ): Promise<FaultRecord> {
     const { getHandle, chooseSeed, clock } = this.#options;
     const { action = 'kill', losesUnsyncedData } = nodeFaults[request.kind];
     const seed = losesUnsyncedData && Number(getParameterValues(request)['seed'] ?? chooseSeed());
-    const spec = seed === undefined ? request : { ...request, seed };
+    const simulated = facts.nodes
+      .filter(({ coverage }) => coverage?.store === 'simulated')
+      .map(({ name }) => name);
+    // Only a simulated loss follows the seed, and can be counted.
+    const spec =
+      seed === undefined ? request : { ...request, seed: simulated.length > 0 ? seed : undefined };
     // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
     this.#injecting.add(spec);
     const nodes = getAffectedNodes(spec);
@@ -264,12 +288,13 @@ export class FaultManager {
     this.#injecting.delete(spec);
     if (succeeded.length === 0) throw errors[0];
     for (const node of succeeded) this.forgetNode(node, at);
-    let record = this.#register(withNodes(spec, succeeded), at);
+    let record = this.#register(withNodes(spec, succeeded), facts, at);
     try {
       if (losses !== undefined) {
-        record = { ...record, losses: await losses };
+        const counts = (await losses).filter(({ node }) => simulated.includes(node));
+        record = { ...record, losses: counts };
         const fault = this.#active.get(record.id);
-        if (fault !== undefined) fault.record = { ...record, spec: fault.record.spec };
+        if (fault !== undefined) fault.record = { ...fault.record, losses: counts };
       }
     } finally {
       record = this.#healAfter(record, forMs, clock.now());
@@ -302,7 +327,7 @@ export class FaultManager {
     if (fault === undefined || !('links' in spec)) return;
     const links = spec.links.filter((link) => !involvesNode(node)(link));
     if (links.length === 0) this.#deactivate(id);
-    else fault.record = { ...fault.record, spec: { ...spec, links } };
+    else narrow(fault, { ...spec, links });
     await this.#applyLinks(
       this.#affectedLinks({ ...spec, links: spec.links.filter(involvesNode(node)) }),
     );
@@ -312,7 +337,12 @@ export class FaultManager {
   #reactivate({ id, ...fields }: FaultRecord, spec: Fault): void {
     const previous = this.#active.get(id);
     const record = { id, ...fields, spec, until: previous?.record.until ?? null };
-    this.#active.set(id, { record, at: this.#options.clock.wallTime(), timer: previous?.timer });
+    this.#active.set(id, {
+      record,
+      at: this.#options.clock.wallTime(),
+      facts: previous?.facts,
+      timer: previous?.timer,
+    });
     this.#options.recordEvent?.({ kind: 'fault', fault: id, spec });
   }
 
@@ -325,7 +355,7 @@ export class FaultManager {
       this.#deactivate(id, replacedAt);
       return;
     }
-    fault.record = { ...fault.record, spec: withNodes(spec, remaining) };
+    narrow(fault, withNodes(spec, remaining));
     const event = {
       kind: 'healed',
       fault: id,
@@ -392,6 +422,12 @@ export class FaultManager {
     const at = replacedAt === undefined ? undefined : Math.max(replacedAt, fault.at);
     this.#options.recordEvent?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
   }
+}
+
+/** Reduces a partly healed fault to `spec`. */
+function narrow(fault: ActiveFault, spec: Fault): void {
+  const { record, facts } = fault;
+  fault.record = { ...record, spec, ...(facts && { reach: decideReach(spec, facts) }) };
 }
 
 async function requireRunning(handle: NodeHandle, { kind, node }: NodeFault): Promise<void> {

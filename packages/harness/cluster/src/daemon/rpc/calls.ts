@@ -4,6 +4,7 @@ import { CallParams, ClusterError, componentNames } from '@corral/kit';
 import type { CallContext } from '@corral/kit';
 import { parseFault } from '@corral/check';
 import type { FaultRecord, FaultSpec } from '@corral/check';
+import type { OneShotResult } from '@corral/check/internal/faults';
 import { supportedRequestFaultKinds } from '../../model/runtime/request-faults.js';
 import type { RequestFaultSpec, RequestFaultStatus } from '../../model/runtime/request-faults.js';
 import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';
@@ -58,7 +59,8 @@ export type DaemonCalls = {
   >;
   readonly inject: CallSignature<
     { readonly spec: FaultSpec; readonly forMs: number },
-    FaultRecord | undefined
+    // An older daemon returns nothing for a one-shot fault.
+    FaultRecord | OneShotResult | undefined
   >;
   /** Fails as `inject` would, but changes nothing. */
   readonly checkFault: CallSignature<{ readonly spec: FaultSpec }, undefined>;

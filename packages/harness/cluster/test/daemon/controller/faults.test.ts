@@ -73,6 +73,7 @@ describe('FaultManager', () => {
       spec: { kind: 'kill', node: 'n1' },
       since: '2026-01-01T00:00:00.000Z',
       until: null,
+      reach: { reached: ['all processes of n2'], missed: [] },
     });
     expect(faultyStates).toBe('killed paused stopped');
     expect(labels).toEqual([['kill'], ['pause'], ['stop']]);

@@ -3,6 +3,7 @@
 import type { NodeAction, NodeStatus } from '@corral/cluster';
 import { formatFaultLabel } from '@corral/cluster/words';
 import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/check/faults';
+import { formatMiss } from '@corral/check/internal/faults';
 import { select, selection } from '../diagram/selection.js';
 import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
@@ -192,7 +193,7 @@ function FaultList() {
     <div>
       <h3>Active faults</h3>
       <ul class="faults">
-        {faults.slice(0, visibleFaultsMax).map(({ id, spec, until }) => (
+        {faults.slice(0, visibleFaultsMax).map(({ id, spec, until, reach }) => (
           <li key={id}>
             <span>{formatFaultLabel(spec)}</span>
             {until !== null && (
@@ -205,6 +206,12 @@ function FaultList() {
             >
               Heal
             </Button>
+            {reach !== undefined && <p class="aside">Reached {reach.reached.join('; ')}</p>}
+            {reach?.missed.map((miss) => (
+              <p key={miss.message} class="missed">
+                Warning: {formatMiss(miss)}
+              </p>
+            ))}
           </li>
         ))}
       </ul>

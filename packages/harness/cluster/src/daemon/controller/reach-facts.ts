@@ -1,0 +1,73 @@
+// Collects the facts about a node from which `decideReach` tells what a fault misses.
+import type { Clock } from '@corral/kit';
+import { linkFaults } from '@corral/check/faults';
+import type { Fault } from '@corral/check/faults';
+import { needsMachineControl } from '@corral/check/internal/faults';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { slotOf } from '../../model/plan/node-slots.js';
+import type { NodeFacts, UserProgram } from '../../model/reach/reach.js';
+import {
+  createProgramsScript,
+  isUserService,
+  parsePrograms,
+} from '../../model/reach/user-programs.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { isCentral } from '../../model/status/status.js';
+import { currentDataDirs } from '../../model/store-settings/observed-store.js';
+import { waitAtMost } from '../../nodes/docker/exec/units.js';
+
+/** Only a container node runs scripts. */
+type QueriedNode = NodeHandle & { run?(script: string): Promise<{ readonly stdout: string }> };
+
+const queryTimeoutMs = 5_000;
+
+/**
+ * Queries the node only if the fault can miss a program on it. Never rejects: the units that a node
+ * last reported stand for its programs if it is paused, or does not respond in time.
+ */
+export async function collectNodeFacts(
+  spec: Fault,
+  handle: QueriedNode,
+  plan: ClusterPlan,
+  clock: Clock,
+): Promise<NodeFacts> {
+  const node = handle.plan;
+  const isLinkFault = 'links' in spec;
+  const canMiss = isLinkFault ? plan.runtime === 'process' : needsMachineControl(spec.kind);
+  const resetsConnections = isLinkFault && linkFaults[spec.kind].resetsConnections === true;
+  const usesDisks = spec.kind === 'disk' || spec.kind === 'power-loss';
+  let programs: readonly UserProgram[] = [];
+  let isOutdated = false;
+  const query = async (): Promise<void> => {
+    isOutdated = resetsConnections && (await handle.machine?.isOutdated?.()) === true;
+    if (!canMiss && !isOutdated) return;
+    const { state, units } = await handle.inspect({ units: true, asTold: true });
+    if (state !== 'running' && state !== 'paused') return;
+    programs = await selectRunning(handle, units.map(({ name }) => name).filter(isUserService));
+    if (state === 'paused' || handle.run === undefined) return;
+    const disks = usesDisks ? selectRules(plan.disk, node).map(({ path }) => path) : [];
+    programs = parsePrograms((await handle.run(createProgramsScript(disks))).stdout) ?? programs;
+  };
+  if (canMiss || resetsConnections) await waitAtMost(clock, queryTimeoutMs, query);
+  return {
+    name: node.name,
+    slot: slotOf(node),
+    dataDir: usesDisks && isCentral(node) ? currentDataDirs(node).dataDir : undefined,
+    publishedPorts: [...new Set(selectRules(plan.publish, node).map(({ port }) => port))],
+    programs,
+    isOutdated,
+  };
+}
+
+/** A unit's state is not enough, because a finished oneshot with RemainAfterExit is active. */
+async function selectRunning(
+  handle: NodeHandle,
+  units: readonly string[],
+): Promise<readonly UserProgram[]> {
+  const programs = units.map(async (name) => {
+    const { pid } = await handle.inspect({ units: true, asTold: true, pidOf: name });
+    return pid === null ? [] : [{ name }];
+  });
+  return (await Promise.all(programs)).flat();
+}

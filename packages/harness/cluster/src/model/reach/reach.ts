@@ -1,0 +1,233 @@
+// Decides what a fault reaches, and which of the user's programs it misses. Does no I/O.
+import type { Remedy } from '@corral/kit';
+import { clientEndpoint, getAffectedNodes, linkFaults } from '@corral/check/faults';
+import type { Fault, LinkFault } from '@corral/check/faults';
+import { getMachineEffect, listClientPeers } from '@corral/check/internal/faults';
+import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
+import { formatList } from '../events/describe-fault.js';
+import type { ClusterPlan } from '../plan/cluster-plan.js';
+import type { DiskCoverage } from '../runtime/machine-faults.js';
+import { nameFlag } from '../status/missing-nodes.js';
+import { storeUnit } from '../store-settings/store-unit.js';
+import { formatDiskRemedy } from './disk-remedy.js';
+
+/** A unit or container of the user's that has a process. */
+export type UserProgram = {
+  readonly name: string;
+  /** Whether it is a container with a network of its own that does not run as root. */
+  readonly isNonRootContainer?: boolean;
+  /** A file that it has open for writing. Absent if it also has one open on a disk. */
+  readonly fileOutsideDisks?: string | undefined;
+};
+
+export type NodeFacts = {
+  readonly name: string;
+  /** The name of the node in `--disk`. */
+  readonly slot: string;
+  /** Present if the node runs a member. */
+  readonly dataDir?: string | undefined;
+  readonly publishedPorts: readonly number[];
+  readonly programs: readonly UserProgram[];
+  /** Present for disk faults and power losses. */
+  readonly coverage?: DiskCoverage | undefined;
+  readonly isOutdated?: boolean;
+};
+
+export type ReachFacts = Pick<ClusterPlan, 'name' | 'runtime'> & {
+  readonly nodes: readonly NodeFacts[];
+};
+
+/** Ignores the nodes in `facts` that the fault does not affect, or no longer affects. */
+export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
+  const affected = getAffectedNodes(spec);
+  const nodes = facts.nodes.filter(({ name }) => affected.includes(name));
+  if ('links' in spec) {
+    const parts = [
+      decideNodeLinks(spec, { ...facts, nodes }),
+      decideClientLinks(spec, { ...facts, nodes }),
+    ];
+    return {
+      reached: parts.flatMap(({ reached }) => reached),
+      missed: [
+        ...parts.flatMap(({ missed }) => missed),
+        ...nodes.flatMap((node) => findOldNodeMisses(spec, node, facts)),
+      ],
+    };
+  }
+  const processes = `all processes of ${formatNames(nodes)}`;
+  switch (spec.kind) {
+    case 'kill':
+    case 'pause':
+    case 'stop':
+      return { reached: [processes], missed: [] };
+    case 'discovery':
+      return { reached: ['the discovery service'], missed: [] };
+    case 'no-leader':
+      return { reached: [`${describeTraffic(facts)} between the central nodes`], missed: [] };
+    case 'clock':
+      return {
+        reached: [`only Corral's programs on ${formatNames(nodes)}`],
+        missed: nodes.flatMap((node) =>
+          toMisses(node, node.programs, {
+            cause: facts.runtime === 'process' ? 'process-node' : 'clock',
+            reason: "third-party programs use the host's clock",
+            remedy: 'set the time in the program itself, for example with libfaketime',
+          }),
+        ),
+      };
+    case 'disk':
+    case 'power-loss':
+      return {
+        reached: [...(spec.kind === 'disk' ? [] : [processes]), ...describeFiles(spec, nodes)],
+        missed: nodes.flatMap((node) => findFileMisses(node, facts)),
+      };
+    default:
+      return spec satisfies never;
+  }
+}
+
+function decideNodeLinks({ links }: LinkFault, facts: ReachFacts): FaultReach {
+  const ends = links
+    .map(({ from, to }) => [from, to])
+    .filter((pair) => !pair.includes(clientEndpoint));
+  if (ends.length === 0) return { reached: [], missed: [] };
+  const reached = [
+    `${describeTraffic(facts)} on ${ends.length === 1 ? 'this link' : 'these links'} between nodes`,
+  ];
+  if (facts.runtime === 'docker') return { reached, missed: [] };
+  const names = new Set(ends.flat());
+  const missed = facts.nodes
+    .filter(({ name }) => names.has(name))
+    .flatMap((node) =>
+      toMisses(node, node.programs, {
+        cause: 'process-node',
+        reason: "on process nodes, third-party programs connect to other nodes' addresses directly",
+        remedy: 'use container nodes: --runtime docker',
+      }),
+    );
+  return { reached, missed };
+}
+
+function decideClientLinks(
+  { links, published }: LinkFault,
+  { nodes, runtime }: ReachFacts,
+): FaultReach {
+  const peers = listClientPeers(links);
+  if (peers.length === 0) return { reached: [], missed: [] };
+  const reached = [
+    `the host's clients of etcd on ${formatList(peers)}`,
+    ...(runtime === 'docker' ? ['client containers'] : []),
+  ];
+  const publishers = nodes.filter(
+    ({ name, publishedPorts }) => peers.includes(name) && publishedPorts.length > 0,
+  );
+  if (publishers.length === 0) return { reached, missed: [] };
+  if (published === true)
+    return {
+      reached: [...reached, `the published ports of ${formatNames(publishers)}`],
+      missed: [],
+    };
+  const missed = publishers.map(({ name, publishedPorts }): FaultMiss => ({
+    node: name,
+    cause: 'published-port',
+    units: [],
+    message: `the fault does not include the published ports of ${name} (${publishedPorts.join(', ')})`,
+    remedy: 'add --published, or published: true in code',
+  }));
+  return { reached, missed };
+}
+
+function findOldNodeMisses(
+  { kind }: LinkFault,
+  node: NodeFacts,
+  { name }: ReachFacts,
+): readonly FaultMiss[] {
+  if (node.isOutdated !== true || linkFaults[kind].resetsConnections !== true) return [];
+  return toMisses(
+    node,
+    node.programs.filter(({ isNonRootContainer }) => isNonRootContainer === true),
+    {
+      cause: 'old-node',
+      reason: 'a node of an older release cannot reset the connections of non-root containers',
+      remedy: `corral upgrade${nameFlag(name)}`,
+    },
+  );
+}
+
+function describeTraffic({ runtime }: ReachFacts): string {
+  return runtime === 'docker'
+    ? 'the traffic of all programs'
+    : "the traffic of etcd and Corral's programs";
+}
+
+function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly string[] {
+  const { syncDelayMs = 0, diskError } = getMachineEffect(spec) ?? {};
+  const notes = [
+    ...(spec.kind === 'power-loss'
+      ? ['unsynced data discarded, uncounted and without a seed']
+      : []),
+    ...(syncDelayMs > 0 ? ['the delay is approximate'] : []),
+    ...(diskError === 'EIO' ? ['healing reboots the node'] : []),
+  ];
+  const suffix = notes.length === 0 ? '' : ` (${notes.join(', ')})`;
+  const formatDisks = ({ coverage }: NodeFacts): string => formatList(coverage?.disks ?? []);
+  const simulated = nodes.filter(({ coverage }) => coverage?.store === 'simulated');
+  const disks = [...new Set(nodes.map(formatDisks))]
+    .filter((paths) => paths !== '')
+    .map((paths) => {
+      const names = formatNames(nodes.filter((node) => formatDisks(node) === paths));
+      return `any program's files on ${names}, but only in ${paths}${suffix}`;
+    });
+  return simulated.length === 0
+    ? disks
+    : [...disks, `etcd's files on ${formatNames(simulated)} (simulated)`];
+}
+
+function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly FaultMiss[] {
+  const { programs, coverage, dataDir, slot } = node;
+  const cause = runtime === 'process' ? 'process-node' : 'outside-disk';
+  const missFiles = (missed: readonly UserProgram[], reason: string, path = 'PATH') =>
+    toMisses(node, missed, {
+      cause,
+      prefix: 'the files of ',
+      reason,
+      remedy: formatDiskRemedy(`${slot}=${path}`, runtime),
+    });
+  if (coverage === undefined || coverage.disks.length === 0)
+    return missFiles(programs, 'the node has no disk of its own');
+  const writers = programs.filter(({ fileOutsideDisks }) => fileOutsideDisks !== undefined);
+  return [
+    ...(coverage.store === 'none' && dataDir !== undefined
+      ? missFiles([{ name: storeUnit }], `${dataDir} is on no disk`, dataDir)
+      : []),
+    ...toMisses(node, writers, {
+      cause,
+      prefix: 'the files of ',
+      reason: `${writers[0]?.fileOutsideDisks ?? ''} is open for writing, and is on no disk`,
+      remedy: `put the data in ${coverage.disks.join(' or ')}, or give its directory a --disk`,
+    }),
+  ];
+}
+
+type Explanation = {
+  readonly cause: FaultMiss['cause'];
+  /** Precedes the names of the programs. */
+  readonly prefix?: string;
+  readonly reason: string;
+  readonly remedy: Remedy;
+};
+
+function toMisses(
+  { name: node }: NodeFacts,
+  programs: readonly UserProgram[],
+  { cause, prefix = '', reason, remedy }: Explanation,
+): readonly FaultMiss[] {
+  if (programs.length === 0) return [];
+  const units = programs.map(({ name }) => name);
+  const message = `the fault misses ${prefix}${formatList(units)} on ${node}: ${reason}`;
+  return [{ node, cause, units, message, remedy }];
+}
+
+function formatNames(nodes: readonly NodeFacts[]): string {
+  return formatList(nodes.map(({ name }) => name));
+}
