@@ -2,6 +2,7 @@
 import type { FaultSpec } from '../faults.js';
 import type { ClusterView } from '../cluster-view.js';
 import type { ClusterWaiter } from '../cluster-waiter.js';
+import type { InjectOptions } from '../inject-options.js';
 import type { WorkloadOptions } from '../workload/options.js';
 import type { Workload } from '../workload/workload.js';
 
@@ -27,11 +28,4 @@ export interface BreakableCluster extends CheckedCluster {
   }): Promise<ClusterView>;
   /** Resolves when the fault is active. It heals by itself after `forMs`. */
   inject(fault: FaultSpec, options: InjectOptions): Promise<unknown>;
-}
-
-export type InjectOptions = { readonly forMs: number; readonly onReach?: () => void };
-
-/** A check tests only the store, so it does not warn of the other programs that a fault misses. */
-export function withoutWarnings(forMs: number): InjectOptions {
-  return { forMs, onReach: () => undefined };
 }

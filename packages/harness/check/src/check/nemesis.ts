@@ -1,6 +1,6 @@
 // The nemesis alternately injects a fault and heals the cluster until the check's time is up.
 import { seededPrng, systemClock } from '@corral/kit';
-import { withoutWarnings } from './checked-cluster.js';
+import { withoutWarnings } from '../inject-options.js';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { CheckOptions } from './options.js';
 import { runFaultCycle } from './fault-cycle.js';

@@ -95,6 +95,16 @@ it('delivers every event across reconnections while the leader is killed and hea
   expect(JSON.parse(read.body)).toMatchObject({ node: { value: '1' } });
 });
 
+it('responds to a reset with null, or with its reach on request', async () => {
+  const spec = { kind: 'reset', links: [{ from: 'client', to: 'n1' }] };
+
+  expect(await post('faults', { spec })).toBeNull();
+  expect(await post('faults', { spec, reach: true })).toEqual({
+    spec,
+    reach: { reached: ["the host's clients of etcd on n1"], missed: [] },
+  });
+});
+
 it('serves the metrics of all members and the failover histogram', async () => {
   const { body } = await rawFetch(`${url}metrics`);
 

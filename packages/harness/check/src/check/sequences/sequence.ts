@@ -6,8 +6,8 @@ import type { ClusterWaiter } from '../../cluster-waiter.js';
 import type { FaultSpec } from '../../faults.js';
 import { linksBetween } from '../../faults.js';
 import type { RecordingClient } from '../../workload/recording-client.js';
-import { withoutWarnings } from '../checked-cluster.js';
-import type { InjectOptions } from '../checked-cluster.js';
+import { withoutWarnings } from '../../inject-options.js';
+import type { InjectOptions } from '../../inject-options.js';
 
 /** The part of a cluster's interface that a sequence needs. It must have at least three voting members. */
 export interface SequenceCluster {

@@ -73,7 +73,7 @@ describe('FaultManager', () => {
       spec: { kind: 'kill', node: 'n1' },
       since: '2026-01-01T00:00:00.000Z',
       until: null,
-      reach: { reached: ['all processes of n2'], missed: [] },
+      reach: { reached: ['all processes of n1'], missed: [] },
     });
     expect(faultyStates).toBe('killed paused stopped');
     expect(labels).toEqual([['kill'], ['pause'], ['stop']]);
@@ -127,7 +127,7 @@ describe('FaultManager', () => {
     const ruleBeforeExpiry = rule('n1>n2');
     await clock.advance(1);
 
-    expect(cutRecord?.until).toBe('2026-01-01T00:00:05.000Z');
+    expect(cutRecord.until).toBe('2026-01-01T00:00:05.000Z');
     expect(ruleBeforeExpiry?.cut).toBe(true);
     expect(rule('n1>n2')?.cut).toBe(false);
     expect(states()).toBe('running running killed');
@@ -145,7 +145,7 @@ describe('FaultManager', () => {
       const links = [{ from: 'n1', to: 'n2' }];
       const record = await faults.inject({ kind: 'cut', links }, 2_000);
       const wasCut = rule('n1>n2')?.cut;
-      const remainingMs = Date.parse(record?.until ?? '') - clock.wallTime();
+      const remainingMs = Date.parse(record.until ?? '') - clock.wallTime();
       await clock.advance(remainingMs);
       return { wasCut, remainingMs, isCut: rule('n1>n2')?.cut };
     };
@@ -374,7 +374,7 @@ describe('link faults', () => {
     const ruleAfterReset = rule('n1>n2');
     await faults.inject({ kind: 'refuse', links }, 0);
 
-    expect(resetRecord).toBeUndefined();
+    expect(resetRecord.id).toBeUndefined();
     expect(ruleAfterReset).toBeUndefined();
     expect(rule('n1>n2')?.refuse).toBe(true);
     expect(runtime.resets).toEqual(['n1>n2', 'n1>n2']);

@@ -159,7 +159,7 @@ describe('a power loss', () => {
     const record = await inject({ kind: 'power-loss', node: 'n1,n2,n3' });
 
     expect(statesAtLoss).toBe('killed killed killed');
-    expect(record?.losses?.map(({ node: name }) => name)).toEqual(['n1', 'n2', 'n3']);
+    expect(record.losses?.map(({ node: name }) => name)).toEqual(['n1', 'n2', 'n3']);
   });
 
   it('lets no node start between its kill and the loss of its data', async () => {
