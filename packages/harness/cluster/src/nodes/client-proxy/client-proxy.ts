@@ -3,17 +3,18 @@
 // are in use.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { listenBacklog, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
 import type { Clock, Prng } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
-import { connectTarget, listenRetryMs } from '../relay/connect-target.js';
+import { connectTarget } from '../relay/connect-target.js';
 import type { Admit } from '../relay/connect-target.js';
 import type { Endpoint } from '../relay/shaped-pipe.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
-import { listenBlackhole, connectTimeoutMs } from './blackhole-listener.js';
+import { listenBlackhole, connectTimeoutMs } from '../relay/blackhole-listener.js';
+import { PortListener, toListenerMode } from '../relay/port-listener.js';
+import type { CloseListener } from '../relay/port-listener.js';
 
 export type ClientProxyPlan = {
   readonly host: string;
@@ -42,9 +43,6 @@ export type ClientProxyDependencies = {
   readonly intercept: (member: Socket, url: string) => Endpoint | undefined;
 };
 
-/** Whether a port accepts connection attempts, lets them hang, or refuses them. */
-type ListenerMode = 'open' | 'blackhole' | 'closed';
-
 export class ClientProxy {
   readonly plan: ClientProxyPlan;
   readonly #dependencies: ClientProxyDependencies;
@@ -59,12 +57,12 @@ export class ClientProxy {
   constructor(plan: ClientProxyPlan, dependencies: ClientProxyDependencies) {
     this.plan = plan;
     this.#dependencies = dependencies;
-    this.#listeners = plan.targets.map(
-      ({ port, to: address }) =>
-        new PortListener({ host: plan.host, port }, dependencies.clock, (accepted) =>
-          this.#relay(accepted, address),
-        ),
-    );
+const { clock } = dependencies;
+this.#listeners = plan.targets.map(({ port, to: target }) => {
+const address = { host: plan.host, port };
+const open = (): Promise<CloseListener> => listen(address, (accepted) => this.#relay(accepted, target));
+return new PortListener({ open, blackhole: () => listenBlackhole(address, clock) }, clock);
+});
   }
 
   /** The number of connections that bypass the fault proxy. */
@@ -84,7 +82,7 @@ export class ClientProxy {
   async setState(state: ClientProxyState): Promise<void> {
     this.#state = state;
     for (const connection of this.#connections) connection.setRules(state.there, state.back);
-    const mode = toListenerMode(state);
+    const mode = toListenerMode(state.isUp, state.there, state.back);
     await Promise.all(this.#listeners.map((listener) => listener.setMode(mode)));
   }
 
@@ -144,68 +142,13 @@ function toUrl({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
 
-/**
- * If either direction is cut, new connections hang, because both accepting and refusing a
- * connection need a round trip.
- */
-function toListenerMode({ isUp, there: toNode, back: toClient }: ClientProxyState): ListenerMode {
-  if (toNode.cut || toClient.cut) return 'blackhole';
-  return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'closed';
-}
-
-class PortListener {
-  readonly #address: Address;
-  readonly #clock: Clock;
-  readonly #onConnection: (accepted: Socket) => void;
-  #desiredMode: ListenerMode = 'closed';
-  #mode: ListenerMode = 'closed';
-  #closeListener: () => Promise<void> = () => Promise.resolve();
-  #transition: Promise<void> = Promise.resolve();
-
-  constructor(address: Address, clock: Clock, onConnection: (accepted: Socket) => void) {
-    this.#address = address;
-    this.#clock = clock;
-    this.#onConnection = onConnection;
-  }
-
-  /** Transitions run one at a time, and a mode that has been superseded is skipped. */
-  setMode(mode: ListenerMode): Promise<void> {
-    this.#desiredMode = mode;
-    const transition = this.#transition.then(() => this.#applyMode());
-    this.#transition = transition.catch((error: unknown) => {
-      if (!isOutOfDescriptors(error)) return;
-      const retry = (): void => void this.setMode(this.#desiredMode).catch(() => undefined);
-      this.#clock.setTimer(listenRetryMs, retry, { background: true });
-    });
-    return transition;
-  }
-
-  async #applyMode(): Promise<void> {
-    const mode = this.#desiredMode;
-    if (mode === this.#mode) return;
-    await this.#closeListener();
-    this.#closeListener = () => Promise.resolve();
-    this.#mode = 'closed';
-    if (mode === 'open') this.#closeListener = await this.#listen();
-    if (mode === 'blackhole')
-      this.#closeListener = await listenBlackhole(this.#address, this.#clock);
-    this.#mode = mode;
-  }
-
-  async #listen(): Promise<() => Promise<void>> {
-    const server: Server = createServer(
-      { allowHalfOpen: true, pauseOnConnect: true, noDelay: true },
-      this.#onConnection,
-    );
-    server.listen({ ...this.#address, backlog: listenBacklog });
-    await once(server, 'listening');
-    // Ignore accept errors, such as running out of file descriptors. A later connection may still
-    // succeed.
-    server.on('error', () => undefined);
-    return () => {
-      // Existing connections stay open.
-      server.close();
-      return Promise.resolve();
-    };
-  }
+async function listen(address: Address, onConnection: (accepted: Socket) => void): Promise<CloseListener> {
+const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, onConnection);
+server.listen({ ...address, backlog: listenBacklog });
+await once(server, 'listening');
+// Ignore accept errors, such as running out of file descriptors. A later connection may still
+// succeed.
+server.on('error', () => undefined);
+// Existing connections stay open.
+return () => void server.close();
 }

@@ -11,7 +11,7 @@ import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { setPauseAwareTimer, systemErrorCode } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { getFileDescriptor } from '../relay/descriptor-reserve.js';
+import { getFileDescriptor } from './descriptor-reserve.js';
 
 type Address = { readonly host: string; readonly port: number };
 

@@ -1,0 +1,59 @@
+// Makes a port of the host accept connection attempts, let them hang or refuse them, as link rules require.
+import { isOutOfDescriptors } from '@corral/kit/internal';
+import type { Clock } from '@corral/kit';
+import type { LinkRule } from '../../model/runtime/runtime.js';
+import { listenRetryMs } from './connect-target.js';
+
+type ListenerMode = 'open' | 'blackhole' | 'closed';
+
+export type CloseListener = () => Promise<void> | void;
+
+/** The function that binds the port in each mode. */
+type Binders = Readonly<Record<'open' | 'blackhole', () => Promise<CloseListener>>>;
+
+/**
+ * If either direction is cut, new connections hang, because both accepting and refusing a
+ * connection need a round trip.
+ */
+export function toListenerMode(isUp: boolean, toNode: LinkRule, toClient: LinkRule): ListenerMode {
+  if (toNode.cut || toClient.cut) return 'blackhole';
+  return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'closed';
+}
+
+export class PortListener {
+ readonly #binders: Binders;
+ readonly #clock: Clock;
+  #desiredMode: ListenerMode = 'closed';
+  #mode: ListenerMode = 'closed';
+  #closeListener: CloseListener | undefined;
+  #transition: Promise<void> = Promise.resolve();
+
+constructor(binders: Binders, clock: Clock) {
+this.#binders = binders;
+this.#clock = clock;
+}
+
+get isBound(): boolean { return this.#mode !== 'closed'; }
+
+  /** Transitions run one at a time, and a mode that has been superseded is skipped. */
+  setMode(mode: ListenerMode): Promise<void> {
+    this.#desiredMode = mode;
+    const transition = this.#transition.then(() => this.#applyMode());
+    this.#transition = transition.catch((error: unknown) => {
+      if (!isOutOfDescriptors(error)) return;
+      const retry = (): void => void this.setMode(this.#desiredMode).catch(() => undefined);
+      this.#clock.setTimer(listenRetryMs, retry, { background: true });
+    });
+    return transition;
+  }
+
+  async #applyMode(): Promise<void> {
+    const mode = this.#desiredMode;
+    if (mode === this.#mode) return;
+await this.#closeListener?.();
+this.#closeListener = undefined;
+this.#mode = 'closed';
+if (mode !== 'closed') this.#closeListener = await this.#binders[mode]();
+    this.#mode = mode;
+  }
+}
