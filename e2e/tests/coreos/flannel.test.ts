@@ -183,6 +183,17 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     expect(await sh('n1', 'docker wait held && docker logs held 2>&1')).toMatch(/reset|abort/i);
   });
 
+  it('a `refuse` fault refuses connections that arrive through vxlan', async () => {
+    const script = `socat /dev/null TCP:${await fetchEchoAddress('w1')}:7,connect-timeout=20 2>&1 || true`;
+
+    await cluster.refuse('n1', 'w1');
+    const output = await sh('n1', script);
+    await cluster.heal();
+
+    expect(output).toContain('Connection refused');
+    expect(await sh('n1', script)).toBe('');
+  });
+
   it('a new subnet does not stop containers that run outside its network', async () => {
     const joinScript = `echo FLANNEL_NETWORK=10.0.0.0/16 FLANNEL_SUBNET=10.0.1.1/24 >/run/other.env
       FLANNELD_SUBNET_FILE=/run/other.env /usr/lib/corral/renew-engine`;

@@ -170,7 +170,7 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     const remainingRules = await execOnNode(cluster, serverNode, [
       'sh',
       '-c',
-      'tc class show dev eth0; tc filter show dev eth0; iptables -S CORRAL',
+      'tc class show dev eth0; tc filter show dev eth0; iptables -t mangle -S CORRAL',
     ]);
 
     expect(deliveredWithLoss).toBeGreaterThan(0);

@@ -53,6 +53,13 @@ describeEachRuntime('a published port of %s nodes', { timeout: 300_000 }, (runti
     expect(await request(port)).toBe(200);
     expect(await corral(cluster, 'env')).toContain(`CORRAL_PUBLISHED_N1_2379=127.0.0.1:${port}`);
 
+    await cluster.refuse('client', 'n1');
+    expect(await request(port)).toBe(200);
+    await cluster.refuse('client', 'n1', { published: true });
+    expect(await request(port)).toBe('ECONNREFUSED');
+    await cluster.heal();
+    expect(await request(port)).toBe(200);
+
     await cluster.kill('n1');
     expect(await request(port)).toBe('ECONNREFUSED');
     await cluster.heal();
@@ -134,6 +141,13 @@ describe.runIf(canBoot('docker'))("a user's container", { timeout: 300_000 }, ()
       await cluster.heal();
       expect(await curl('/version', 30).code, name).toBe(curlCodes.ok);
     }
+
+    // If delayed packets stayed charged to their socket, its full buffer would block the sender.
+    await cluster.slow('n1', 'client', { delayMs: 3_600_000 });
+    const address = docker('exec', id, 'hostname', '-i');
+    const send = `head -c 100000 /dev/zero | timeout 30 socat -u -b 1000 - UDP4-SENDTO:${address}:9,sndbuf=4096`;
+    expect((await execOnNode(cluster, 'n1', ['sh', '-c', send])).code).toBe(0);
+    await cluster.heal();
 
     await cluster.slow('client', 'n1', { delayMs: 10, bytesPerSecond: 10_000 });
     await cluster.slow('n1', 'client', { delayMs: 10, bytesPerSecond: 10_000 });

@@ -67,10 +67,12 @@ export class NodeSet {
       runtime,
       clock,
       logger,
+      prng: options.prng,
       getPlan: () => this.#plan,
       setPlan: (plan) => this.setPlan(plan),
       findHandle: (name) => this.handles.get(name),
     });
+    runtime.setPublishedRelays?.(this.publisher);
     this.collector = new StatusCollector({
       runtime,
       clock,

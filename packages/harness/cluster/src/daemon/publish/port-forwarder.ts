@@ -1,49 +1,118 @@
-// Forwards the connections to one port of localhost.
+// Forwards the connections to one port of localhost, and applies link rules to them as a client proxy does.
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { resetConnection } from '@corral/kit';
-import type { Listener } from '@corral/kit';
-import { bindPublishedPort } from '../../nodes/host/local-port.js';
+import { localhostAddresses, resetConnection } from '@corral/kit';
+import type { Clock, Prng } from '@corral/kit';
+import { healthyLinkRule } from '../../model/runtime/runtime.js';
+import type { LinkRule } from '../../model/runtime/runtime.js';
+import { bindPublishedPort, publishedPortError } from '../../nodes/host/local-port.js';
+import { listenBlackhole } from '../../nodes/relay/blackhole-listener.js';
 import type { Admit } from '../../nodes/relay/connect-target.js';
+import { PortListener, toListenerMode } from '../../nodes/relay/port-listener.js';
+import type { CloseListener } from '../../nodes/relay/port-listener.js';
+import { RelayedConnection } from '../../nodes/relay/relayed-connection.js';
+import type { Endpoint } from '../../nodes/relay/shaped-pipe.js';
+
+export type PortForwarderOptions = {
+  readonly hostPort: number;
+  readonly connect: () => Duplex;
+  readonly admit: Admit;
+  readonly clock: Clock;
+  readonly prng: Prng;
+};
+
+export type PortRules = { readonly toNode: LinkRule; readonly toClient: LinkRule };
+
+export const healthyPortRules: PortRules = { toNode: healthyLinkRule, toClient: healthyLinkRule };
 
 export class PortForwarder {
-  readonly #listener: Listener;
-  readonly #sockets = new Set<Socket>();
+  readonly #options: PortForwarderOptions;
+  readonly #listener: PortListener;
+  readonly #connections = new Set<RelayedConnection>();
+  #rules = healthyPortRules;
 
-  private constructor(listener: Listener) {
-    this.#listener = listener;
+  constructor(options: PortForwarderOptions) {
+    this.#options = options;
+    this.#listener = new PortListener(
+      { open: () => this.#listen(), blackhole: () => this.#listenBlackhole() },
+      options.clock,
+    );
   }
 
-  /** Throws ClusterError E_PORT_TAKEN. */
-  static async open(hostPort: number, connect: () => Duplex, admit: Admit): Promise<PortForwarder> {
-    const forwarder = new PortForwarder(await bindPublishedPort(hostPort));
-    forwarder.#listener.serve((accepted) => {
+  get isBound(): boolean {
+    return this.#listener.isBound;
+  }
+
+  /** `isUp` is the state of the node. Throws ClusterError E_PORT_TAKEN. */
+  setState(isUp: boolean, rules: PortRules): Promise<void> {
+    const { toNode, toClient } = rules;
+    // A killed container does not close its own connections.
+    if (!isUp) this.reset();
+    if (rules !== this.#rules)
+      for (const connection of this.#connections) connection.setRules(toNode, toClient);
+    this.#rules = rules;
+    return this.#listener.setMode(toListenerMode(isUp, toNode, toClient));
+  }
+
+  /** Resets both sides of every connection. */
+  reset(): void {
+    for (const connection of this.#connections) connection.reset();
+  }
+
+  close(): Promise<void> {
+    this.reset();
+    return this.#listener.setMode('closed');
+  }
+
+  async #listen(): Promise<CloseListener> {
+    const listener = await bindPublishedPort(this.#options.hostPort);
+    listener.serve((accepted) => {
       accepted.on('error', () => undefined);
-      if (admit(accepted)) forwarder.#forward(accepted, connect());
+      if (this.#options.admit(accepted)) this.#forward(accepted);
       else resetConnection(accepted);
     });
-    return forwarder;
+    return () => listener.close();
   }
 
-  /** Also resets the open connections, because a killed container does not close its own. */
-  close(): void {
-    this.#listener.close();
-    for (const socket of this.#sockets) resetConnection(socket);
+  async #listenBlackhole(): Promise<CloseListener> {
+    const { hostPort, clock } = this.#options;
+    const closers: (() => Promise<void>)[] = [];
+    for (const { isOptional = false, ...address } of localhostAddresses(hostPort)) {
+      try {
+        closers.push(await listenBlackhole(address, clock));
+      } catch (error) {
+        if (!isOptional) throw publishedPortError(hostPort, error);
+      }
+    }
+    return async () => {
+      await Promise.all(closers.map((close) => close()));
+    };
   }
 
-  #forward(accepted: Socket, target: Duplex): void {
-    this.#sockets.add(accepted);
-    accepted.on('close', () => {
-      this.#sockets.delete(accepted);
-      // After an orderly close, the target may still have data to send to the node.
-      if (accepted.readableEnded && accepted.writableFinished) return;
-      if (target instanceof Socket && !target.connecting) resetConnection(target);
-      else target.destroy(new Error('the client has reset the connection'));
-    });
-    target.on('error', () => resetConnection(accepted));
+  #forward(accepted: Socket): void {
+    const { connect, clock, prng } = this.#options;
+    const target = toEndpoint(connect());
+    const connection: RelayedConnection = new RelayedConnection(
+      { accepted, target, clock, prng },
+      () => this.#connections.delete(connection),
+    );
+    // A tunnel's stream can be aborted without an error.
     target.on('close', () => {
-      if (!target.readableEnded) resetConnection(accepted);
+      if (!target.readableEnded) connection.reset();
     });
-    accepted.pipe(target).pipe(accepted);
+    // A socket defers its reset until it has connected, which may take minutes.
+    accepted.on('close', () => {
+      if (target instanceof Socket && target.connecting) target.destroy();
+    });
+    this.#connections.add(connection);
+    connection.setRules(this.#rules.toNode, this.#rules.toClient);
+    connection.start();
   }
+}
+
+function toEndpoint(stream: Duplex): Endpoint {
+  if (stream instanceof Socket) return stream;
+  return Object.assign(stream, {
+    resetAndDestroy: () => stream.destroy(new Error('the connection was reset')),
+  });
 }

@@ -4,13 +4,21 @@
 import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { errorMessage } from '@corral/kit';
-import type { Clock, Logger, Timer } from '@corral/kit';
+import type { Clock, Logger, Prng, Timer } from '@corral/kit';
+import type { DirectedLink } from '@corral/check';
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
-import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import { publishedEndpoint } from '../../model/runtime/runtime.js';
+import type {
+  LinkRule,
+  NodeHandle,
+  NodeRuntime,
+  PublishedRelays,
+} from '../../model/runtime/runtime.js';
 import { requirePublishedPorts } from '../../nodes/host/local-port.js';
 import { DescriptorReserve } from '../../nodes/relay/descriptor-reserve.js';
 import { assignHostPorts } from './assign-ports.js';
-import { PortForwarder } from './port-forwarder.js';
+import { PortForwarder, healthyPortRules } from './port-forwarder.js';
+import type { PortRules } from './port-forwarder.js';
 
 export type PortPublisherOptions = {
   readonly runtime: Pick<NodeRuntime, 'openTunnel'>;
@@ -18,6 +26,7 @@ export type PortPublisherOptions = {
   readonly setPlan: (plan: ClusterPlan) => Promise<void>;
   readonly findHandle: (node: string) => NodeHandle | undefined;
   readonly clock: Clock;
+  readonly prng: Prng;
   readonly logger: Logger;
 };
 
@@ -32,9 +41,11 @@ type Entry = {
   failure?: { readonly message: string; readonly retryAt: number } | undefined;
 };
 
-export class PortPublisher {
+export class PortPublisher implements PublishedRelays {
   readonly #options: PortPublisherOptions;
   readonly #entries = new Map<string, Entry>();
+  /** By node name. They also apply to ports that are published later. */
+  readonly #rules = new Map<string, PortRules>();
   #reserve: DescriptorReserve | undefined;
   #lastTask: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
@@ -70,7 +81,8 @@ export class PortPublisher {
   #requireAvailable(hostPorts: readonly number[]): Promise<void> {
     const isOpen = (hostPort: number): boolean =>
       [...this.#entries.values()].some(
-        ({ published, forwarder }) => published.hostPort === hostPort && forwarder !== undefined,
+        ({ published, forwarder }) =>
+          published.hostPort === hostPort && forwarder?.isBound === true,
       );
     return this.#enqueue(() => requirePublishedPorts(hostPorts.filter((port) => !isOpen(port))));
   }
@@ -83,7 +95,7 @@ export class PortPublisher {
       const portsByKey = new Map(ports.map((published) => [toKey(published), published]));
       for (const [key, { forwarder }] of this.#entries) {
         if (portsByKey.has(key)) continue;
-        forwarder?.close();
+        await forwarder?.close();
         this.#entries.delete(key);
       }
       for (const [key, published] of portsByKey)
@@ -92,6 +104,19 @@ export class PortPublisher {
       if (ports.length > 0)
         this.#timer = this.#options.clock.setTimer(pollIntervalMs, () => void this.refresh());
     });
+  }
+
+  setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
+    const node = nodeOnLink(link);
+    const change = link.to === node ? { toNode: rule } : { toClient: rule };
+    this.#rules.set(node, { ...(this.#rules.get(node) ?? healthyPortRules), ...change });
+    return this.#enqueue(async () => {
+      await Promise.all(this.#listEntries(node).map((entry) => this.#update(entry, true)));
+    });
+  }
+
+  reset(link: DirectedLink): void {
+    for (const { forwarder } of this.#listEntries(nodeOnLink(link))) forwarder?.reset();
   }
 
   /** Returns why a port is not served although its node is up. */
@@ -112,31 +137,39 @@ export class PortPublisher {
     return this.refresh();
   }
 
-  async #update(entry: Entry): Promise<void> {
-    const { runtime, findHandle, clock } = this.#options;
-    const { node, port, hostPort } = entry.published;
+  #listEntries(node: string): readonly Entry[] {
+    return [...this.#entries.values()].filter(({ published }) => published.node === node);
+  }
+
+  async #update(entry: Entry, hasNewRules = false): Promise<void> {
+    const { findHandle, clock } = this.#options;
+    const { node } = entry.published;
     const handle = findHandle(node);
     // A node counts as down while its Docker daemon is unreachable.
     const info = await handle?.inspect({ units: false }).catch(() => undefined);
-    if (handle === undefined || (info?.state !== 'running' && info?.state !== 'paused')) {
-      entry.forwarder?.close();
-      entry.forwarder = entry.failure = undefined;
-      return;
-    }
-    if (entry.forwarder !== undefined || clock.now() < (entry.failure?.retryAt ?? 0)) return;
+    const isUp = info?.state === 'running' || info?.state === 'paused';
+    if (isUp && !hasNewRules && clock.now() < (entry.failure?.retryAt ?? 0)) return;
     try {
-      this.#reserve ??= new DescriptorReserve(this.#options);
-      entry.forwarder = await PortForwarder.open(
-        hostPort,
-        () =>
-          runtime.openTunnel?.(handle.plan, port) ??
-          connect({ host: handle.plan.address, port, allowHalfOpen: true, noDelay: true }),
-        this.#reserve.admit,
-      );
+      if (handle !== undefined) entry.forwarder ??= this.#createForwarder(handle, entry.published);
+      await entry.forwarder?.setState(isUp, this.#rules.get(node) ?? healthyPortRules);
       entry.failure = undefined;
     } catch (error) {
       entry.failure = { message: errorMessage(error), retryAt: clock.now() + bindRetryMs };
     }
+  }
+
+  #createForwarder(handle: NodeHandle, { port, hostPort }: PublishedPort): PortForwarder {
+    const { runtime, clock, prng } = this.#options;
+    this.#reserve ??= new DescriptorReserve(this.#options);
+    return new PortForwarder({
+      hostPort,
+      connect: () =>
+        runtime.openTunnel?.(handle.plan, port) ??
+        connect({ host: handle.plan.address, port, allowHalfOpen: true, noDelay: true }),
+      admit: this.#reserve.admit,
+      clock,
+      prng: prng.fork(`published port ${hostPort}`),
+    });
   }
 
   /** Tasks run one at a time, because two attempts to bind a port would make each other fail. */
@@ -145,6 +178,10 @@ export class PortPublisher {
     this.#lastTask = result.catch(() => undefined);
     return result;
   }
+}
+
+function nodeOnLink({ from, to }: DirectedLink): string {
+  return from === publishedEndpoint ? to : from;
 }
 
 function toKey({ node, port, hostPort }: PublishedPort): string {

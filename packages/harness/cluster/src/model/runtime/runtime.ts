@@ -200,6 +200,16 @@ export type LinkRule = {
 /** As one end of a link, the programs on the host that use the other end's ports from `--publish`. */
 export const publishedEndpoint = 'client:published';
 
+export function isPublishedLink({ from, to }: DirectedLink): boolean {
+  return from === publishedEndpoint || to === publishedEndpoint;
+}
+
+/** The relays of the ports from `--publish`. They apply all of a rule except its packet loss. */
+export interface PublishedRelays {
+  setRule(link: DirectedLink, rule: LinkRule): Promise<void>;
+  reset(link: DirectedLink): void;
+}
+
 export const healthyLinkRule: LinkRule = {
   cut: false,
   refuse: false,
@@ -252,6 +262,8 @@ export interface NodeRuntime {
   setPlan(plan: ClusterPlan): Promise<void>;
   /** Connects to a TCP port of a node. Returns undefined if the host can reach the node's address itself. */
   openTunnel?(node: NodePlan, port: number): Duplex | undefined;
+  /** From now on, `setLink` and `resetLink` pass the links with `publishedEndpoint` to `relays`. */
+  setPublishedRelays?(relays: PublishedRelays): void;
   setLink(link: DirectedLink, rule: LinkRule): Promise<void>;
   /** Resets all connections that use the link. */
   resetLink(link: DirectedLink): Promise<void>;

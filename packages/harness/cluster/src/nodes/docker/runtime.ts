@@ -19,7 +19,9 @@ import type {
   LinkRule,
   NodeHandle,
   NodeRuntime,
+  PublishedRelays,
 } from '../../model/runtime/runtime.js';
+import { isPublishedLink } from '../../model/runtime/runtime.js';
 import { ClientProxies } from '../client-proxy/client-proxies.js';
 import { commonImage, destroyCluster } from './engine/cluster-resources.js';
 import { routeScript } from './container/member-routes.js';
@@ -29,6 +31,7 @@ import { resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
+import { tunnelWrapper } from './links/packet-loss.js';
 import { ensureNetwork, hasClientContainers } from './engine/network.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
@@ -72,6 +75,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #pinnedImages = new Map<string, string | undefined>();
   #events: { close(): void } | undefined;
   #plan: ClusterPlan;
+  #publishedRelays: PublishedRelays | undefined;
   #image: Promise<string> | undefined;
   #network: Promise<void> | undefined;
   #isDiscoveryUp = false;
@@ -174,8 +178,7 @@ export class DockerRuntime implements NodeRuntime {
     this.#events ??= this.#watchEvents();
     const hasNewRoutes = routeScript(plan.nodes) !== routeScript(this.#plan.nodes);
     this.#plan = plan;
-    this.#links.setPlan(plan);
-    await this.#clientProxies.setPlan(plan);
+    await Promise.all([this.#links.setPlan(plan), this.#clientProxies.setPlan(plan)]);
     if (hasNewRoutes)
       await Promise.all([...this.#nodes.values()].map((node) => node.updateMemberRoutes()));
   }
@@ -187,12 +190,27 @@ export class DockerRuntime implements NodeRuntime {
     return tunnel.connect(address, port);
   }
 
+  setPublishedRelays(relays: PublishedRelays): void {
+    this.#publishedRelays = relays;
+  }
+
   async setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
+    if (isPublishedLink(link)) {
+      await Promise.all([
+        this.#publishedRelays?.setRule(link, rule),
+        this.#links.setPublishedRule(link, rule),
+      ]);
+      return;
+    }
     await this.#linkController(link).setRule(link, rule);
     if (this.#clientProxies.isClientLink(link)) await this.#links.setClientRule(link, rule);
   }
 
   async resetLink(link: DirectedLink): Promise<void> {
+    if (isPublishedLink(link)) {
+      this.#publishedRelays?.reset(link);
+      return;
+    }
     await this.#linkController(link).reset(link);
     if (this.#clientProxies.isClientLink(link)) await this.#links.resetClients(link);
   }
@@ -249,7 +267,7 @@ export class DockerRuntime implements NodeRuntime {
     return new PortTunnel((script, stdin, stdout) =>
       execStreaming(
         engine.docker.getContainer(resourceName(key, node)),
-        [leafWrapper, '/usr/bin/node', '--eval', script],
+        [leafWrapper, ...tunnelWrapper, '/usr/bin/node', '--eval', script],
         { stdin, stdout, stderr: new PassThrough().resume() },
         { environment: {}, cwd: '/', tty: false },
       ),

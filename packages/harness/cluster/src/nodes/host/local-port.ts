@@ -59,7 +59,7 @@ export function localPortError(port: number, cause: unknown): ClusterError {
   );
 }
 
-function publishedPortError(port: number, cause: unknown): ClusterError {
+export function publishedPortError(port: number, cause: unknown): ClusterError {
   const summary = `cannot publish on localhost port ${port}`;
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
     return new ClusterError('E_PORT_TAKEN', `${summary}: ${errorMessage(cause)}`, {

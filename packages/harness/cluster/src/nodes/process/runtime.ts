@@ -14,7 +14,9 @@ import type {
   LinkRule,
   NodeHandle,
   NodeRuntime,
+  PublishedRelays,
 } from '../../model/runtime/runtime.js';
+import { isPublishedLink } from '../../model/runtime/runtime.js';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { DescriptorReserve } from '../relay/descriptor-reserve.js';
 import { ClientProxies } from '../client-proxy/client-proxies.js';
@@ -52,6 +54,7 @@ export class ProcessRuntime implements NodeRuntime {
   readonly #namespaceSupport = new NamespaceSupport();
   readonly #nodes = new Map<string, ProcessNode>();
   #plan: ClusterPlan;
+  #publishedRelays: PublishedRelays | undefined;
   #onShutdown: (node: string) => void = () => undefined;
   #onStoreChange: (node: NodePlan) => Promise<void> = () => Promise.resolve();
 
@@ -137,12 +140,18 @@ export class ProcessRuntime implements NodeRuntime {
     return this.#links.setPlan(plan);
   }
 
-  setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
-    return this.#linkController(link).setRule(link, rule);
+  setPublishedRelays(relays: PublishedRelays): void {
+    this.#publishedRelays = relays;
+  }
+
+  async setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
+    if (isPublishedLink(link)) await this.#publishedRelays?.setRule(link, rule);
+    else await this.#linkController(link).setRule(link, rule);
   }
 
   async resetLink(link: DirectedLink): Promise<void> {
-    await this.#linkController(link).reset(link);
+    if (isPublishedLink(link)) this.#publishedRelays?.reset(link);
+    else await this.#linkController(link).reset(link);
   }
 
   probeLink(link: DirectedLink): Promise<LinkProbe> {

@@ -7,7 +7,9 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { PortForwarder } from '../../../src/daemon/publish/port-forwarder.js';
+import { seededPrng, systemClock } from '@corral/kit';
+import { healthyLinkRule } from '../../../src/model/runtime/runtime.js';
+import { PortForwarder, healthyPortRules } from '../../../src/daemon/publish/port-forwarder.js';
 import { PortTunnel } from '../../../src/nodes/docker/exec/port-tunnel.js';
 import { allocatePort } from '../../../src/nodes/host/plan-inputs.js';
 
@@ -29,16 +31,19 @@ async function publish(route: string, handler: (socket: Socket) => void) {
     return once(child, 'close');
   });
   const hostPort = await allocatePort(randomInt(20_000, 32_000), new Set());
-  const forwarder = await PortForwarder.open(
+  const forwarder = new PortForwarder({
     hostPort,
-    () =>
+    connect: () =>
       route === 'tunneled'
         ? tunnel.connect(host, port)
         : connect({ host, port, allowHalfOpen: true }),
-    () => true,
-  );
-  onTestFinished(() => {
-    forwarder.close();
+    admit: () => true,
+    clock: systemClock,
+    prng: seededPrng(1),
+  });
+  await forwarder.setState(true, healthyPortRules);
+  onTestFinished(async () => {
+    await forwarder.close();
     server.close();
     for (const child of children) child.kill();
   });
@@ -100,13 +105,49 @@ describe.each(['direct', 'tunneled'])('a %s port', (route) => {
     await expect.poll(() => sockets[0]?.destroyed, { timeout: 10_000 }).toBe(true);
   });
 
+  it('resets both ends of an idle connection', async () => {
+    const { dial, forwarder, server } = await publish(route, echo);
+    const accepted = once(server, 'connection');
+    const client = await establish(dial());
+    const [serverSocket] = (await accepted) as [Socket];
+
+    forwarder.reset();
+
+    await Promise.all(
+      [client, serverSocket].map((socket) => expect(readAll(socket)).rejects.toThrow('ECONNRESET')),
+    );
+  });
+
+  it('holds responses and new connections during a one-way cut, until it is healed', async () => {
+    const { dial, forwarder, server } = await publish(route, echo);
+    const accepted = once(server, 'connection');
+    const client = await establish(dial());
+    const [serverSocket] = (await accepted) as [Socket];
+
+    await forwarder.setState(true, {
+      ...healthyPortRules,
+      toClient: { ...healthyLinkRule, cut: true },
+    });
+    const newClient = dial();
+    for (const text of ['a', 'b', 'c']) {
+      client.write(text);
+      await once(serverSocket, 'data');
+    }
+
+    expect([client.bytesRead, newClient.connecting]).toEqual(['hello'.length, true]);
+    const responses = Promise.all([readAll(client.end()), readAll(newClient.end('new'))]);
+    await forwarder.setState(true, healthyPortRules);
+    expect((await responses).map(String)).toEqual(['abc', 'new']);
+  });
+
   it('resets its connections and refuses new ones once it is closed', async () => {
     const { dial, forwarder } = await publish(route, echo);
     const client = await establish(dial());
+    const received = readAll(client);
 
-    forwarder.close();
+    await forwarder.close();
 
-    await expect(readAll(client)).rejects.toThrow('ECONNRESET');
+    await expect(received).rejects.toThrow('ECONNRESET');
     await expect(readAll(dial())).rejects.toThrow('ECONNREFUSED');
   });
 });

@@ -20,7 +20,8 @@ server.on('stream', (channel, headers) => {
   const [host, port] = headers[':authority'].split(':');
   const socket = net.connect({ host, port: Number(port), allowHalfOpen: true, noDelay: true });
   socket.on('error', (error) => channel.destroy(error));
-  channel.on('error', () => socket.destroy());
+  const abort = () => socket.connecting || socket.writableEnded || socket.destroyed ? socket.destroy() : socket.resetAndDestroy();
+  channel.on('error', abort).on('aborted', abort);
   if (channel.closed) return socket.destroy();
   channel.respond();
   channel.pipe(socket).pipe(channel);

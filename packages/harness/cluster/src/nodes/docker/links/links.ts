@@ -12,13 +12,19 @@ import { suggestFault } from '../../../model/status/suggest-fault.js';
 import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';
 import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
-import { healthyLinkRule } from '../../../model/runtime/runtime.js';
+import { healthyLinkRule, publishedEndpoint } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../exec/exec.js';
 import { delayScript, delayUnavailableCode, isDelayed } from './packet-delay.js';
 import type { ClientRules } from './packet-delay.js';
 import { filterScript } from './packet-filter.js';
-import type { PeerRules } from './packet-filter.js';
+import type { PeerRules } from './netfilter.js';
+import {
+  flannelSubnetScript,
+  listDestinations,
+  resetFailedCode,
+  resetScript,
+} from './connection-reset.js';
 import { trafficScript } from './traffic-shaping.js';
 import { isCentral } from '../../../model/status/status.js';
 
@@ -59,12 +65,21 @@ export class DockerLinks {
     this.#plan = options.plan;
   }
 
-  setPlan(plan: ClusterPlan): void {
+  async setPlan(plan: ClusterPlan): Promise<void> {
+    const nodesWithNewPorts = plan.nodes.filter(
+      (node) =>
+        !isDeepStrictEqual(listPublishedPorts(plan, node), listPublishedPorts(this.#plan, node)),
+    );
     this.#plan = plan;
-    const names = new Set([...plan.nodes.map((node) => node.name), clientEndpoint]);
+    const names = new Set([
+      ...plan.nodes.map((node) => node.name),
+      clientEndpoint,
+      publishedEndpoint,
+    ]);
     for (const key of this.#rules.keys()) {
       if (key.split('>').some((name) => !names.has(name))) this.#rules.delete(key);
     }
+    await Promise.all(nodesWithNewPorts.map(({ name }) => this.reapply(name)));
   }
 
   /**
@@ -82,8 +97,7 @@ export class DockerLinks {
    * client proxy cannot do. The rest would also cut Corral off from the node.
    */
   async setClientRule(link: DirectedLink, rule: LinkRule): Promise<void> {
-    const isUnchanged = isDeepStrictEqual(rule, this.#rules.get(linkKey(link)) ?? healthyLinkRule);
-    if (isUnchanged && !this.#staleNodes.has(link.from) && !this.#staleNodes.has(link.to)) return;
+    if (this.#isApplied(link, rule)) return;
     await this.setRule(link, rule);
     const node = link.from === clientEndpoint ? link.to : link.from;
     const stderr = this.#clientDelayFailures.get(node);
@@ -94,6 +108,17 @@ export class DockerLinks {
       (await this.#options.hasClientContainers?.()) === true
     )
       throw this.#delayUnavailableError(node, stderr);
+  }
+
+  /** Applies only the packet loss, which the relays of published ports cannot do. */
+  async setPublishedRule(link: DirectedLink, rule: LinkRule): Promise<void> {
+    const loss = rule.lossRatio > 0 ? onlyLoss(rule) : healthyLinkRule;
+    if (!this.#isApplied(link, loss)) await this.setRule(link, loss);
+  }
+
+  #isApplied(link: DirectedLink, rule: LinkRule): boolean {
+    const isUnchanged = isDeepStrictEqual(rule, this.#rules.get(linkKey(link)) ?? healthyLinkRule);
+    return isUnchanged && !this.#staleNodes.has(link.from) && !this.#staleNodes.has(link.to);
   }
 
   /** Applies all the rules that involve `node`. Also works for a node that has just started. */
@@ -116,7 +141,7 @@ export class DockerLinks {
     return update;
   }
 
-  /** For a node that has restarted and lost its rules. */
+  /** For a node that has restarted and lost its rules, or whose published ports have changed. */
   async reapply(node: string): Promise<void> {
     const hasRules = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
     if (hasRules) await this.apply(node);
@@ -252,11 +277,23 @@ exit $code`;
 
   #clientFilters(node: NodePlan, { blocks, ...rules }: ClientRules): readonly PeerRules[] {
     const { gateway, subnet } = clusterNetwork(this.#plan.number);
-    const forwarded = hasIsolatedNetwork(this.#plan)
-      ? { subnet, ports: currentClientPorts(node) }
-      : undefined;
+    const isTunneled = hasIsolatedNetwork(this.#plan);
+    const clientPorts = currentClientPorts(node);
+    const forwarded = isTunneled ? { subnet, ports: clientPorts } : undefined;
+    // The packets for a published client port look like those of the client proxy, and share their loss.
+    const directPorts = isTunneled
+      ? []
+      : listPublishedPorts(this.#plan, node).filter((port) => !clientPorts.includes(port));
+    const published = { ...this.#rulesBetween(node, publishedEndpoint), directPorts, isTunneled };
     return [
-      { peer: gateway, in: onlyLoss(rules.in), out: onlyLoss(rules.out), isHost: true, forwarded },
+      {
+        peer: gateway,
+        in: onlyLoss(rules.in),
+        out: onlyLoss(rules.out),
+        isHost: true,
+        forwarded,
+        published,
+      },
       ...blocks.map((peer) => ({ peer, ...rules, isHost: true })),
     ];
   }
@@ -306,6 +343,13 @@ exit $code`;
   }
 }
 
+function listPublishedPorts(
+  { publishedPorts = [] }: ClusterPlan,
+  { name }: NodePlan,
+): readonly number[] {
+  return [...new Set(publishedPorts.filter(({ node }) => node === name).map(({ port }) => port))];
+}
+
 function onlyLoss({ lossRatio }: LinkRule = healthyLinkRule): LinkRule {
   return { ...healthyLinkRule, lossRatio };
 }
@@ -322,39 +366,4 @@ function memberUrl(node: NodePlan): string | undefined {
 
 function linkKey({ from, to }: DirectedLink): string {
   return `${from}>${to}`;
-}
-
-/** The exit code of `resetScript` if some connections survived. */
-const resetFailedCode = 3;
-
-/** A shell script that prints the flannel subnet, at which other nodes reach this node's containers. */
-const flannelSubnetScript =
-  "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null; true";
-
-function listDestinations(peer: NodePlan, peerSubnet: string): readonly string[] {
-  return [
-    peer.address,
-    // A socket shows the address that was dialed, before its translation. (container/member-routes.ts)
-    ...Object.values(peer.proxyPorts ?? {}).map((port) => `127.0.0.1:${port}`),
-    ...(/^[\d.]+\/\d+$/.test(peerSubnet) ? [peerSubnet] : []),
-  ];
-}
-
-/**
- * Returns a shell script that makes the kernel close a node's connections to any of the
- * `destinations`. It also closes those of the node's containers, which have their own network
- * namespaces. ss(8) reports no error if the kernel lacks this feature, so the script checks that
- * the old connections are gone. New connections use other ports and do not affect that check.
- */
-function resetScript(destinations: readonly string[]): string {
-  return `far='( dst ${destinations.join(' or dst ')} )'
-code=0
-for pid in $(lsns --raw --noheadings --type net --output PID || echo $$); do
-  list() { nsenter --target $pid --net ss -Htn state established "$far" | awk '{ print $3, $4 }'; }
-  before=$(list)
-  nsenter --target $pid --net ss -K "$far" >/dev/null
-  [ -n "$before" ] || continue
-  ! list | grep -qxF -- "$before" || code=${resetFailedCode}
-done
-exit $code`;
 }

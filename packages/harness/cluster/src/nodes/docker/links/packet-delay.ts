@@ -5,15 +5,23 @@
 // The receiver applies the delay, so that packets in flight outlive a sender that is killed or paused.
 // They wait in the raw table, before connection tracking and the rules of packet-filter.ts see them.
 // Corral cannot set rules in client containers, so the node delays and limits both of their directions.
+// Packets to them wait in the mangle table's POSTROUTING chain, when they have left their socket (detour.ts).
 import { readFileSync } from 'node:fs';
 import { findInstallation } from '../../../model/installation/installation.js';
-import { macAddress } from '../../../model/plan/addresses.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
 import { clientQueues, firstQueue } from './delay-program/protocol.js';
 import type { DelayRequest, QueueDelay } from './delay-program/protocol.js';
-import { restoreScript } from './packet-filter.js';
-import type { PeerRules } from './packet-filter.js';
+import { addDetourScript, removeDetourScript, returnDevice } from './detour.js';
+import {
+  device,
+  ensureRule,
+  formatTable,
+  marks,
+  matchMacAddress,
+  restoreScript,
+} from './netfilter.js';
+import type { PeerRules } from './netfilter.js';
 
 /** The exit code of `delayScript` if the node cannot delay packets. The reason is on stderr. */
 export const delayUnavailableCode = 4;
@@ -25,8 +33,15 @@ type DelayedPeer = QueueDelay & { readonly peer: string };
 
 /** `restore-rules` in docker/node has the same names. */
 const chain = 'CORRAL-DELAY';
-/** For the node's own packets. iptables does not let them pass a chain that matches MAC addresses. */
+/** Sends the node's own packets on the detour. */
 const outputChain = 'CORRAL-DELAY-OUT';
+/** A jump to a queue is appended, because a released packet skips the rest of the table. */
+const jumps = [
+  ['filter', '-I', 'FORWARD', chain],
+  ['raw', '-A', 'PREROUTING', chain],
+  ['mangle', '-A', 'POSTROUTING', chain],
+  ['mangle', '-A', 'OUTPUT', outputChain],
+] as const;
 const programPath = '/run/corral-delay.cjs';
 const socketPath = '/run/corral-delay.sock';
 const logPath = '/run/corral-delay.log';
@@ -67,16 +82,20 @@ $response eq "ok\\n" or unavailable($response);
 const removalScript = `[ -e ${programPath} ] || exit 0
 ${sendFunction}
 ${formatRequest([])} 2>/dev/null
-if iptables -w -t raw -F ${chain} 2>/dev/null; then
-  iptables -w -t raw -D PREROUTING -j ${chain} 2>/dev/null
-  iptables -w -t raw -X ${chain}
-fi
-if iptables -w -t raw -F ${outputChain} 2>/dev/null; then
-  iptables -w -t raw -D OUTPUT -j ${outputChain} 2>/dev/null
-  iptables -w -t raw -X ${outputChain}
-fi
+remove_chain() { iptables -w -t $1 -F $3 && { iptables -w -t $1 -D $2 -j $3; iptables -w -t $1 -X $3; }; } 2>/dev/null
+${jumps
+  .toReversed()
+  .map(([table, , parent, name]) => `remove_chain ${table} ${parent} ${name}`)
+  .join('\n')}
+# An earlier release may have left this chain.
+remove_chain raw OUTPUT ${outputChain}
 ${formatRequest('stop')} 2>/dev/null
+${removeDetourScript}
 rm -f ${programPath} ${socketPath} ${logPath}`;
+
+/** Tracking a packet a second time only disturbs connections with NAT, so a kernel may lack the CT target. */
+const detourScript = `iptables -w -t raw -I ${chain} -i ${returnDevice} -j CT --notrack 2>/dev/null
+${addDetourScript} || exit ${delayUnavailableCode}`;
 
 /**
  * Returns an idempotent shell script that sets all delays that a node applies. The script
@@ -94,30 +113,16 @@ export function delayScript(
   });
   const clientDelays = listClientDelays(clients);
   if (peers.length === 0 && clientDelays.length === 0) return removalScript;
-  const byAddress = [
-    // The reset that refuses a connection gets lost if it is queued.
-    ...(clients.in?.refuse === true
-      ? [`-A ${outputChain} -p tcp --tcp-flags RST RST -j RETURN`]
-      : []),
-    ...peers.map(({ peer, queue }) => queueRule(`-s ${peer}/32`, queue)),
-    ...clientDelays.flatMap(({ queue }) =>
-      clients.blocks.flatMap((block) => clientQueueRules(block, queue)),
-    ),
-  ];
-  const byMacAddress = peers.map(({ peer, queue }) =>
-    queueRule(`-m mac --mac-source ${macAddress(peer)}`, queue),
-  );
-  // The jump comes last, because a released packet skips the rest of the table.
   return `command -v perl >/dev/null || { echo 'perl is not installed' >&2; exit ${delayUnavailableCode}; }
 [ -S ${socketPath} ] || cat >${programPath} <<'END-OF-PROGRAM'
 ${getProgram()}
 END-OF-PROGRAM
 ${sendFunction}
 ${formatRequest([...peers, ...clientDelays])} || { code=$?; cat ${logPath} >&2; exit $code; }
-${restoreScript(formatTable([...byAddress, ...byMacAddress]), formatTable(byAddress))}
+${restoreScript(delayTables(peers, clients))}
 [ $code = 0 ] || exit ${delayUnavailableCode}
-iptables -w -t raw -C OUTPUT -j ${outputChain} 2>/dev/null || iptables -w -t raw -A OUTPUT -j ${outputChain} || exit 1
-iptables -w -t raw -C PREROUTING -j ${chain} 2>/dev/null || iptables -w -t raw -A PREROUTING -j ${chain}`;
+${jumps.map(([table, action, parent, name]) => `${ensureRule(table, action, `${parent} -j ${name}`)} || exit 1`).join('\n')}
+${isDelayed(clients.out) ? detourScript : ''}`;
 }
 
 export function isDelayed({ delayMs, jitterMs }: LinkRule = healthyLinkRule): boolean {
@@ -138,11 +143,40 @@ function listClientDelays(clients: ClientRules): readonly QueueDelay[] {
   });
 }
 
-/** The outgoing packets of containers inside the node pass `chain`, and not `outputChain`. */
-function clientQueueRules(block: string, queue: number): readonly string[] {
-  return queue === clientQueues.in
-    ? [queueRule(`-s ${block}`, queue)]
-    : [chain, outputChain].map((name) => queueRule(`-d ${block}`, queue, name));
+function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): string {
+  const queues = listClientDelays(clients).map(({ queue }) => queue);
+  const clientRules = (match: string, queue: number): readonly string[] =>
+    queues.includes(queue)
+      ? clients.blocks.map((block) => queueRule(`${match} ${block}`, queue))
+      : [];
+  // A mere rate limit needs no detour. There, the socket's limit keeps the queue short.
+  const detouredBlocks = isDelayed(clients.out) ? clients.blocks : [];
+  return [
+    formatTable('filter', [chain], [`-A ${chain} -i ${returnDevice} -j ACCEPT`]),
+    formatTable(
+      'raw',
+      [chain],
+      [
+        ...peers.map(({ peer, queue }) => queueRule(`-s ${peer}/32`, queue)),
+        ...clientRules('-s', clientQueues.in),
+        ...peers.map(({ peer, queue }) => queueRule(matchMacAddress(peer), queue)),
+      ],
+    ),
+    formatTable(
+      'mangle',
+      [chain, outputChain],
+      [
+        // The reset that refuses a connection gets lost if it is queued.
+        ...(clients.in?.refuse === true
+          ? [`-A ${chain} -p tcp --tcp-flags RST RST -j RETURN`]
+          : []),
+        ...clientRules(`-o ${device} -d`, clientQueues.out),
+        ...detouredBlocks.map(
+          (block) => `-A ${outputChain} -d ${block} -j MARK --set-xmark ${marks.detour}`,
+        ),
+      ],
+    ),
+  ].join('');
 }
 
 function formatRequest(request: DelayRequest): string {
@@ -150,12 +184,6 @@ function formatRequest(request: DelayRequest): string {
 }
 
 /** With `--queue-bypass`, a rule that outlives the program does not cut the link. */
-function queueRule(match: string, queue: number, chainName = chain): string {
-  return `-A ${chainName} ${match} -j NFQUEUE --queue-num ${queue} --queue-bypass`;
-}
-
-function formatTable(lines: readonly string[]): string {
-  return ['*raw', `:${chain} - [0:0]`, `:${outputChain} - [0:0]`, ...lines, 'COMMIT', ''].join(
-    '\n',
-  );
+function queueRule(match: string, queue: number): string {
+  return `-A ${chain} ${match} -j NFQUEUE --queue-num ${queue} --queue-bypass`;
 }

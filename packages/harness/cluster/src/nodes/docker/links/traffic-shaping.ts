@@ -5,8 +5,8 @@
 // has inflated to many seconds. So a rate limit is changed in place, and its queue is drained before
 // its class is deleted. That takes a tbf qdisc, because an htb class keeps waiting at its old rate.
 import { macAddress } from '../../../model/plan/addresses.js';
-import { device } from './packet-filter.js';
-import type { PeerRules } from './packet-filter.js';
+import { device } from './netfilter.js';
+import type { PeerRules } from './netfilter.js';
 
 type LimitedPeer = { readonly id: string; readonly peer: string; readonly bytesPerSecond: number };
 

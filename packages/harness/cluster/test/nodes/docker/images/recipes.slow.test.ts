@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { filterTable, hookScript } from '../../../../src/nodes/docker/links/packet-filter.js';
+import { filterScript } from '../../../../src/nodes/docker/links/packet-filter.js';
 import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import { detectContainerSupport } from '../detect-containers.js';
 import { startStandaloneNode } from './standalone-node.js';
@@ -47,20 +47,20 @@ const recipes: Readonly<Record<string, Recipe>> = {
       expect(before).toEqual(expect.arrayContaining(['-P INPUT DROP', sshRule]));
       // After iptables-restore, Corral's current link cut must still be in place, ahead of all
       // other rules. An old cut that was saved in the rules file must not come back.
-      const cutTable = (peer: string): string =>
-        filterTable([{ peer, out: { ...healthyLinkRule, cut: true }, in: undefined }], '10.0.0.1');
-      const script = `iptables-restore -n <<'END'\n${cutTable('10.0.0.8')}END\n${hookScript}
+      const cutScript = (peer: string): string =>
+        filterScript([{ peer, out: { ...healthyLinkRule, cut: true }, in: undefined }], '10.0.0.1');
+      const script = `${cutScript('10.0.0.8')}
         iptables-save -t filter >/var/lib/iptables/rules-save; systemctl restart iptables-restore
-        iptables-restore -n <<'END'\n${cutTable('10.0.0.9')}END\nsystemctl restart iptables-restore`;
+        ${cutScript('10.0.0.9')}\nsystemctl restart iptables-restore`;
       await exec('sh', '-c', script);
       const after = (await exec('iptables', '-S')).split('\n');
       expect(after.filter((line) => line.includes('-A CORRAL'))).toEqual([
         '-A CORRAL -d 10.0.0.9/32 -j DROP',
       ]);
       const input = after.filter((line) => line.startsWith('-A INPUT'));
-      expect(input.slice(0, 2).sort()).toEqual(['-A INPUT -j CORRAL', '-A INPUT -j CORRAL-IN']);
+      expect(input[0]).toBe('-A INPUT -j CORRAL-IN');
       expect(input).toContain(sshRule);
-      expect(input).toHaveLength(before.filter((line) => line.startsWith('-A INPUT')).length + 2);
+      expect(input).toHaveLength(before.filter((line) => line.startsWith('-A INPUT')).length + 1);
 
       const saveIpv6Rules =
         'printf "*filter\\n:INPUT DROP\\nCOMMIT\\n" >/var/lib/ip6tables/rules-save';

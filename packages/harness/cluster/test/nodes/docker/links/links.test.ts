@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { DockerLinks } from '../../../../src/nodes/docker/links/links.js';
 import type { DockerLinksOptions } from '../../../../src/nodes/docker/links/links.js';
 import { delayUnavailableCode } from '../../../../src/nodes/docker/links/packet-delay.js';
-import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
+import { healthyLinkRule, publishedEndpoint } from '../../../../src/model/runtime/runtime.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 import { testPlan } from '../../../support/plan.js';
 
@@ -35,6 +35,7 @@ it('rejects a delay if the receiver cannot queue packets, and can still heal it'
   const links = createLinksWithPrograms({
     'iptables-restore': '',
     iptables: '',
+    'iptables-save': '',
     grep: 'echo 0',
     tc: '',
   });
@@ -107,8 +108,8 @@ else echo '${connectionsBefore}'
 fi
 `;
   writeFileSync(join(binDir, 'ss'), script, { mode: 0o755 });
-  writeFileSync(join(binDir, 'lsns'), '#!/bin/sh\necho 1\n', { mode: 0o755 });
-  writeFileSync(join(binDir, 'nsenter'), '#!/bin/sh\nshift 3\nexec "$@"\n', { mode: 0o755 });
+  writeFileSync(join(binDir, 'stat'), '#!/bin/sh\necho 1:/exited 1:/dev/null\n', { mode: 0o755 });
+  writeFileSync(join(binDir, 'nsenter'), '#!/bin/sh\nshift\nexec "$@"\n', { mode: 0o755 });
   return new DockerLinks({
     plan,
     getDelayProgram,
@@ -140,7 +141,8 @@ function kernelWithoutMacMatch(routes: string): { readonly run: DockerLinksOptio
   const binDir = createTempDir();
   const programs = {
     'iptables-restore': 'cat >"$0.in"; ! grep -q mac-source "$0.in" && cp "$0.in" "${0%/*}/kernel"',
-    iptables: '[ "$2" != -S ] || cat "${0%/*}/kernel"',
+    iptables: '',
+    'iptables-save': 'cat "${0%/*}/kernel"',
     ip: `echo 'default via 10.0.0.9'; echo '${routes}'`,
     tc: '',
   };
@@ -196,6 +198,27 @@ it.each([
 
   expect(scripts.at(-1)).toMatch(/! -s 10.212.14.0\/23 -p tcp --dport 2379 .* 0.250* -j DROP/);
   expect(scripts.at(-1)).toMatch(/! -d 10.212.14.0\/23 -p tcp --sport 2379 .* 0.50* -j DROP/);
+});
+
+it("gives a port that is published during a fault its own packet loss instead of the host's", async () => {
+  let lastScript = '';
+  const links = new DockerLinks({
+    plan,
+    getDelayProgram,
+    run: (_node, script) => {
+      lastScript = script;
+      return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+    },
+  });
+  await links.setClientRule({ from: 'client', to: 'n1' }, { ...healthyLinkRule, lossRatio: 0.5 });
+  await links.setPublishedRule(
+    { from: publishedEndpoint, to: 'n1' },
+    { ...healthyLinkRule, lossRatio: 0.25 },
+  );
+
+  await links.setPlan({ ...plan, publishedPorts: [{ node: 'n1', port: 80, hostPort: 8080 }] });
+
+  expect(lastScript).toMatch(/port 80 .* 0.250* -j DROP\n.*port 80 -j RETURN\n.* 0.50* -j DROP/);
 });
 
 it('needs packet queues for a slow client link only if a client container has joined', async () => {

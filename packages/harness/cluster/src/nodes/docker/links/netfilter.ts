@@ -1,0 +1,81 @@
+// What the iptables rules of all link faults share. Does no I/O. (iptables-restore(8))
+import { macAddress } from '../../../model/plan/addresses.js';
+import type { LinkRule } from '../../../model/runtime/runtime.js';
+
+/** The rules for both directions between a node and one peer, from the node's point of view. */
+export type PeerRules = {
+  /** The peer's IP address. With `isHost`, it may be a CIDR block. */
+  readonly peer: string;
+  /** The rule for packets sent to the peer, if there is one. */
+  readonly out: LinkRule | undefined;
+  /** The rule for packets received from the peer, if there is one. */
+  readonly in: LinkRule | undefined;
+  /**
+   * Whether the peer is the host or a client container. Packet loss is normally applied by the
+   * sender. These have no such rules, so the node drops their packets on arrival.
+   */
+  readonly isHost?: boolean;
+  /**
+   * Also counts as the host's any traffic between these ports of the node and an address outside
+   * `subnet`. Docker Desktop does not always forward a published port from the gateway's address.
+   */
+  readonly forwarded?: { readonly subnet: string; readonly ports: readonly number[] } | undefined;
+  /** The host's connections through `--publish`, which have their own rules. */
+  readonly published?: PublishedRules;
+};
+
+type PublishedRules = Pick<PeerRules, 'in' | 'out'> & {
+  /** The ports of the node to which the host connects directly. */
+  readonly directPorts: readonly number[];
+  readonly isTunneled: boolean;
+};
+
+export const device = 'eth0';
+/** `restore-rules` in docker/node has the same names. */
+export const chain = 'CORRAL';
+/** The chain for rules that match on MAC addresses. iptables supports that only for incoming packets. */
+export const inboundChain = 'CORRAL-IN';
+
+/** Each mark is one bit with its mask, so that other programs keep their marks. */
+export const marks = { refused: '0x1000/0x1000', detour: '0x2000/0x2000', tunnel: '0x800/0x800' };
+
+export function toBlock({ peer }: PeerRules): string {
+  return peer.includes('/') ? peer : `${peer}/32`;
+}
+
+/** Also matches the packets that the node `peer` routes for its containers, which have their own IP addresses. */
+export function matchMacAddress(peer: string): string {
+  return `-m mac --mac-source ${macAddress(peer)}`;
+}
+
+/** Returns input for `iptables-restore --noflush` that replaces `chains`. */
+export function formatTable(
+  table: string,
+  chains: readonly string[],
+  rules: readonly string[],
+): string {
+  return [`*${table}`, ...chains.map((name) => `:${name} - [0:0]`), ...rules, 'COMMIT', ''].join(
+    '\n',
+  );
+}
+
+/** Returns a shell command that inserts or appends a rule, unless it exists. */
+export function ensureRule(table: string, action: '-I' | '-A', rule: string): string {
+  return `iptables -w -t ${table} -C ${rule} 2>/dev/null || iptables -w -t ${table} ${action} ${rule}`;
+}
+
+/**
+ * Returns a shell script that replaces the chains of `tables`, in one transaction for each table. If the
+ * kernel cannot match MAC addresses, it leaves those rules out, unless the node routes traffic for
+ * containers. It sets `$code` to the exit code, and `$count` to the number of rules.
+ */
+export function restoreScript(tables: string): string {
+  const restore = (text: string): string => `iptables-restore -w -n <<'END'
+${text}END
+code=$?
+count=${text.split('\n').filter((line) => line.startsWith('-A')).length}`;
+  return `${restore(tables)}
+if [ $code != 0 ] && ! ip -4 route show dev ${device} | grep -v ^default | grep -q ' via '; then
+${restore(tables.replaceAll(/^.* -m mac .*\n/gm, ''))}
+fi`;
+}
