@@ -58,6 +58,11 @@ it.each([
     const [member, proxy] = nodes.map(({ clientUrls }) => `${clientUrls[0]}/v2/keys/a`);
     await fetch(proxy ?? '', { method: 'PUT', body: new URLSearchParams({ value: 'there' }) });
     expect(await (await fetch(member ?? '')).json()).toMatchObject({ node: { value: 'there' } });
+    const legacyUrls = nodes
+      .flatMap(({ clientUrls }) => clientUrls)
+      .filter((url) => url.endsWith(':4001'));
+    expect(legacyUrls).toHaveLength(name === 'easy' ? 2 : 0);
+    for (const url of legacyUrls) expect((await fetch(`${url}/v2/keys/a`)).status).toBe(200);
     const fleet = nodes[1]?.units.find((unit) => unit.name === 'fleet.service');
     // On hosts that do not allow the namespaces that fleet needs, the unit is skipped.
     expect(fleet?.state === 'skipped' ? fleet.reason : fleet?.state).toMatch(/^active$|namespace/);

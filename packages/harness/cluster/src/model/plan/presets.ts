@@ -107,13 +107,16 @@ coreos:
     discovery: DISCOVERY_URL
 ${memberUrls}${fleetSection()}`;
 
+/** CoreOS's example units for this architecture use etcd's legacy port, 4001. */
+const easyClientUrls = 'http://0.0.0.0:2379,http://0.0.0.0:4001';
+
 const easy = {
   central: `#cloud-config
 # The only machine that stores etcd's data. Boot it first.
 hostname: n1
 coreos:
   etcd2:
-${singleMember}  units:
+${singleMember.replace('http://0.0.0.0:2379', easyClientUrls)}  units:
 ${startUnits('etcd2')}`,
   worker: `#cloud-config
 # For any number of machines. If the name n1 does not resolve, put its address in the URL.
@@ -121,7 +124,7 @@ coreos:
   etcd2:
     proxy: on
     initial-cluster: n1=http://n1:2380
-    listen-client-urls: http://0.0.0.0:2379
+    listen-client-urls: ${easyClientUrls}
 ${fleetSection()}`,
 } as const;
 
