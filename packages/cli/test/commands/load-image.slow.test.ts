@@ -1,6 +1,6 @@
 // Tests `up --load-image` and `node load-image`. The tests share a cluster, and run in order.
 import { execFileSync } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
@@ -35,6 +35,24 @@ function buildImage(version: string): void {
   writeFileSync(join(home, 'version'), version);
   const input = execFileSync('tar', ['-cf', '-', '-C', home, 'version']);
   imageIds.push(execFileSync('docker', ['import', '-', image], { input }).toString().trim());
+}
+
+/** Docker 20.10 ignores the architecture in `docker import --platform`. */
+function buildForeignImage(name: string): void {
+  const layer = execFileSync('tar', ['-cf', '-', '-C', home, 'version']);
+  const digest = `sha256:${createHash('sha256').update(layer).digest('hex')}`;
+  const rootfs = { type: 'layers', diff_ids: [digest] };
+  const files = {
+    layer,
+    'image.json': JSON.stringify({ os: 'linux', architecture: 's390x', config: {}, rootfs }),
+    'manifest.json': JSON.stringify([
+      { Config: 'image.json', RepoTags: [name], Layers: ['layer'] },
+    ]),
+  };
+  for (const [file, content] of Object.entries(files)) writeFileSync(join(home, file), content);
+  const input = execFileSync('tar', ['-cf', '-', '-C', home, ...Object.keys(files)]);
+  execFileSync('docker', ['load'], { input });
+  imageIds.push(name);
 }
 
 function removeImages(): void {
@@ -79,6 +97,16 @@ describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_00
     expect(output).toMatch(/n1 loaded, w1 up-to-date.*Reconfigured in/s);
     expect(output).toContain(change);
     expect(await reload()).toContain('Unchanged');
+  });
+
+  it('warns about an image for another architecture', async () => {
+    const foreignImage = `${image}-s390x`;
+    buildForeignImage(foreignImage);
+
+    expect(await corral('node', 'load-image', `n1=${foreignImage}`)).toContain(
+      `${foreignImage} is for s390x`,
+    );
+    expect(await corral('node', 'load-image', image)).not.toContain('--platform');
   });
 
   it('rejects an image ID', async () => {

@@ -68,7 +68,8 @@ export async function loadImages(
   const { plan } = cluster;
   const rules = parseRequests(plan, requests);
   const engine = await connect(plan);
-  await requireHostImages(engine, rules);
+  for (const { text } of await requireHostImages(engine, rules))
+    onProgress?.({ kind: 'warning', text });
   const { nodes } = await cluster.status({ units: false });
   const load = async (image: string, node: string): Promise<ImageLoad> => {
     const { state = 'stopped', container } = nodes.find(({ name }) => name === node) ?? {};

@@ -4,10 +4,8 @@ import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import { leafWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
-import { findHostImageId, missingImageError } from './host-images.js';
-
-/** Adds the `destroy` method, which dockerode's types omit. */
-type ArchiveStream = NodeJS.ReadableStream & { destroy(): void };
+import { exportImage } from './export-image.js';
+import { inspectHostImage, missingImageError } from './host-images.js';
 
 export type ImageDestination = {
   readonly engine: Engine;
@@ -54,7 +52,7 @@ export async function prepareCopy(
   image: string,
   signal?: AbortSignal,
 ): Promise<(() => Promise<void>) | undefined> {
-  const id = await findHostImageId(engine, image);
+  const id = (await inspectHostImage(engine, image))?.Id;
   const fail = (error: unknown): never => {
     signal?.throwIfAborted();
     const message = `cannot load ${image} into ${node}: ${engineErrorMessage(error)}`;
@@ -63,7 +61,7 @@ export async function prepareCopy(
       remedies: [`check that Docker can run on ${node}, and that its disk is not full`],
     });
   };
-  const run = async (script: string, input?: ArchiveStream): Promise<string> => {
+  const run = async (script: string, input?: NodeJS.ReadableStream): Promise<string> => {
     const shell = [leafWrapper, 'env', `DOCKER_HOST=unix://${socket}`, 'sh', '-c', script, 'sh'];
     const args = [...shell, image, id ?? ''];
     const result = await execInContainer(engine, container, args, input, signal).catch(fail);
@@ -76,9 +74,5 @@ export async function prepareCopy(
   // A node must still be able to restart after the image was removed from the host.
   if (id === undefined || comparison === 'same') return undefined;
   if (keepsExisting && comparison === 'different') return undefined;
-  return async () => {
-    // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
-    const archive = (await engine.docker.getImage(id).get().catch(fail)) as ArchiveStream;
-    await run(loadScript, archive).finally(() => archive.destroy());
-  };
+  return () => exportImage(engine, { image, id }, (archive) => run(loadScript, archive));
 }

@@ -1,17 +1,23 @@
 // Looks up the user's images in the host's Docker. Never pulls one.
+import type Docker from 'dockerode';
 import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
-import type { ImageRule } from '../../../model/plan/cluster-plan.js';
+import type { ImageRule, PlanWarning } from '../../../model/plan/cluster-plan.js';
 
-/** Throws ClusterError unless every image can be copied to nodes. */
+/**
+ * Returns a warning for each image that is for another architecture. Throws ClusterError unless every
+ * image can be copied to nodes.
+ */
 export async function requireHostImages(
   engine: Engine,
   rules: readonly ImageRule[],
-): Promise<void> {
-  for (const { image } of rules) {
-    const id = await findHostImageId(engine, image);
-    if (id === undefined) throw missingImageError(engine, image);
+): Promise<readonly PlanWarning[]> {
+  const warnings: PlanWarning[] = [];
+  for (const image of new Set(rules.map((rule) => rule.image))) {
+    const info = await inspectHostImage(engine, image);
+    if (info === undefined) throw missingImageError(engine, image);
+    const { Id: id, Architecture: imageArch } = info;
     // `docker load` restores no registry digest, and an ID may differ between engines.
     const isId = /^(sha256:)?[0-9a-f]{12,}$/.test(image) && id.includes(image);
     if (isId || image.includes('@')) {
@@ -20,12 +26,25 @@ export async function requireHostImages(
         remedies: [`give it a tag, and load that: docker tag ${image} NAME:TAG`],
       });
     }
+    const { Arch: nodeArch } = await engine.docker.version();
+    // containerd's image store may report no architecture.
+    if (imageArch && imageArch !== nodeArch) {
+      warnings.push({
+        text:
+          `${image} is for ${imageArch}, but the nodes are ${nodeArch}, so it may fail with ` +
+          `"exec format error": build or pull it with --platform linux/${nodeArch}`,
+      });
+    }
   }
+  return warnings;
 }
 
-export async function findHostImageId(engine: Engine, image: string): Promise<string | undefined> {
+export async function inspectHostImage(
+  engine: Engine,
+  image: string,
+): Promise<Docker.ImageInspectInfo | undefined> {
   try {
-    return (await engine.docker.getImage(image).inspect()).Id;
+    return await engine.docker.getImage(image).inspect();
   } catch (error) {
     if (engineStatusCode(error) === 404) return undefined;
     const message = `cannot look up the image ${image}: ${engineErrorMessage(error)}`;

@@ -1,0 +1,46 @@
+// Streams an image out of the host's Docker, and tells its errors apart from those of the receiver.
+import type { Readable } from 'node:stream';
+import { engineErrorMessage } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
+import { ClusterError } from '@corral/kit';
+
+const tailLength = 4096;
+
+/** Throws ClusterError E_FAILED if the export fails, and otherwise any error of `receive`. */
+export async function exportImage(
+  engine: Engine,
+  { image, id }: { readonly image: string; readonly id: string },
+  receive: (archive: Readable) => Promise<unknown>,
+): Promise<void> {
+  const fail = (cause: unknown): never => {
+    const message = `the Docker daemon at ${engine.address} cannot export ${image}: ${engineErrorMessage(cause)}`;
+    throw new ClusterError('E_FAILED', message, {
+      cause,
+      remedies: [
+        `check that "docker save ${image}" works on this machine, or build or pull the image again`,
+      ],
+    });
+  };
+  // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
+  const archive = (await engine.docker.getImage(id).get().catch(fail)) as Readable;
+  let tail = '';
+  // Without the pause, the listener would consume data before `receive` pipes the stream.
+  archive.pause().on('data', (chunk: Buffer) => {
+    tail = `${tail}${chunk.subarray(-tailLength).toString()}`.slice(-tailLength);
+  });
+  try {
+    await receive(archive);
+  } catch (error) {
+    const exportError = findAppendedError(tail) ?? archive.errored;
+    if (exportError !== null) fail(exportError);
+    throw error;
+  } finally {
+    archive.destroy();
+  }
+}
+
+/** Once its response has started, Docker reports an error as a line of JSON after the partial archive. */
+function findAppendedError(tail: string): Error | undefined {
+  const [, literal] = /\{"errorDetail":\{"message":("(?:[^"\\]|\\.)*").*\}\s*$/.exec(tail) ?? [];
+  return literal === undefined ? undefined : new Error(JSON.parse(literal) as string);
+}
