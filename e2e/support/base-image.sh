@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The steps of base-image.ts that hold a lock, because concurrent test runs share one Docker daemon.
-#   base-image.sh build IMAGE NODE NPM_DIR   builds IMAGE if it is missing
-#   base-image.sh lease IMAGE NAME           tags IMAGE as NAME until standard input ends
+#   base-image.sh build IMAGE NODE NPM_DIR SUITE   builds IMAGE if it is missing
+#   base-image.sh lease IMAGE NAME                 tags IMAGE as NAME until standard input ends
 set -euo pipefail
 label=io.corral.test.base
 
@@ -20,7 +20,7 @@ open_lock() {
 # Reproduces what sets the official image apart from a minimal Debian: Node in /usr/local, a user with
 # UID 1000, no documentation, a policy against starting services, an entry point and a command.
 build() {
-  local image=$1 node=$2 npm_dir=$3
+  local image=$1 node=$2 npm_dir=$3 suite=$4
   open_lock build
   flock 9
   if exists "$image"; then return; fi
@@ -30,7 +30,7 @@ build() {
   TMPDIR=$work PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH mmdebstrap --variant=minbase --include=libatomic1 \
     --dpkgopt=force-unsafe-io --dpkgopt=path-exclude=/usr/share/{doc,groff,info,locale,man}/'*' \
     --keyring=/usr/share/keyrings/debian-archive-keyring.gpg \
-    --aptopt='Acquire::Languages "none"' bookworm "$work/debian.tar"
+    --aptopt='Acquire::Languages "none"' "$suite" "$work/debian.tar"
   cp "$node" "$work/node"
   cp -rL "$npm_dir" "$work/npm"
   cat >"$work/Dockerfile" <<'EOF'

@@ -33,7 +33,13 @@ const container = `corral-test-dev-container-${process.pid}`;
 
 describe.skipIf(baseImageSkipReason)('the dev container', () => {
   beforeAll(async () => {
-    await docker('build', `--build-arg=BASE=${await buildBaseImage()}`, '-t', image, configDir);
+    await docker(
+      'build',
+      `--build-arg=BASE=${await buildBaseImage('bookworm')}`,
+      '-t',
+      image,
+      configDir,
+    );
     const flags = [
       `--name=${container}`,
       `--workdir=${workspace}`,

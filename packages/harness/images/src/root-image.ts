@@ -23,7 +23,10 @@ import { createBuildError } from './disk-space.js';
 import { startTool } from './tool.js';
 import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.js';
 
+/** Its archives are also signed with Debian 12's keys, the newest that Ubuntu 24.04's keyring has. */
 const debianSuite = 'trixie';
+/** A Debian 12 base image lacks these packages. Its docker.io and tzdata contain all but buildx. */
+const packagesSinceDebian13 = ['docker-cli', 'docker-buildx', 'tzdata-legacy'];
 const defaultMirror = 'http://deb.debian.org/debian';
 const defaultKeyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const installRemedy = 'sudo apt-get install mmdebstrap debian-archive-keyring';
@@ -106,7 +109,11 @@ export async function installPackagesOnBase(
   options: BootstrapOptions & { readonly proxy?: BuildProxy | undefined },
 ): Promise<void> {
   const { packages, base, reference } = image;
-  const installCommand = `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
+  // Unlike a name, a pattern may match no package. (apt-patterns(7))
+  const selectors = packages.map((name) =>
+    packagesSinceDebian13.includes(name) ? `'?exact-name(${name})'` : name,
+  );
+  const installCommand = `apt-get install -y --no-install-recommends ${selectors.join(' ')}`;
   const dockerfile = [
     'ARG BASE',
     'FROM ${BASE} AS packages',

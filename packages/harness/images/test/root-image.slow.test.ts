@@ -150,7 +150,7 @@ describe('building a root image', () => {
     ]);
     expect(fake.requests[0]!.body.toString()).toBe('system');
     expect(fake.requests[0]!.isBodyComplete).toBe(true);
-    expect(lines[0]).toMatch(/--include=libatomic1,systemd,curl .*bookworm - http:\/\/m\/debian$/);
+    expect(lines[0]).toMatch(/--include=libatomic1,systemd,curl .*trixie - http:\/\/m\/debian$/);
   });
 
   it('does not connect to Docker until the bootstrap tool produces output', async () => {
@@ -332,7 +332,11 @@ describe('installing packages on a base image', () => {
     const base = { name: 'node:20', id: 'sha256:b', nodePath: '/usr/local/bin/node' };
     await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
 
-    const image = { packages: system.packages, base, reference: 'corral/root:x' };
+    const image = {
+      packages: [...system.packages, 'docker-cli'],
+      base,
+      reference: 'corral/root:x',
+    };
     await installPackagesOnBase(fake.engine, image, { environment: undefined });
 
     const [buildRequest] = fake.requests;
@@ -341,7 +345,7 @@ describe('installing packages on a base image', () => {
       buildargs: '{"BASE":"node:20"}',
     });
     expect(buildRequest!.body.toString()).toMatch(
-      /apt-get install -y --no-install-recommends systemd curl/,
+      /apt-get install -y --no-install-recommends systemd curl '\?exact-name\(docker-cli\)'/,
     );
   });
 });

@@ -37,7 +37,7 @@ it('passes Podman a seccomp file, the capabilities that it omits by default, lab
     ...dockerOptions,
     HostConfig: {
       ...dockerOptions.HostConfig,
-      SecurityOpt: [`seccomp=${profilePath}`, 'apparmor=unconfined'],
+      SecurityOpt: [`seccomp=${profilePath}`, 'apparmor=unconfined', 'label=disable'],
     },
   });
   expect(podmanOptions.HostConfig?.ExtraHosts).toEqual(['discovery.etcd.io:10.213.7.250']);

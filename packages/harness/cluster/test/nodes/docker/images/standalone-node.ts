@@ -39,7 +39,11 @@ export async function startStandaloneNode(
     HostConfig: {
       PortBindings: { '22/tcp': [{ HostIp: '127.0.0.1', HostPort: '' }] },
       CapAdd: [...nodeCapabilities],
-      SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
+      SecurityOpt: [
+        `seccomp=${JSON.stringify(seccompProfile)}`,
+        'apparmor=unconfined',
+        'label=disable',
+      ],
       CgroupnsMode: 'private',
       RestartPolicy: { Name: 'on-failure' },
       Binds: [`${name}:/var/lib/docker`],
