@@ -16,11 +16,19 @@ import { httpProbe } from '../../model/store-adapters/http-probe.js';
 import { suggestRecreate, planToSpec } from '../../model/planner/up-command.js';
 import { discoveryArgs, discoveryVariables } from '../../model/store-settings/discovery-command.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
-import { caCertLabel, clusterLabels, resourceName } from './engine/labels.js';
+import {
+  caCertLabel,
+  clusterFilter,
+  clusterLabels,
+  nodeLabel,
+  resourceName,
+} from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
 import { limitedLogConfig } from './engine/log-config.js';
 import { waitForFreePorts } from './forwarded-ports.js';
 import { MountedDirs, mountPoints } from './container/mounted-dirs.js';
+import { leafWrapper } from './container/node-container.js';
+import { execInContainer } from './exec/exec.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
 
 export type DockerDiscoveryOptions = {
@@ -177,6 +185,7 @@ export class DockerDiscovery {
   }
 
   async stop(): Promise<void> {
+    await this.#pinNameOnOldNodes();
     await this.#options.engine.docker
       .getContainer(this.containerName)
       .stop({ t: 5 })
@@ -185,6 +194,23 @@ export class DockerDiscovery {
           throw discoveryError('stopped', error);
         }
       });
+  }
+
+  /**
+   * The node of an earlier release has no DNS forwarder, so only its /etc/hosts keeps it from the public
+   * service. Errors are ignored, because a node may be going down.
+   */
+  async #pinNameOnOldNodes(): Promise<void> {
+    const { engine, key, plan } = this.#options;
+    const filters = { label: [...clusterFilter(key).label, nodeLabel], status: ['running'] };
+    const nodes = await engine.docker
+      .listContainers({ filters: JSON.stringify(filters) })
+      .catch(() => []);
+    const script = `[ -e /usr/lib/corral/resolver ] || grep -qF ${publicHost} /etc/hosts ||
+      printf '\\n%s\\n' '${clusterNetwork(plan.number).discovery} ${publicHost}' >>/etc/hosts`;
+    await Promise.allSettled(
+      nodes.map(({ Id }) => execInContainer(engine, Id, [leafWrapper, 'sh', '-c', script])),
+    );
   }
 
   async inspect(): Promise<Docker.ContainerInspectInfo | undefined> {

@@ -58,7 +58,7 @@ const recipes: Readonly<Record<string, Recipe>> = {
         '-A CORRAL -d 10.0.0.9/32 -j DROP',
       ]);
       const input = after.filter((line) => line.startsWith('-A INPUT'));
-      expect(input[0]).toBe('-A INPUT -j CORRAL-IN');
+      expect(input.slice(0, 2).sort()).toEqual(['-A INPUT -j CORRAL-IN', '-A INPUT -j NODE-DNS']);
       expect(input).toContain(sshRule);
       expect(input).toHaveLength(before.filter((line) => line.startsWith('-A INPUT')).length + 1);
 
