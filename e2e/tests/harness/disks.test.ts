@@ -75,6 +75,16 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
     expect(await cluster.faults()).toEqual([]);
   });
 
+  it('does not empty another file system', async () => {
+    const path = '/run/corral-disks/0/data';
+    await exec(`mount -t tmpfs tmpfs ${path}; echo intact >${path}/file`);
+    onTestFinished(async () => void (await exec(`cd /; umount ${path}`)));
+
+    await expect(cluster.reset()).rejects.toThrow(`${path} is no longer the disk`);
+
+    expect(await exec(`cat ${path}/file`)).toBe('intact\n');
+  });
+
   it("fills all disks without using the host's space, also after a reboot", async () => {
     await cluster.fillDisk('w1');
     await cluster.act('w1', 'reboot');

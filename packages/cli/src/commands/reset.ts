@@ -46,7 +46,11 @@ export async function runReset(
   const upNodes = status.nodes.filter(({ damage, removed }) => damage === undefined && !removed);
   const nodes = pluralize(upNodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
-  printOut(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
+  const disks = cluster.plan.disk === undefined ? '' : '; disks cleared and units started again';
+  printOut(
+    context,
+    `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}${disks}\n`,
+  );
 }
 
 /** Returns a note that lists stopped nodes, faults and keys, or an empty string if the cluster is clean. */

@@ -1,14 +1,15 @@
 // Resets a cluster to its state after the boot: all nodes run, no fault is active, and the store is
-// empty. Damaged nodes stay damaged.
+// empty. With `--disk`, the user's units also start again on empty disks. Damaged nodes stay damaged.
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import { clearStore } from '../../model/store-adapters/contents.js';
-import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
+import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import { assessHealth, leaderOf, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { BootRoster } from './boot-roster.js';
 import { verifyCluster } from './boot.js';
 import { unreachableError } from './membership.js';
 import type { BootContext } from './boot.js';
+import type { ApplicationControl } from '../../model/runtime/application.js';
 
 export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
@@ -43,10 +44,36 @@ export async function resetCluster(context: ResetContext): Promise<void> {
   });
   const urls = listMemberUrls(status.nodes.filter(isExpected));
   if (urls.length === 0) throw unreachableError('cannot delete the keys', status);
-  await clearStore(urls, context.user);
+  const clearKeys = (): Promise<void> => clearStore(urls, context.user);
+  await (plan.disk === undefined ? clearKeys() : resetApplication(context, status, clearKeys));
   const verifiedNodes = new BootRoster(context);
   await verifiedNodes.refresh();
   await verifyCluster(context, verifiedNodes);
+}
+
+/** Each step ends on all nodes before the next begins, so that no replica can bring old data back. */
+async function resetApplication(
+  { getHandle, clock, signal }: ResetContext,
+  { nodes }: ClusterStatus,
+  clearKeys: () => Promise<void>,
+): Promise<void> {
+  const controls = nodes
+    .filter(({ state }) => state === 'running')
+    .flatMap(({ name }) => getHandle(name).application ?? []);
+  const runStep = async (step: keyof ApplicationControl, what: string): Promise<void> => {
+    const results = controls.map((control) => control[step]());
+    // Only the last step can be abandoned, because it must not overlap with the others.
+    const stepSignal = step === 'start' ? signal : new AbortController().signal;
+    await withBootTimeout(clock, Promise.allSettled(results), what, stepSignal);
+    await Promise.all(results);
+  };
+  try {
+    await runStep('stop', 'the units to stop');
+    await clearKeys();
+    await runStep('emptyDisks', 'the disks to be emptied');
+  } finally {
+    await runStep('start', 'the units to start');
+  }
 }
 
 function isReady(status: ClusterStatus, isExpected: (node: NodeStatus) => boolean): boolean {

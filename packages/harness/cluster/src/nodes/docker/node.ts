@@ -66,6 +66,7 @@ import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
 import { MountProbe } from './exec/mount-probe.js';
 import { NodeDisks } from './disks/node-disks.js';
+import { ContainerApplication } from './application.js';
 
 type Boot = {
   readonly bootReport: BootReport | undefined;
@@ -83,6 +84,7 @@ export class DockerNode implements NodeHandle {
   readonly devDir: string;
   readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafWrapper]);
   readonly machine: ContainerMachine;
+  readonly application: ContainerApplication;
   readonly stateCache: RunningStateCache;
   readonly imagesLoaded: Promise<void>;
   plan: NodePlan;
@@ -123,6 +125,7 @@ export class DockerNode implements NodeHandle {
     };
     const paths = selectRules(options.plan.disk, options.node).map(({ path }) => path);
     this.#disks = new NodeDisks({ ...containerOptions, paths });
+    this.application = new ContainerApplication(this, paths);
     this.machine = new ContainerMachine({
       ...containerOptions,
       disks: this.#disks,

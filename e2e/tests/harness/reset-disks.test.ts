@@ -1,0 +1,130 @@
+// Tests that `reset` takes an application on disks back to its first start.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DefaultCluster } from '../../support/default-cluster.js';
+import { canBoot } from '../../support/each-runtime.js';
+
+const eventually = { timeout: 60_000, interval: 200 };
+
+/** Ignores SIGTERM, and keeps recreating a file that is named after its start. */
+const writer = `trap '' TERM; read id </proc/sys/kernel/random/uuid
+while :; do echo >/data/$1.$id; sleep 0.05; done
+`;
+const mounts = '-v /usr:/usr -v /opt/app:/opt/app -v /data:/data';
+const cloudConfig = `#cloud-config
+write_files:
+  - path: /data/settings
+    content: original
+coreos:
+  etcd2:
+    listen-client-urls: http://0.0.0.0:2379
+    advertise-client-urls: http://$private_ipv4:2379
+  units:
+    - name: etcd2.service
+      command: start
+    - name: fleet.service
+      command: start
+    - name: setup.service
+      command: start
+      content: |
+        [Service]
+        Type=oneshot
+        ExecStart=/bin/mktemp /data/setup.XXXXXX
+        ExecStart=/bin/sh -c 'cd /; tar -c bin lib* | docker import - links'
+    - name: plain.service
+      command: start
+      content: |
+        [Service]
+        Restart=always
+        ExecStart=/bin/sh /opt/app/writer plain
+    - name: container.service
+      command: start
+      content: |
+        [Service]
+        ExecStart=/usr/bin/docker run --rm --name app ${mounts} links /bin/sh /opt/app/writer container
+`;
+
+describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, () => {
+  let cluster: DefaultCluster;
+  let dir: string;
+  const exec = (script: string): Promise<string> =>
+    cluster.corral('exec', 'n1', '--', 'sh', '-ec', script);
+
+  /** Waits until each program has exactly one file. */
+  async function listStarts(): Promise<readonly string[]> {
+    await expect
+      .poll(() => exec('ls /data | cut -d. -f1 | xargs'), eventually)
+      .toBe('container plain scheduled settings setup');
+    return (await exec('ls /data/*.*')).trim().split('\n');
+  }
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'corral-reset-'));
+    writeFileSync(join(dir, 'writer'), writer);
+    writeFileSync(join(dir, 'node.yaml'), cloudConfig);
+    cluster = await DefaultCluster.up(
+      'docker',
+      '--central=1',
+      '--workers=0',
+      `--cloud-config=central=${dir}/node.yaml`,
+      `--mount=${dir}:/opt/app:rw`,
+      '--disk=/data:32M',
+      '--disk=/var/lib/etcd2',
+    );
+    for (const [command, name] of [
+      ['start', 'scheduled'],
+      ['load', 'loaded'],
+    ] as const) {
+      const file = join(dir, `${name}.service`);
+      writeFileSync(
+        file,
+        `[Service]\nTimeoutStopSec=2\nExecStart=/bin/sh /opt/app/writer ${name}\n`,
+      );
+      await cluster.corral('fleetctl', command, file);
+    }
+  }, 600_000);
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]();
+    rmSync(dir, { recursive: true });
+  }, 180_000);
+
+  it.for([
+    'status',
+    'exec n1 -- systemctl stop scheduled',
+    'exec n1 -- systemd-run sh /opt/app/writer transient',
+    'fault disk n1 --full',
+    'fault pause n1 --no-wait',
+  ])('starts each program once on an empty disk after `%s`', async (command) => {
+    const before = await listStarts();
+    await exec('echo edited >/data/settings; mkdir /data/junk; chown core /data');
+    await cluster.corral('etcdctl', 'put', 'key', 'value');
+    await cluster.corral(...command.split(' '));
+
+    await cluster.corral('reset');
+
+    expect((await listStarts()).filter((file) => before.includes(file))).toEqual([]);
+    expect(await exec('stat -c %U /data; cat /data/settings')).toBe('root\noriginal');
+    expect(await cluster.corral('etcdctl', 'get', 'key')).toBe('');
+  });
+
+  it("spares mounts and etcd's disk, and leaves fleetd running", async () => {
+    await exec('echo 1 | tee /var/lib/etcd2/mark /opt/app/mark');
+
+    await cluster.corral('reset');
+
+    expect(await exec('cat /var/lib/etcd2/mark /opt/app/mark')).toBe('1\n1\n');
+    expect(await exec('ps -o state= $(systemctl show -P MainPID fleet)')).not.toContain('T');
+  });
+
+  it('keeps the data, and starts the units again, if it cannot clear the keys', async () => {
+    await exec('echo 1 >/data/mark');
+    await cluster.corral('etcdctl', 'user', 'add', 'root:secret');
+    await cluster.corral('etcdctl', 'auth', 'enable');
+
+    await expect(cluster.corral('reset')).rejects.toThrow('--user');
+
+    expect(await exec('cat /data/mark; systemctl is-active plain')).toBe('1\nactive\n');
+  });
+});
