@@ -2,6 +2,7 @@
 // To fit a million operations in memory, it keeps only what the history needs, and shares equal key
 // versions between operations.
 import type { Operation, KeyVersion } from '@corral/history-checker';
+import { systemClock } from '@corral/kit';
 
 const failuresMax = 20;
 
@@ -80,17 +81,16 @@ export class Recorder {
     if (revised !== this.#operations) this.#operations = [...revised];
   }
 
-  /** `reached` resolves when `count` more writes have been acknowledged. `cancel` stops waiting. */
-  progress(count: number): { readonly reached: Promise<void>; readonly cancel: () => void } {
-    const target = this.#acknowledged + count;
-    let cancel = (): void => undefined;
-    const reached = new Promise<void>((resolve) => {
-      const waiter = { target, reached: resolve };
-      cancel = () => void this.#waiters.delete(waiter);
-      if (count <= 0) resolve();
-      else this.#waiters.add(waiter);
-    });
-    return { reached, cancel };
+  /** Resolves to true when `count` more writes have been acknowledged, or to false after `withinMs` or an abort. */
+  async progress(count: number, withinMs: number, signal?: AbortSignal): Promise<boolean> {
+    if (count <= 0) return true;
+    const reached = new AbortController();
+    const waiter = { target: this.#acknowledged + count, reached: () => reached.abort() };
+    this.#waiters.add(waiter);
+    const endOfWait = AbortSignal.any([reached.signal, ...(signal ? [signal] : [])]);
+    await systemClock.sleep(withinMs, { signal: endOfWait }).catch(() => undefined);
+    this.#waiters.delete(waiter);
+    return reached.signal.aborted;
   }
 
   #deduplicate(operation: Operation): Operation {

@@ -131,18 +131,9 @@ export class Workload {
    */
   async progress(count: number, withinMs = 10_000, signal?: AbortSignal): Promise<void> {
     const acknowledgedBefore = this.counts.acknowledged;
-    const { reached, cancel } = this.#recorder.progress(count);
-    const timer = new AbortController();
-    const endOfWait = AbortSignal.any([timer.signal, ...(signal ? [signal] : [])]);
-    const timeout = systemClock.sleep(withinMs, { signal: endOfWait }).then(
-      () => true,
-      () => false,
-    );
-    const timedOut = await Promise.race([reached.then(() => false), timeout]);
-    cancel();
-    timer.abort();
+    const isReached = await this.#recorder.progress(count, withinMs, signal);
     signal?.throwIfAborted();
-    if (!timedOut) return;
+    if (isReached) return;
     throw new ClusterError(
       'E_TIMEOUT',
       `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} writes were acknowledged within ` +
