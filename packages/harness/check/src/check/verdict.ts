@@ -17,6 +17,8 @@ import type {
   WatchVerdict,
   WriteGap,
 } from '@corral/history-checker';
+import { checkSet } from '@corral/history-checker/internal';
+import type { SetVerdict } from '@corral/history-checker/internal';
 
 export type CheckResult = {
   /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */
@@ -26,6 +28,8 @@ export type CheckResult = {
   readonly watch?: WatchVerdict;
   /** Undefined if no client took locks. */
   readonly locks?: LockVerdict;
+  /** Present for a workload with `add` and `read`, where it alone decides the verdict. */
+  readonly set?: SetVerdict;
   /** The acknowledged writes that the final reads did not find, and that no later write or delete replaced. */
   readonly lost: readonly Operation[];
   readonly acknowledged: number;
@@ -41,14 +45,16 @@ export type CheckResult = {
 
 export function evaluateHistory(history: History): CheckResult {
   const linearizable = checkHistory(history);
-  const { lost, unread } = checkDurability(history);
+  const set = history.set && checkSet(history);
+  const { lost, unread } =
+    set && history.set.finalRead ? { lost: set.lost, unread: 0 } : checkDurability(history);
   const { watchers, holds } = history;
   const watch =
     watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
   const locks = holds && checkLocks(history);
   const hasViolation =
     lost.length > 0 ||
-    [linearizable, watch, locks].some((verdict) => verdict?.kind === 'violation');
+    [linearizable, watch, locks, set].some((verdict) => verdict?.kind === 'violation');
   const countOutcomes = (outcomeKind: Operation['outcome']['kind']): number => {
     let sum = 0;
     for (const { action, outcome } of history.operations) {
@@ -58,12 +64,15 @@ export function evaluateHistory(history: History): CheckResult {
     return sum;
   };
   const acknowledged = countOutcomes('ok');
-  const isProven = linearizable.kind === 'linearizable' && acknowledged > 0 && unread === 0;
+  const isProven =
+    set?.kind === 'complete' ||
+    (linearizable.kind === 'linearizable' && acknowledged > 0 && unread === 0);
   return {
     verdict: hasViolation ? 'violation' : isProven ? 'passed' : 'undecided',
     linearizable,
     ...(watch === undefined ? {} : { watch }),
     ...(locks === undefined ? {} : { locks }),
+    ...(set === undefined ? {} : { set }),
     lost,
     acknowledged,
     unread,
@@ -116,7 +125,9 @@ export function explainFailure({
   lost,
   acknowledged,
   unread,
+  set,
 }: CheckResult): string | undefined {
+  if (set !== undefined) return set.kind === 'complete' ? undefined : set.reason;
   if (linearizable.kind === 'violation') return `${linearizable.key}: ${linearizable.reason}`;
   if (lost.length > 0) return describeLost(lost);
   if (watch?.kind === 'violation') return watch.reason;

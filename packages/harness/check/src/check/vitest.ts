@@ -28,12 +28,22 @@ function readSeed(text = ''): number {
 /** A test or a suite of vitest. */
 type Task = { readonly name: string; readonly suite?: Task | undefined };
 /** `task` is undefined outside of a test, for example in `beforeAll`. */
-type MatcherContext = { readonly testPath?: string; readonly task?: Task | undefined };
+type MatcherContext = {
+  readonly isNot?: boolean;
+  readonly testPath?: string;
+  readonly task?: Task | undefined;
+};
 type MatcherResult = { readonly pass: boolean; readonly message: () => string };
+
+/** `undecided` fails the assertion with and without `.not`. */
+type Finding = {
+  readonly kind: 'holds' | 'violated' | 'undecided';
+  readonly reason?: string | undefined;
+};
 
 function createMatcher(
   property: string,
-  findProblem: (result: CheckResult, history: History) => string | undefined,
+  check: (result: CheckResult) => Finding,
 ): (this: MatcherContext, received: History) => MatcherResult {
   return function (received) {
     // Validate the argument at run time, because test runners do not type-check.
@@ -42,13 +52,43 @@ function createMatcher(
     }
     const history = shiftToZero(received);
     const result = evaluateHistory(history);
-    const problem =
-      result.acknowledged === 0 ? explainFailure(result) : findProblem(result, history);
-    if (problem === undefined) {
-      return { pass: true, message: () => `expected a history that is not ${property}` };
-    }
-    const message = `expected a history that is ${property}, but ${problem}`;
-    return { pass: false, message: () => `${message}\n${saveResults(this, result, history)}` };
+    const { kind, reason }: Finding =
+      result.acknowledged === 0 || result.set?.kind === 'unknown'
+        ? { kind: 'undecided', reason: explainFailure(result) }
+        : check(result);
+    const { isNot = false } = this;
+    const expectation = `expected a history that is ${isNot ? 'not ' : ''}${property}`;
+    return {
+      pass: kind === 'undecided' ? isNot : kind === 'holds',
+      message: () =>
+        reason === undefined
+          ? expectation
+          : `${expectation}, but ${reason}\n${saveResults(this, result, history)}`,
+    };
+  };
+}
+
+function checkLinearizable(result: CheckResult): Finding {
+  if (result.set !== undefined) {
+    const reason =
+      'this matcher cannot tell: a workload with add and read only reads at the end. ' +
+      'Use toHaveLostNoAcknowledgedWrite()';
+    return { kind: 'undecided', reason };
+  }
+  const { kind } = result.linearizable;
+  if (kind === 'linearizable') return { kind: 'holds' };
+  return { kind: kind === 'violation' ? 'violated' : 'undecided', reason: explainFailure(result) };
+}
+
+function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {
+  if (lost.length > 0) return { kind: 'violated', reason: set?.reason ?? describeLost(lost) };
+  // Duplicated and invented IDs fail, but must not satisfy a test that expects a loss.
+  if (set !== undefined)
+    return { kind: set.kind === 'complete' ? 'holds' : 'undecided', reason: set.reason };
+  if (unread === 0) return { kind: 'holds' };
+  return {
+    kind: 'undecided',
+    reason: `${describeUnread(unread)}; use the history that stop() returns`,
   };
 }
 
@@ -102,23 +142,17 @@ function toNamePattern(titles: readonly string[]): string {
 }
 
 expect.extend({
-  toBeLinearizable: createMatcher('linearizable', (result) =>
-    result.linearizable.kind === 'linearizable' ? undefined : explainFailure(result),
-  ),
-  toHaveLostNoAcknowledgedWrite: createMatcher('free of lost writes', ({ lost, unread }) => {
-    if (lost.length > 0) return describeLost(lost);
-    return unread === 0
-      ? undefined
-      : `${describeUnread(unread)}; use the history that stop() returns`;
-  }),
+  toBeLinearizable: createMatcher('linearizable', checkLinearizable),
+  toHaveLostNoAcknowledgedWrite: createMatcher('free of lost writes', checkNoLostWrite),
   toHaveWriteGapBelow(received: History, limit: Duration): MatcherResult {
     const property = `free of write gaps of ${limit} or longer`;
     const matcher = createMatcher(property, ({ gap }) => {
-      if (gap === undefined || gap.milliseconds < toMilliseconds(limit)) return undefined;
+      if (gap === undefined || gap.milliseconds < toMilliseconds(limit)) return { kind: 'holds' };
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as WorkloadHistory;
       const advice = suggestQuickFailover(toMilliseconds(limit), couldBeQuicker, lostWriteMsMax);
-      return `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
+      const reason = `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
+      return { kind: 'violated', reason };
     });
     return matcher.call(this, received);
   },
@@ -129,7 +163,10 @@ declare module 'vitest' {
   interface Matchers {
     /** Asserts that some sequential order of the operations, consistent with real time, explains every response. */
     toBeLinearizable: () => void;
-    /** Asserts that the final reads found every acknowledged write, or a later write to the same key. */
+    /**
+     * Asserts that the final reads found every acknowledged write, or a later write to the same key.
+     * Duplicated and invented IDs fail too. With `.not`, asserts that a write was lost.
+     */
     toHaveLostNoAcknowledgedWrite: () => void;
     /**
      * Asserts that clients that were trying to write never went `limit` or longer without an

@@ -69,9 +69,11 @@ export type Undecided = { readonly kind: 'unknown'; readonly key: string; readon
 
 /**
  * Checks linearizability: whether the operations can be put in one sequence that respects their
- * real-time order and is consistent with every response.
+ * real-time order and is consistent with every response. A set history is undecided, because it has
+ * no concurrent reads.
  */
 export function checkHistory(history: History, options: CheckOptions = {}): Verdict {
+  if (history.set !== undefined) return { kind: 'unknown', key: '', steps: 0 };
   const { operations } = history;
   const outOfOrder = findOutOfOrder(operations);
   if (outOfOrder !== undefined) {

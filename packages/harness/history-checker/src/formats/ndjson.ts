@@ -1,7 +1,7 @@
 // Reads and writes histories as newline-delimited JSON. The first line is metadata. It is followed,
 // in time order, by two lines per operation (invocation and completion) and one per cluster event.
-// Lock holds and watch events come last, and are absent in older files. Times are integer
-// nanoseconds.
+// Lock holds, watch events and a set's final read come last, and are absent in older files. Times
+// are integer nanoseconds.
 import type {
   Action,
   Change,
@@ -60,6 +60,7 @@ export function* writeHistory(history: History, meta: HistoryMetadata = {}): Gen
   // The sort is stable, so an invocation stays before its completion even if their times are equal.
   for (const event of events.sort((a, b) => a.time - b.time)) yield event.format();
   yield* holdAndWatcherLines(history.holds ?? [], history.watchers ?? []);
+  if (history.set !== undefined) yield JSON.stringify({ kind: 'set', ...history.set });
 }
 
 /** Parses the lines of a history file, skipping empty ones. Throws a HistoryFormatError for an invalid line. */
@@ -73,6 +74,7 @@ export function readHistory(lines: Iterable<string>): HistoryFile {
 export class HistoryReader {
   #lineNumber = 0;
   #meta: HistoryMetadata | undefined;
+  #set: History['set'];
   readonly #operations = new Map<number, Operation>();
   readonly #marks: TimelineEvent[] = [];
   readonly #holds: LockAttempt[] = [];
@@ -97,6 +99,7 @@ export class HistoryReader {
     if (kind === 'hold') this.#addHold(event);
     else if (kind === 'watcher') this.#addWatcher(event);
     else if (kind === 'change') this.#addChange(event);
+    else if (kind === 'set') this.#set = this.#readSet(event);
     else this.#addTimedEvent(this.#readNumber(event, 't') / 1e6, kind, event);
   }
 
@@ -115,6 +118,7 @@ export class HistoryReader {
       history: {
         operations: [...this.#operations.values()],
         marks: this.#marks,
+        ...(this.#set === undefined ? {} : { set: this.#set }),
         ...(this.#holds.length === 0 ? {} : { holds: this.#holds }),
         ...(this.#watchers.size === 0 ? {} : { watchers: [...this.#watchers.values()] }),
       },
@@ -218,6 +222,13 @@ export class HistoryReader {
     const value = event['value'] === undefined ? undefined : this.#readString(event, 'value');
     const [index, key] = [this.#readNumber(event, 'index'), this.#readString(event, 'key')];
     watcher.changes.push({ index, key, value });
+  }
+
+  #readSet({ finalRead }: JsonEvent): History['set'] {
+    if (finalRead === undefined) return {};
+    if (Array.isArray(finalRead) && finalRead.every((id) => typeof id === 'string'))
+      return { finalRead };
+    return this.#fail('"finalRead" must be an array of strings');
   }
 
   #parse(text: string): JsonEvent {

@@ -171,4 +171,10 @@ export type History = {
   readonly holds?: readonly LockAttempt[];
   /** Present if the clients used watches. */
   readonly watchers?: readonly Watcher[];
+  /**
+   * Present if the clients added IDs to a set. Each operation is then a `create` whose key is the
+   * ID, and an indeterminate one returns when its client gave up. `finalRead` has the IDs that were
+   * read after the last operation, if that read succeeded.
+   */
+  readonly set?: { readonly finalRead?: readonly string[] };
 };

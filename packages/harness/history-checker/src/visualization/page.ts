@@ -3,6 +3,7 @@ import type { History, Operation } from '../history/history.js';
 import { describeAction, describeOutcome, describeVersion } from '../history/describe.js';
 import { findWriteGaps } from '../history/writes.js';
 import type { Verdict, Violation } from '../checkers/check.js';
+import { checkSet } from '../checkers/set.js';
 import { drawDiagram } from './draw-diagram.js';
 import { escapeHtml } from './escape.js';
 import { htmlPage } from './html.js';
@@ -18,11 +19,35 @@ export function renderHistory(
   history: History,
   otherViolations: readonly string[] = [],
 ): string {
+  if (history.set !== undefined) return renderSetHistory(history);
   const [title, body] = renderVerdict(verdict, history);
   return htmlPage(otherViolations[0] ?? title, [
     ...otherViolations.map((reason) => `<h1><b>✗</b> ${escapeHtml(capitalize(reason))}</h1>`),
     body,
     renderTimeline(history),
+    renderGaps(history),
+  ]);
+}
+
+function renderSetHistory(history: History): string {
+  const { kind, reason, lost } = checkSet(history);
+  const { symbol, title } = {
+    complete: { symbol: '✓', title: 'No lost writes' },
+    violation: { symbol: '✗', title: lost.length > 0 ? 'Lost writes' : 'Unexpected IDs' },
+    unknown: { symbol: '?', title: 'Undecided' },
+  }[kind];
+  return htmlPage(title, [
+    `<h1><b>${symbol}</b> ${title}</h1>`,
+    `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`,
+    renderTimeline(history, {
+      lanes: [
+        { name: 'writes', operations: history.operations },
+        ...(lost.length > 0 ? [{ name: 'lost', operations: lost }] : []),
+      ],
+      label: 'Faults and writes over time',
+      legend:
+        'Bars above a line count acknowledged writes. Bars below it count writes that failed or timed out.',
+    }),
     renderGaps(history),
   ]);
 }

@@ -16,26 +16,28 @@ const tickIntervals = 6;
 
 type TimeRange = { readonly from: number; readonly to: number };
 
+type Layout = {
+  readonly lanes: readonly { readonly name: string; readonly operations: readonly Operation[] }[];
+  /** For screen readers. */
+  readonly label: string;
+  readonly legend: string;
+};
+
 /** Returns an SVG, or '' for a history without operations. Times are relative to the first request. */
-export function renderTimeline({ operations, marks }: History): string {
+export function renderTimeline(
+  { operations, marks }: History,
+  { lanes, label, legend }: Layout = layOutByMember(operations),
+): string {
   const timeRange = findTimeRange(operations, marks);
   if (timeRange === undefined) return '';
   const timeToX = ({ from, to }: TimeRange, time: number): number =>
     leftMargin + ((time - from) / (to - from)) * (width - leftMargin);
   const toX = (time: number): number =>
     Math.min(width, Math.max(leftMargin, timeToX(timeRange, time)));
-  const members = [...new Set(operations.map(({ node = '' }) => node))].filter(
-    (name) => name !== '',
-  );
-  const lanes = members.sort().map((name) => ({
-    name,
-    ...countByBucket(
-      operations.filter(({ node }) => node === name),
-      timeRange,
-    ),
+  const drawnLanes = lanes.map((lane) => ({
+    name: lane.name,
+    ...countByBucket(lane.operations, timeRange),
   }));
-  const drawnLanes =
-    lanes.length === 0 ? [{ name: 'responses', ...countByBucket(operations, timeRange) }] : lanes;
   const countMax = Math.max(
     1,
     ...drawnLanes.flatMap(({ responded, failed }) => [...responded, ...failed]),
@@ -46,7 +48,7 @@ export function renderTimeline({ operations, marks }: History): string {
   return [
     '<h2>Timeline of the whole run</h2>',
     `<div class="scene"><svg width="${width + 24}" height="${bottom + 30}" role="img" ` +
-      'aria-label="Faults, elections, and responses of each member over time">',
+      `aria-label="${label}">`,
     ...bands.map((band) => drawClusterEvent(band, bottom)),
     ...drawnLanes.map((lane, i) => drawLane(lane, top + i * laneHeight, countMax)),
     ...Array.from({ length: tickIntervals + 1 }, (_, i) => {
@@ -55,10 +57,23 @@ export function renderTimeline({ operations, marks }: History): string {
       return `<text class="time" x="${round(tickX)}" y="${bottom + 18}">${seconds.toFixed(1)} s</text>`;
     }),
     '</svg></div>',
-    '<p class="note">Bars above a line count the responses of that member. Bars below it count ' +
-      'requests that failed with no effect or got no response. The scale goes up to ' +
+    `<p class="note">${legend} The scale goes up to ` +
       `${countMax} requests per ${((timeRange.to - timeRange.from) / bucketCount).toFixed(0)} ms.</p>`,
   ].join('\n');
+}
+
+function layOutByMember(operations: readonly Operation[]): Layout {
+  const lanes = [...new Set(operations.map(({ node = '' }) => node))]
+    .filter((name) => name !== '')
+    .sort()
+    .map((name) => ({ name, operations: operations.filter(({ node }) => node === name) }));
+  return {
+    lanes: lanes.length === 0 ? [{ name: 'responses', operations }] : lanes,
+    label: 'Faults, elections, and responses of each member over time',
+    legend:
+      'Bars above a line count the responses of that member. Bars below it count ' +
+      'requests that failed with no effect or got no response.',
+  };
 }
 
 /**

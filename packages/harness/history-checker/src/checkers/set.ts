@@ -1,0 +1,103 @@
+// Checks a set history, like Jepsen's set test: the final read must return every acknowledged ID
+// exactly once, and no ID that was never added. An indeterminate add may be present or absent.
+import type { History, Operation, TimelineEvent } from '../history/history.js';
+
+const listedIdsMax = 5;
+const idLengthMax = 40;
+
+export type SetVerdict = {
+  /** `unknown` means that the history proves nothing. */
+  readonly kind: 'complete' | 'violation' | 'unknown';
+  /** The findings, on one line. */
+  readonly reason: string;
+  /** The acknowledged adds that the final read did not return, in the order of their responses. */
+  readonly lost: readonly Operation[];
+};
+
+export function checkSet({ operations, marks, set }: History): SetVerdict {
+  const acknowledged = operations.filter(({ outcome }) => outcome.kind === 'ok');
+  if (acknowledged.length === 0)
+    return undecided('no write was acknowledged, so the history proves nothing');
+  if (set?.finalRead === undefined)
+    return undecided('the history has no final read; use the history that stop() returns');
+  const readIds = new Set<string>();
+  const repeatedIds = new Set<string>();
+  for (const id of set.finalRead) (readIds.has(id) ? repeatedIds : readIds).add(id);
+  const addedIds = new Set(operations.map(({ key }) => key));
+  const invented = [...readIds].filter((id) => !addedIds.has(id));
+  // A read of the wrong column, or of an error message, must not count as proof of lost writes.
+  if (invented.length > 0 && invented.length === readIds.size) {
+    return undecided(
+      `none of the ${acknowledged.length} acknowledged IDs was read, and ${describeInvented(invented)}`,
+    );
+  }
+  const duplicated = [...repeatedIds].filter((id) => addedIds.has(id));
+  const lost = acknowledged
+    .filter(({ key }) => !readIds.has(key))
+    .sort((a, b) => responseTime(a) - responseTime(b));
+  const findings = [
+    lost.length > 0 && describeLost(lost, acknowledged.length, marks),
+    duplicated.length > 0 &&
+      `${countIds(duplicated)} added once but read more than once (${listIds(duplicated)})`,
+    invented.length > 0 && describeInvented(invented),
+  ].filter((finding) => finding !== false);
+  if (findings.length > 0) return { kind: 'violation', reason: findings.join('; '), lost };
+  const reason = `the final read returned every acknowledged write (${acknowledged.length})`;
+  return { kind: 'complete', reason, lost };
+}
+
+function undecided(reason: string): SetVerdict {
+  return { kind: 'unknown', reason, lost: [] };
+}
+
+function responseTime({ invokedAt, returnedAt = invokedAt }: Operation): number {
+  return returnedAt;
+}
+
+function describeInvented(ids: readonly string[]): string {
+  return (
+    `${countIds(ids)} read but never added (${listIds(ids)}): ` +
+    'check that read() returns only IDs, and that no earlier test left its data behind'
+  );
+}
+
+function describeLost(
+  lost: readonly Operation[],
+  acknowledged: number,
+  marks: readonly TimelineEvent[],
+): string {
+  const faults = marks.filter(({ kind }) => kind === 'fault');
+  const [first, last] = [...lost.slice(0, 1), ...lost.slice(-1)].map((operation) =>
+    describeTime(responseTime(operation), faults),
+  );
+  const period = first === last ? first : `from ${first} to ${last}`;
+  return (
+    `${lost.length} of ${acknowledged} acknowledged writes ${lost.length === 1 ? 'was' : 'were'} lost, ` +
+    `written ${period} (${listIds(lost.map(({ key }) => key))})`
+  );
+}
+
+/** Relates `time` to the nearest fault, or to the latest of several active ones. */
+function describeTime(time: number, faults: readonly TimelineEvent[]): string {
+  const distance = ({ at, until = at }: TimelineEvent): number =>
+    Math.max(0, at - time, time - until);
+  const [fault] = faults.toSorted((a, b) => distance(a) - distance(b) || b.at - a.at);
+  if (fault === undefined) return 'with no fault on the timeline';
+  const { at, until, text } = fault;
+  const offset = (origin: number): string => `${(Math.abs(time - origin) / 1_000).toFixed(2)} s`;
+  if (time < at) return `${offset(at)} before "${text}"`;
+  if (until === undefined) return `${offset(at)} after "${text}"`;
+  return time <= until ? `${offset(at)} into "${text}"` : `${offset(until)} after "${text}" ended`;
+}
+
+function countIds({ length }: readonly string[]): string {
+  return length === 1 ? '1 ID was' : `${length} IDs were`;
+}
+
+function listIds(ids: readonly string[]): string {
+  const listed = ids
+    .slice(0, listedIdsMax)
+    .map((id) => (id.length > idLengthMax ? `${id.slice(0, idLengthMax)}...` : id))
+    .map((id) => (/^\d+$/.test(id) ? id : JSON.stringify(id)));
+  return [...listed, ...(ids.length > listedIdsMax ? ['...'] : [])].join(', ');
+}
