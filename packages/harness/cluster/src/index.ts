@@ -149,4 +149,5 @@ export type {
   Workload,
   WorkloadOptions,
 } from '@corral/check';
+export type { SetWorkload, SetWorkloadOptions } from '@corral/check/internal';
 export * from './deprecated.js';

@@ -1,5 +1,6 @@
 // Tests the vitest fixtures, which provide a cluster and clean it up afterwards.
 import { spawnSync } from 'node:child_process';
+import { evaluateHistory, explainFailure } from '@corral/check/check';
 import { beforeAll, describe } from 'vitest';
 import { Cluster } from '../src/client/cluster.js';
 import { ClusterState } from '../src/model/state/cluster-state.js';
@@ -63,6 +64,37 @@ describe('the shared cluster fixture', () => {
       await expect(put('jobs/7')).rejects.toThrow('fetch failed');
       expect((await put('jobs/8')).ok).toBe(true);
       expect((await cluster.contents()).v3Keys).toBe(3);
+    },
+  );
+});
+
+describe('a workload with `add` and `read`', () => {
+  sharedTest(
+    'runs without etcd, records the faults, and ends with a reset',
+    async ({ cluster }) => {
+      const rows: number[] = [];
+      const service = {
+        add: (id: number) => Promise.resolve(rows.push(id)),
+        read: () => Promise.resolve(rows),
+      };
+      const [load, otherLoad] = [cluster.workload(service), cluster.workload(service)];
+      await cluster.resetConnections('client', 'n1');
+      await cluster.pause('n1');
+      await load.start();
+      await otherLoad.start();
+      rows.shift();
+
+      expect(explainFailure(evaluateHistory(await load.stop()))).toMatch(
+        /^1 of \d+ acknowledged writes was lost, written \S+ s after "pause n1" \(\d+\)$/,
+      );
+
+      await cluster.reset();
+      const nextLoad = cluster.workload(service);
+      await nextLoad.start();
+
+      expect(otherLoad.isHalted).toBe(true);
+      expect(explainFailure(evaluateHistory(await nextLoad.stop()))).toContain('earlier test');
+      expect(nextLoad.history.marks.filter(({ kind }) => kind === 'fault')).toEqual([]);
     },
   );
 });

@@ -10,7 +10,8 @@ import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import { checkRemovable } from '@corral/kit/internal';
-import { RecordingClient } from '@corral/check/internal';
+import { IdSequence, RecordingClient, SetWorkload } from '@corral/check/internal';
+import type { SetWorkloadOptions } from '@corral/check/internal';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
@@ -106,7 +107,9 @@ export class Cluster extends FaultShorthands {
    * Without it, they wait as long as a boot does, which is two minutes.
    */
   nodeTimeoutMs: number | undefined;
-  #workloads: readonly Workload[] = [];
+  #workloads: readonly (Workload | SetWorkload)[] = [];
+  readonly #workloadIds = new IdSequence();
+  #resetAt = -Infinity;
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
   /**
    * Injects faults into the requests that applications send to the URLs from `endpoints`. The HTTP
@@ -471,6 +474,8 @@ export class Cluster extends FaultShorthands {
    */
   async reset({ user }: { readonly user?: string | undefined } = {}): Promise<ClusterStatus> {
     await Promise.all(this.#workloads.map((workload) => workload.halt()));
+    this.#workloadIds.forget();
+    this.#resetAt = systemClock.now();
     await this.#faultProxy.reset();
     const status = await (this.plan.data === undefined
       ? this.#resetToEmpty(user)
@@ -627,15 +632,25 @@ export class Cluster extends FaultShorthands {
     return connectV3(this.plan, await this.status(), options);
   }
 
-  /** Creates a workload: clients that send requests to the cluster and record the responses as a history. */
-  workload(options: WorkloadOptions = {}): Workload {
-    const workload = new Workload(options, {
-      stores: async () => listStoreAddresses(await this.status(), options.through),
-      marks: () => this.timeline.marks,
+  /** Creates a workload for your own service: clients that `add` unique IDs, and a final `read` of all IDs. */
+  workload(options: SetWorkloadOptions): SetWorkload;
+  /** Creates a workload: clients that send requests to etcd and record the responses as a history. */
+  workload(options?: WorkloadOptions): Workload;
+  workload(options: WorkloadOptions | SetWorkloadOptions = {}): Workload | SetWorkload {
+    const resetAt = this.#resetAt;
+    const events = {
+      marks: () => this.timeline.marks.filter(({ at }) => at >= resetAt),
       catchUp: () => this.#eventReader.syncTimeline(true),
-      api: getStoreAdapter(this.plan).api,
-      couldBeQuicker: canUseQuickFailover(this.plan),
-    });
+    };
+    const workload =
+      'add' in options || 'read' in options
+        ? new SetWorkload(options as SetWorkloadOptions, { ...events, ids: this.#workloadIds })
+        : new Workload(options, {
+            ...events,
+            stores: async () => listStoreAddresses(await this.status(), options.through),
+            api: getStoreAdapter(this.plan).api,
+            couldBeQuicker: canUseQuickFailover(this.plan),
+          });
     this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), workload];
     return workload;
   }
