@@ -5,3 +5,4 @@ export type { MemberRoles } from './cluster-waiter.js';
 export { IdSequence } from './workload/id-sequence.js';
 export type { SetWorkloadOptions } from './workload/set-service.js';
 export { SetWorkload } from './workload/set-workload.js';
+export type { WaitOptions } from './cluster-waiter.js';

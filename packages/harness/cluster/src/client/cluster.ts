@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { Timeline, ClusterWaiter, Workload, parseFault } from '@corral/check';
+import { Timeline, Workload, parseFault } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
 import type { ApiName, FaultRecord, FaultSpec, WorkloadOptions } from '@corral/check';
 import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
@@ -35,6 +35,11 @@ import type { StoreContents } from '../model/store-adapters/contents.js';
 import { getStoreInfo } from '../model/status/store-info.js';
 import { connectV3, toConnectionOptions, listEndpoints } from './store-clients.js';
 import type { ClientOptions, Etcd3ClientOptions } from './store-clients.js';
+import { execOnNode } from './exec.js';
+import type { Command, CommandOptions, CommandResult } from './exec.js';
+import { requirePublishedAddress } from './published-address.js';
+import type { PublishedAddress } from './published-address.js';
+import { ServiceWaiter } from './wait/service-waiter.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
 import { resolveTarget, resolveTargets, listStoreAddresses } from '../model/status/targets.js';
@@ -95,13 +100,8 @@ export class Cluster extends FaultShorthands {
    */
   readonly timeline = new Timeline();
   readonly #eventReader: EventReader;
-  /** Helpers that poll the cluster's status until they observe a condition. */
-  readonly waitFor = new ClusterWaiter<ClusterStatus>(
-    () => this.status({ units: false }),
-    () => getStoreAdapter(this.plan).api,
-    () => canUseQuickFailover(this.plan),
-    () => this.status(),
-  );
+  /** Helpers that poll the cluster until they observe a condition. */
+  readonly waitFor: ServiceWaiter = new ServiceWaiter(this, process.env);
   /**
    * How long `heal`, `act` and `addNode` wait for a node before they throw ClusterError E_TIMEOUT.
    * Without it, they wait as long as a boot does, which is two minutes.
@@ -679,6 +679,20 @@ export class Cluster extends FaultShorthands {
    */
   fleet(): Fleet {
     return new Fleet(this);
+  }
+
+  /**
+   * Runs a shell script, or a program with its arguments, on a node. Resolves with any exit code.
+   * Throws ClusterError E_TIMEOUT, or E_FAILED if the node is down or paused, or becomes so.
+   */
+  async exec(target: string, command: Command, options?: CommandOptions): Promise<CommandResult> {
+    const node = await this.resolve(target, { units: false });
+    return execOnNode(this, node, command, { ...options, environment: process.env });
+  }
+
+  /** Returns the host's address for a port that the named node publishes. Throws ClusterError E_NODE_LACKS. */
+  published(node: string, port: number): PublishedAddress {
+    return requirePublishedAddress(this.plan, node, port);
   }
 
   /** Gives access to a node, for running commands and shells, copying files and reading logs. */

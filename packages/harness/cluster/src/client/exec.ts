@@ -1,0 +1,167 @@
+// Implements `Cluster.exec`, which runs a command on a node and collects its output.
+import { randomUUID } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { Readable, Writable } from 'node:stream';
+import { ClusterError, poll, systemClock, tryOrUndefined } from '@corral/kit';
+import type { Environment } from '../model/runtime/provider.js';
+import type { NodeStatus } from '../model/status/status.js';
+import type { Stdio } from '../nodes/access/access.js';
+import type { Cluster } from './cluster.js';
+
+/** A script for `sh`, or a program and its arguments. */
+export type Command = string | readonly string[];
+
+export type CommandOptions = {
+  /** The command's standard input. Default: none. */
+  readonly input?: string | Uint8Array | undefined;
+  /** Default: two minutes. */
+  readonly timeoutMs?: number | undefined;
+};
+
+export type CommandResult = {
+  /** 128 plus the signal's number if the command was killed. */
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+};
+
+type ExecCluster = Pick<Cluster, 'access' | 'resolve' | 'plan'>;
+
+const outputMbMax = 64;
+const timeoutMsMax = 2 ** 31 - 1;
+const nodeCheckIntervalMs = 1_000;
+const killedCode = 137;
+/** Docker still reports a container as running for a moment after its processes have died. */
+const exitGraceMs = 3_000;
+/** Marks the processes of one command on a process node. */
+const markerVariable = 'CORRAL_EXEC';
+
+export async function execOnNode(
+  cluster: ExecCluster,
+  node: NodeStatus,
+  command: Command,
+  options: CommandOptions & { readonly environment: Environment },
+): Promise<CommandResult> {
+  const { input, timeoutMs = 120_000, environment } = options;
+  const args = toArgs(command);
+  if (!(timeoutMs > 0 && timeoutMs <= timeoutMsMax))
+    throw new ClusterError('E_CONFIG', `timeoutMs ${timeoutMs}: expected 1 to ${timeoutMsMax}`);
+  const isProcessNode = cluster.plan.runtime === 'process';
+  const marker = randomUUID();
+  let fail: (error: ClusterError) => void;
+  const failure = new Promise<never>((_resolve, reject) => (fail = reject));
+  const createError = (code: 'E_FAILED' | 'E_TIMEOUT', problem: string): ClusterError => {
+    const text = [command].flat().join(' ').slice(0, 200);
+    const output = (stdout.text().slice(-500) + stderr.text().slice(-500)).trim();
+    const ending = output === '' ? '' : `; its last output:\n${output}`;
+    return new ClusterError(code, `"${text}" on ${node.name} ${problem}${ending}`);
+  };
+  const outageError = (state: string): ClusterError =>
+    createError('E_FAILED', `did not finish, because the node is ${state}`);
+  const onOverflow = (): void =>
+    fail(createError('E_FAILED', `printed more than ${outputMbMax} MB`));
+  const [stdout, stderr] = [new Output(onOverflow), new Output(onOverflow)];
+  const finished = new AbortController();
+  const stdio: Stdio = {
+    stdin: input === undefined ? undefined : Readable.from([Buffer.from(input)]),
+    stdout,
+    stderr,
+    // The access subscribes while the command runs, which may begin after the timeout.
+    onSignal(sendSignal) {
+      const kill = (): void => {
+        sendSignal('SIGKILL');
+        if (isProcessNode) killMarkedProcesses(marker);
+      };
+      if (finished.signal.aborted) kill();
+      finished.signal.addEventListener('abort', kill);
+      return () => finished.signal.removeEventListener('abort', kill);
+    },
+  };
+  const timer = systemClock.setTimer(timeoutMs, () =>
+    fail(createError('E_TIMEOUT', `did not finish within ${timeoutMs} ms (timeoutMs)`)),
+  );
+  waitForOutage(cluster, node.name, finished.signal).then(
+    (state) => fail(outageError(state)),
+    () => undefined,
+  );
+  try {
+    const access = cluster.access(node, { ...environment, [markerVariable]: marker });
+    const code = await Promise.race([access.run(args, stdio), failure]);
+    if (code === killedCode && !isProcessNode) {
+      const pollOptions = { clock: systemClock, what: 'an outage', timeoutMs: exitGraceMs };
+      const check = (): Promise<string | undefined> => findOutage(cluster, node.name);
+      const state = await poll(check, pollOptions).catch(() => undefined);
+      if (state !== undefined) throw outageError(state);
+    }
+    return { code, stdout: stdout.text(), stderr: stderr.text() };
+  } finally {
+    timer.cancel();
+    finished.abort();
+  }
+}
+
+/** Validates at run time, because test runners do not type-check. */
+function toArgs(command: unknown): readonly string[] {
+  if (typeof command === 'string') return ['sh', '-c', command];
+  const args: readonly unknown[] = Array.isArray(command) ? command : [];
+  if (args.length > 0 && args.every((arg) => typeof arg === 'string')) return args;
+  const expected = "a shell script, or an array of strings such as ['ls', '/']";
+  throw new ClusterError('E_CONFIG', `cannot run ${JSON.stringify(command)}: expected ${expected}`);
+}
+
+/** Resolves one interval after it saw the node down, so that a command that shuts the node down can finish. */
+async function waitForOutage(
+  cluster: ExecCluster,
+  node: string,
+  signal: AbortSignal,
+): Promise<string> {
+  let state: string | undefined;
+  for (;;) {
+    await systemClock.sleep(nodeCheckIntervalMs, { signal });
+    if (state !== undefined) return state;
+    state = await findOutage(cluster, node);
+  }
+}
+
+/** Returns the node's state, unless it is running or unknown. */
+async function findOutage(cluster: ExecCluster, node: string): Promise<string | undefined> {
+  try {
+    const { state } = await cluster.resolve(node, { units: false });
+    return state === 'running' ? undefined : state;
+  } catch {
+    const exists = tryOrUndefined(() => cluster.plan.nodes.some(({ name }) => name === node));
+    return exists === true ? undefined : 'removed';
+  }
+}
+
+/** A signal reaches only the command itself, whose children would outlive even the cluster. */
+function killMarkedProcesses(marker: string): void {
+  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+    if (tryOrUndefined(() => readFileSync(`/proc/${pid}/environ`))?.includes(marker) === true)
+      tryOrUndefined(() => process.kill(Number(pid), 'SIGKILL'));
+  }
+}
+
+class Output extends Writable {
+  readonly #chunks: Buffer[] = [];
+  readonly #onOverflow: () => void;
+  #freeBytes = outputMbMax * 1024 ** 2;
+
+  constructor(onOverflow: () => void) {
+    super();
+    this.#onOverflow = onOverflow;
+  }
+
+  text(): string {
+    return Buffer.concat(this.#chunks).toString();
+  }
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
+    if (this.#freeBytes >= 0) {
+      this.#chunks.push(chunk);
+      this.#freeBytes -= chunk.length;
+      if (this.#freeBytes < 0) this.#onOverflow();
+    }
+    done();
+  }
+}
