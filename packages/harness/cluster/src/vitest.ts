@@ -5,15 +5,24 @@ import type { Cluster } from './client/cluster.js';
 import { createFailoverTest } from './testing/failover-test.js';
 import { bootTestCluster, defaultSpec } from './testing/test-cluster.js';
 import type { TestSpec } from './testing/test-cluster.js';
+import { createLogSaver } from './testing/test-failure.js';
+import { locateClusterFile, raiseDefaultTimeouts } from './testing/vitest-defaults.js';
+
+raiseDefaultTimeouts();
 
 /**
  * vitest's `test` with a `cluster` fixture, which is booted when a test uses it and removed
  * afterwards. Configure it through the `spec` fixture: `test.override('spec', { central: 5 })`. The
- * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run.
+ * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run. A failed test saves all units' logs.
  */
 export const test = base
   .extend('spec', defaultSpec)
-  .extend('cluster', async ({ spec }, { onCleanup }) => bootWithCleanup(spec, onCleanup));
+  .extend('cluster', async ({ spec, task }, { onCleanup }) => {
+    const cluster = await boot(spec);
+    const saveLogsIfFailed = createLogSaver(cluster, task, process.env);
+    onCleanup(() => saveLogsIfFailed().finally(() => cluster.down()));
+    return cluster;
+  });
 
 /**
  * Like `test`, but all tests of a file share one cluster, which is reset before each test. The
@@ -21,11 +30,14 @@ export const test = base
  */
 export const sharedTest = base
   .extend('spec', { scope: 'file' }, defaultSpec)
-  .extend('booted', { scope: 'file' }, async ({ spec }, { onCleanup }) =>
-    bootWithCleanup(spec, onCleanup),
-  )
-  .extend('cluster', async ({ booted }) => {
+  .extend('booted', { scope: 'file' }, async ({ spec }, { onCleanup }) => {
+    const cluster = await boot(spec);
+    onCleanup(() => cluster.down());
+    return cluster;
+  })
+  .extend('cluster', async ({ booted, task }, { onCleanup }) => {
     await booted.reset();
+    onCleanup(createLogSaver(booted, task, process.env));
     return booted;
   });
 
@@ -36,13 +48,8 @@ export const sharedTest = base
  */
 export const failoverTest = createFailoverTest(process.env);
 
-async function bootWithCleanup(
-  spec: TestSpec,
-  onCleanup: (cleanup: () => Promise<void>) => void,
-): Promise<Cluster> {
-  const cluster = await bootTestCluster(spec, process.env);
-  onCleanup(() => cluster.down());
-  return cluster;
+function boot(spec: TestSpec): Promise<Cluster> {
+  return bootTestCluster(locateClusterFile(spec), process.env);
 }
 
 export { expect } from '@corral/check/vitest';

@@ -11,6 +11,8 @@ import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { ClusterPool } from './cluster-pool.js';
 import { bootTestCluster, defaultSpec, withFileStore } from './test-cluster.js';
+import { appendToError, createLogSaver } from './test-failure.js';
+import { locateClusterFile } from './vitest-defaults.js';
 
 export function createFailoverTest(testEnvironment: Environment) {
   // vitest sets up a file's fixtures again for each variant from `test.extend`, but the variants share clusters.
@@ -36,7 +38,10 @@ export function createFailoverTest(testEnvironment: Environment) {
         ) => {
           const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
           const api = readChoice(environment, 'CORRAL_API', apiNames);
-          const spec = { ...(store && { store }), ...(await withFileStore(testSpec)) };
+          const spec = {
+            ...(store && { store }),
+            ...(await withFileStore(locateClusterFile(testSpec))),
+          };
           skip(
             store !== undefined && spec.store !== store,
             `this test needs the store "${spec.store}"`,
@@ -55,6 +60,7 @@ export function createFailoverTest(testEnvironment: Environment) {
           const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
           // After a retry, the task still has the errors of its earlier attempts.
           const earlierErrorCount = task.result?.errors?.length ?? 0;
+          const saveLogsIfFailed = createLogSaver(cluster, task, environment);
           let failure: Error | undefined;
           // vitest would report an error from the cleanup twice.
           onTestFinished(() => {
@@ -66,6 +72,7 @@ export function createFailoverTest(testEnvironment: Environment) {
                 new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
             );
             if (verdict instanceof Error) failure = verdict;
+            await saveLogsIfFailed(failure);
             if (verdict === true && monitor.isReusable) pool.release(spec, cluster);
             else await cluster.down();
           });
@@ -116,12 +123,7 @@ async function checkInvariants(
   const lastRequests = testError === undefined ? [] : monitor.describeLastRequests();
   const details = ['', ...violations, ...lastRequests, ...links].join('\n  ');
   if (testError === undefined) return new Error(`an invariant was violated${details}`);
-  // Some reporters print the message, and others the stack.
-  const { message, stack } = testError;
-  Object.assign(testError, {
-    message: message + details,
-    stack: stack?.replace(message, () => message + details),
-  });
+  appendToError(testError, details);
   return false;
 }
 

@@ -1,0 +1,31 @@
+// Saves what `corral logs --export` saves, for a failed test.
+import { appendFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { errorMessage } from '@corral/kit';
+import type { Cluster } from '../client/cluster.js';
+import { exportLogs } from '../client/log-export/export-logs.js';
+import type { Environment } from '../model/runtime/provider.js';
+import { testHome } from './test-cluster.js';
+
+/** Returns the line that says where the logs are. Never rejects, so that the test's own error stays visible. */
+export async function saveTestLogs(
+  cluster: Cluster,
+  resultsDir: string,
+  environment: Environment,
+): Promise<string> {
+  const dir = join(resultsDir, 'logs');
+  const append = (name: string, data: string | Buffer): void => {
+    mkdirSync(dirname(join(dir, name)), { recursive: true, mode: 0o700 });
+    appendFileSync(join(dir, name), data);
+  };
+  try {
+    rmSync(dir, { recursive: true, force: true });
+    if (!existsSync(cluster.folder)) return 'cannot save the logs: the cluster was removed';
+    mkdirSync(resultsDir, { recursive: true });
+    const { signal } = new AbortController();
+    const errors = await exportLogs(cluster, { home: testHome, environment, signal, append });
+    return `unit logs  ${dir}${errors.length === 0 ? '' : ' (incomplete: see errors.txt)'}`;
+  } catch (error) {
+    return `cannot save the logs in ${dir}: ${errorMessage(error)}`;
+  }
+}

@@ -1,0 +1,29 @@
+// Lets a test with a cluster run without a vitest configuration, and from any directory.
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { expect, vi } from 'vitest';
+import type { TestSpec } from './test-cluster.js';
+
+const vitestDefaults = { testTimeout: 5_000, hookTimeout: 10_000 };
+const clusterTimeoutMs = 600_000;
+
+/**
+ * A fixture's boot counts toward the timeout of the test or hook that uses it. Replaces vitest's
+ * defaults for the current file, and keeps any other value.
+ */
+export function raiseDefaultTimeouts(): void {
+  // vitest has a public way to change its configuration, but none to read it.
+  const worker = Reflect.get(globalThis, '__vitest_worker__') as
+    | { readonly config?: Readonly<Record<string, unknown>> }
+    | undefined;
+  for (const [name, defaultMs] of Object.entries(vitestDefaults))
+    if (worker?.config?.[name] === defaultMs) vi.setConfig({ [name]: clusterTimeoutMs });
+}
+
+/** Looks for a cluster file beside the current test file, if the working directory does not have it. */
+export function locateClusterFile(spec: TestSpec): TestSpec {
+  const { testPath } = expect.getState();
+  if (spec.config === undefined || testPath === undefined || existsSync(spec.config)) return spec;
+  const config = resolve(dirname(testPath), spec.config);
+  return existsSync(config) ? { ...spec, config } : spec;
+}
