@@ -10,7 +10,7 @@ import {
 } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { isInState, unitStates, describeUnitLocation, withUnitType } from '@corral/cluster/fleet';
-import { isCentral, describeProblems } from '@corral/cluster/internal';
+import { UnitProbe, isCentral, describeProblems } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
 import { suggestQuickFailover } from '@corral/check';
 import type { Context } from '../context/context.js';
@@ -47,7 +47,9 @@ export async function runWait(
   const format = readOutputFormat(flags);
   const timeoutMs = readDuration('--timeout', flags.timeout);
   const cluster = await openCluster(undefined, flags, context);
-  const isMet = parseCondition(flags.for, cluster);
+  const unit = parseUnitCondition(flags.for, cluster, context);
+  const isMet: Condition =
+    unit === undefined ? parseCondition(flags.for, cluster) : () => isUnitInState(cluster, unit);
   const progress = createProgress(flags, context, `corral wait ${flags.for}`);
   const waiting = poll(
     async () => {
@@ -58,21 +60,27 @@ export async function runWait(
       const full = await cluster.status();
       return (await isMet(full)) ? full : undefined;
     },
-    { clock: systemClock, what: flags.for, timeoutMs, signal: context.signal },
+    // Checking a unit may start a program on each node.
+    {
+      clock: systemClock,
+      what: flags.for,
+      timeoutMs,
+      signal: context.signal,
+      ...(unit && { intervalMs: 100, intervalMaxMs: 500 }),
+    },
   );
   const status = await progress
     .during(`waiting for ${flags.for}`, waiting)
     .catch(async (error: unknown) => {
       context.signal.throwIfAborted();
       if (!(error instanceof Error) || error.name === 'AbortError') throw error;
-      const unit = parseUnitCondition(flags.for);
-      const unitPlacement =
-        unit === undefined ? [] : [await describeUnitPlacement(cluster, unit.name)];
+      const unitPlacement = unit === undefined ? [] : await describeUnitPlacement(cluster, unit);
+      const unitDetails = unit === undefined ? '' : `\n${await unit.probe.describe(unit.state)}`;
       const advice = suggestQuickFailover(timeoutMs, canUseQuickFailover(cluster.plan));
       const currentState = [...unitPlacement, await describeState(cluster)].join('; ');
       throw new ClusterError(
         'E_TIMEOUT',
-        `timed out after ${flags.timeout} waiting for "${flags.for}"; current state: ${currentState}${advice}`,
+        `timed out after ${flags.timeout} waiting for "${flags.for}"; current state: ${currentState}${advice}${unitDetails}`,
         { cause: error, remedies: [`corral status${nameFlag(cluster.name)}`] },
       );
     });
@@ -84,8 +92,6 @@ function parseCondition(condition: string, cluster: Cluster): Condition {
   if (/^key\/./.test(condition)) {
     return (status) => hasKey(cluster.plan, status, condition.slice('key'.length));
   }
-  const unit = parseUnitCondition(condition);
-  if (unit !== undefined) return () => isUnitInState(cluster, unit);
   const builtin = Object.hasOwn(conditions, condition) ? conditions[condition] : undefined;
   if (builtin !== undefined) return builtin;
   throw new UsageError(
@@ -93,31 +99,52 @@ function parseCondition(condition: string, cluster: Cluster): Condition {
   );
 }
 
-type UnitCondition = { readonly name: string; readonly state: string };
+type UnitCondition = { readonly name: string; readonly state: string; readonly probe: UnitProbe };
 
 /** Parses a condition such as `unit/web@1=running`. Throws UsageError for an unknown state. */
-function parseUnitCondition(condition: string): UnitCondition | undefined {
+function parseUnitCondition(
+  condition: string,
+  cluster: Cluster,
+  { environment }: Context,
+): UnitCondition | undefined {
   const [, name, state = ''] = /^unit\/([^=]+)=(.*)$/.exec(condition) ?? [];
   if (name === undefined) return undefined;
-  if (unitStates.includes(state)) return { name: withUnitType(name), state };
+  const unit = withUnitType(name);
+  if (unitStates.includes(state))
+    return { name: unit, state, probe: new UnitProbe(cluster, unit, environment) };
   throw new UsageError(
     `--for ${condition}: the unit state must be one of: ${unitStates.join(', ')}`,
   );
 }
 
-async function isUnitInState(cluster: Cluster, { name, state }: UnitCondition): Promise<boolean> {
-  const unit = await cluster
-    .fleet()
-    .unit(name)
-    .catch(() => undefined);
-  return unit !== undefined && isInState(unit, state);
+/** fleet's registry decides for the units that it has, and the nodes for all others. */
+async function isUnitInState(
+  cluster: Cluster,
+  { name, state, probe }: UnitCondition,
+): Promise<boolean> {
+  try {
+    const unit = await cluster.fleet().unit(name);
+    if (unit !== undefined) return isInState(unit, state);
+  } catch {
+    // Without the registry, only a cloud-config shows that the unit is not fleet's.
+    if (probe.configuredNodes.length === 0) return false;
+  }
+  return probe.isInState(state);
 }
 
-async function describeUnitPlacement(cluster: Cluster, name: string): Promise<string> {
+/** Returns nothing if fleet is not involved. */
+async function describeUnitPlacement(
+  cluster: Cluster,
+  { name, probe }: UnitCondition,
+): Promise<readonly string[]> {
+  const isConfigured = probe.configuredNodes.length > 0;
   try {
-    return describeUnitLocation(await cluster.fleet().status(), name);
+    const fleet = await cluster.fleet().status();
+    const isFleetUnit = fleet.units.some((unit) => unit.name === name);
+    const mayBeFleetUnit = fleet.nodes.length > 0 && !isConfigured;
+    return isFleetUnit || mayBeFleetUnit ? [describeUnitLocation(fleet, name)] : [];
   } catch (error) {
-    return `cannot determine where ${name} runs: ${errorMessage(error)}`;
+    return isConfigured ? [] : [`cannot determine where ${name} runs: ${errorMessage(error)}`];
   }
 }
 
