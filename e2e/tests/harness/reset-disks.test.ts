@@ -56,7 +56,7 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
   async function listStarts(): Promise<readonly string[]> {
     await expect
       .poll(() => exec('ls /data | cut -d. -f1 | xargs'), eventually)
-      .toBe('container plain scheduled settings setup');
+      .toBe('container plain scheduled settings setup\n');
     return (await exec('ls /data/*.*')).trim().split('\n');
   }
 
