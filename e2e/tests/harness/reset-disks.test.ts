@@ -106,7 +106,7 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
 
     expect((await listStarts()).filter((file) => before.includes(file))).toEqual([]);
     expect(await exec('stat -c %U /data; cat /data/settings')).toBe('root\noriginal');
-    expect(await cluster.corral('etcdctl', 'get', 'key')).toBe('');
+    expect(await cluster.corral('etcdctl', 'get', '--prefix', 'key')).toBe('');
   });
 
   it("spares mounts and etcd's disk, and leaves fleetd running", async () => {
