@@ -1,10 +1,9 @@
 // A disk fault succeeds on any node with a disk, but a check needs it to reach the members' data.
-import { isWithin } from '../../model/mounts/path-overlap.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
-import { currentDataDirs } from '../../model/store-settings/observed-store.js';
+import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 
-/** Returns those of `members` that run a real etcd whose log is on no disk. */
+/** Returns those of `members` that run a real etcd whose data is on no disk. */
 export function listUnreachedMembers(
   plan: ClusterPlan,
   members: readonly { readonly name: string }[],
@@ -13,8 +12,8 @@ export function listUnreachedMembers(
   return plan.nodes
     .filter((node) => members.some(({ name }) => name === node.name))
     .filter((node) => {
-      const { dataDir, walDir = dataDir } = currentDataDirs(node);
-      return !selectRules(plan.disk, node).some(({ path }) => isWithin(walDir, path));
+      const disks = selectRules(plan.disk, node).map(({ path }) => path);
+      return !isStoreOnDisk(node, disks);
     })
     .map(({ name }) => name);
 }
