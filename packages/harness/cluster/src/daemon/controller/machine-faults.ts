@@ -75,10 +75,13 @@ export class MachineFaults {
     const losses = nodes.map((node) =>
       this.#enqueue(node, async () => {
         if (!(await killed).includes(node)) return [];
+        const { machine } = this.#options.getHandle(node);
+        const { disks = [], store } = (await machine?.getDiskCoverage()) ?? {};
+        if (disks.length > 0 && store !== 'simulated') return [];
         const nodeSeed = seededPrng(seed)
           .fork(node)
           .below(2 ** 31);
-        const result = await this.#options.getHandle(node).machine?.loseUnsyncedData(nodeSeed);
+        const result = await machine?.loseUnsyncedData(nodeSeed);
         return result === undefined ? [] : [{ node, ...result }];
       }),
     );

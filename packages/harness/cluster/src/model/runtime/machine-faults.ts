@@ -51,7 +51,7 @@ export interface MachineFaultControl {
   setRule(rule: MachineRule): Promise<void>;
   /**
    * Drops or tears what the node's programs had not synced, as chosen by `seed`. Call it after `NodeHandle.kill`, and
-   * before the node starts again. Returns undefined if nothing on the node is simulated.
+   * before the node starts again.
    */
-  loseUnsyncedData(seed: number): Promise<PowerLossResult | undefined>;
+  loseUnsyncedData(seed: number): Promise<PowerLossResult>;
 }

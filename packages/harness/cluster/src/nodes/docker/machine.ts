@@ -123,15 +123,14 @@ export class ContainerMachine extends Machine {
     return (await this.#options.inspect())?.State.Running === true;
   }
 
-  protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult | undefined> {
+  protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {
     const result = this.#runPowerLoss(seed).finally(() => (this.#powerLoss = undefined));
     this.#powerLoss = result.catch(() => undefined);
     return result;
   }
 
   /** The Docker API cannot change part of a file or delete one, so the container has to do it. */
-  async #runPowerLoss(seed: number): Promise<PowerLossResult | undefined> {
-    if (await this.#hasOnlyRealDisks()) return undefined;
+  async #runPowerLoss(seed: number): Promise<PowerLossResult> {
     const info = await this.#options.inspect();
     if (info === undefined || info.State.Status === 'created')
       return { keptWrites: 0, tornWrites: 0, lostWrites: 0 };

@@ -69,7 +69,7 @@ export abstract class Machine implements MachineFaultControl {
     });
   }
 
-  async loseUnsyncedData(seed: number): Promise<PowerLossResult | undefined> {
+  async loseUnsyncedData(seed: number): Promise<PowerLossResult> {
     try {
       if (await this.isPoweredOn()) throw new Error('it has not been killed');
       return await this.undoUnsyncedChanges(seed);
@@ -98,7 +98,7 @@ export abstract class Machine implements MachineFaultControl {
   /** Returns undefined if the store's unit is not running, and an empty list if it runs no etcd. */
   protected abstract readStoreArgs(): Promise<readonly string[] | undefined>;
   protected abstract isPoweredOn(): Promise<boolean>;
-  protected abstract undoUnsyncedChanges(seed: number): Promise<PowerLossResult | undefined>;
+  protected abstract undoUnsyncedChanges(seed: number): Promise<PowerLossResult>;
 
   async #applyRule(rule: MachineRule): Promise<void> {
     const { clock } = this.#options;

@@ -3,6 +3,7 @@ import type Docker from 'dockerode';
 import { expect, it } from 'vitest';
 import { ContainerMachine } from '../../../src/nodes/docker/machine.js';
 import type { ContainerMachineOptions } from '../../../src/nodes/docker/machine.js';
+import type { NodeDisks } from '../../../src/nodes/docker/disks/node-disks.js';
 
 const currentLabels = { 'io.corral.machine-faults': 'yes' };
 const activeStore = 'etcd2.service\tactive\trunning\tsuccess\tyes\t7\tnotify\t\n';
@@ -17,6 +18,9 @@ function findReason(
     plan,
     node: { name: 'n1' },
     clock: new ManualClock(),
+    disks: {} as NodeDisks,
+    getNode: () => expect.unreachable(),
+    cutPower: () => expect.unreachable(),
     getContainer: () => expect.unreachable(),
     prepareStart: () => expect.unreachable(),
     inspect: () => Promise.resolve(info as Docker.ContainerInspectInfo),
