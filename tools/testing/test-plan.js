@@ -23,6 +23,8 @@ const slowIsolated = '**/*.isolated.slow.test.ts';
 
 /** @param {readonly string[]} globs */
 const e2e = (...globs) => globs.map((glob) => `e2e/tests/${glob}.test.ts`);
+/** They check the data of other end-to-end tests, and boot nothing. */
+const tables = e2e('reach/table');
 const smoke = e2e('harness/smoke');
 /** Their process clusters are small and mostly idle, and they do not depend on timing. */
 const light = e2e(
@@ -56,7 +58,7 @@ export const testGroups = [
   {
     name: 'quick',
     tier: 'quick',
-    files: [`${unitTestDirs}/**/*.test.ts`],
+    files: [`${unitTestDirs}/**/*.test.ts`, ...tables],
     except: [slow, isolated],
     options: quickOptions,
   },
@@ -88,7 +90,14 @@ export const testGroups = [
     name: 'e2e',
     tier: 'slow',
     files: e2e('**/*'),
-    except: [...smoke, ...light, ...packaging, ...exclusive, ...e2e('{failover,faults}/**/*')],
+    except: [
+      ...tables,
+      ...smoke,
+      ...light,
+      ...packaging,
+      ...exclusive,
+      ...e2e('{failover,faults}/**/*'),
+    ],
     phase: 1,
     workers: 3,
   },
@@ -148,13 +157,11 @@ export const gateTests = [
   'packages/cli/test/cluster/crash-cleanup',
   'packages/cli/test/cluster/default-cluster',
   'packages/cli/test/cluster/outdated-daemon',
-  'packages/cli/test/cluster/two-projects',
   'packages/cli/test/cluster/up-changes',
   'packages/cli/test/commands/access',
   'packages/cli/test/commands/all-commands',
   'packages/cli/test/commands/dev',
   'packages/cli/test/commands/help',
-  'packages/cli/test/commands/load-image',
   'packages/cli/test/commands/run',
   'packages/cli/test/logs/export',
   'packages/cloudinit/',
@@ -167,9 +174,8 @@ export const gateTests = [
   'e2e/tests/coreos/cloud-configs',
   'e2e/tests/coreos/fleet',
   'e2e/tests/harness/client-faults',
-  'e2e/tests/harness/mounts',
-  'e2e/tests/harness/new-options',
   'e2e/tests/harness/own-application',
+  'e2e/tests/reach/sample',
   'examples/app/',
   'packages/harness/cluster/test/daemon/',
   'packages/harness/cluster/test/nodes/machine/power-loss',
@@ -178,13 +184,11 @@ export const gateTests = [
   // The installed package.
   'e2e/tests/install/corral',
   'e2e/tests/install/npm-package',
-  'tools/build/package-docs',
   // Many cases for their time.
   'packages/coreos/',
   'packages/etcd/etcd-client/test/etcdctl3/golden',
   'packages/harness/check/',
   'packages/harness/fault-proxy/',
-  'packages/testing/sim/test/fleet/',
   'packages/testing/sim/test/runs/',
   'tools/ci/workflows',
   'tools/testing/test-plan',
