@@ -122,7 +122,7 @@ ${formatRequest([...peers, ...clientDelays])} || { code=$?; cat ${logPath} >&2; 
 ${restoreScript(delayTables(peers, clients))}
 [ $code = 0 ] || exit ${delayUnavailableCode}
 ${jumps.map(([table, action, parent, name]) => `${ensureRule(table, action, `${parent} -j ${name}`)} || exit 1`).join('\n')}
-${isDelayed(clients.out) ? detourScript : ''}`;
+${clientDelays.some(({ queue }) => queue === clientQueues.out) ? detourScript : ''}`;
 }
 
 export function isDelayed({ delayMs, jitterMs }: LinkRule = healthyLinkRule): boolean {
@@ -149,8 +149,7 @@ function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): strin
     queues.includes(queue)
       ? clients.blocks.map((block) => queueRule(`${match} ${block}`, queue))
       : [];
-  // A mere rate limit needs no detour. There, the socket's limit keeps the queue short.
-  const detouredBlocks = isDelayed(clients.out) ? clients.blocks : [];
+  const detouredBlocks = queues.includes(clientQueues.out) ? clients.blocks : [];
   return [
     formatTable('filter', [chain], [`-A ${chain} -i ${returnDevice} -j ACCEPT`]),
     formatTable(
