@@ -102,6 +102,12 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     expect(connectionLog).toContain(`from AF=2 ${subnet}`);
   });
 
+  it('a container finds another node by name', async () => {
+    const script = 'docker run --rm socat /usr/bin/socat -u TCP4:w1:22,readbytes=4 -';
+
+    expect(await sh('n1', script)).toBe('SSH-');
+  });
+
   it('a partition, delay or bandwidth limit between nodes also affects their containers', async () => {
     await waitUntilReachable();
 
