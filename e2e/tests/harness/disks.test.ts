@@ -135,6 +135,21 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
     }
   });
 
+  it('heals a slowed disk after `docker kill`, which waits for the held write', async (context) => {
+    const container = (await cluster.resolve('w1')).container ?? '';
+    await blockWriter(context);
+    const killed = cli.run(['docker', 'kill', container]);
+    const canExec = async (): Promise<boolean> =>
+      (await cli.run(['docker', 'exec', container, 'true'])).code === 0;
+    await expect.poll(canExec, eventually).toBe(false);
+
+    await cluster.heal();
+    await killed;
+    await cluster.act('w1', 'start');
+
+    expect(await sync('file')).toBe('');
+  });
+
   it('gets a fault that was injected during a pause, and refuses `cp` until it runs', async () => {
     await cluster.pause('w1');
     await cluster.failDisk('w1');

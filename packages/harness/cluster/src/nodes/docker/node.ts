@@ -6,6 +6,7 @@ import { engineStatusCode } from '@corral/images/engine';
 import { shortenImageReference, processRuntimeAdvice } from '@corral/images/internal';
 import {
   viewLogsRemedy,
+  startNodeRemedy,
   notPausableError,
   startFailedError,
   unitFailedError,
@@ -130,7 +131,7 @@ export class DockerNode implements NodeHandle {
       ...containerOptions,
       disks: this.#disks,
       getNode: () => this.plan,
-      cutPower: () => this.#kill((kill) => this.#disks.cutPower(kill)),
+      cutPower: () => this.#kill((kill) => this.#disks.cutPower(kill, startNodeRemedy(this))),
       prepareStart: () => this.#prepareStart(true, () => undefined),
       run: (script) => this.run(script),
     });
@@ -190,7 +191,9 @@ export class DockerNode implements NodeHandle {
     const { state } = await this.#readState();
     if (state !== 'running') throw notPausableError(this, state);
     const pause = (): Promise<void> => this.#disks.withoutLimit(() => this.#container.pause());
-    await this.stateCache.bypassDuring(pause).catch((error: unknown) => {
+    await this.stateCache.bypassDuring(pause).catch(async (error: unknown) => {
+      // The step that failed may have come after the pause, which no fault would then heal.
+      if (this.#disks.paths.length > 0) await this.#container.unpause().catch(() => undefined);
       throw this.#wrapError('paused', error);
     });
   }

@@ -2,10 +2,10 @@
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
-import type { Clock } from '@corral/kit';
+import type { Clock, Remedy } from '@corral/kit';
 import { readSingleFile } from '../archive/tar.js';
 import { machineDir } from '../container/container-factory.js';
-import { runDiskTool } from '../engine/disk-tool.js';
+import { liftDiskLimit, runDiskTool } from '../engine/disk-tool.js';
 import type { DiskCommand } from '../engine/disk-tool.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { waitAtMost } from '../exec/units.js';
@@ -57,14 +57,13 @@ export class NodeDisks {
     if (this.paths.length === 0) return action();
     return this.#enqueue(async () => {
       if (!this.#mayBeLimited) return action();
-      // A node that can run no command must still be killable.
-      await this.#run('lift').catch(() => undefined);
+      await this.#lift();
       await action().finally(() => this.#run('apply'));
     });
   }
 
   /** Drops the unsynced data, which the kernel would write back when `kill` unmounts the disks. */
-  cutPower(kill: () => Promise<void>): Promise<void> {
+  cutPower(kill: () => Promise<void>, startRemedy: Remedy): Promise<void> {
     if (this.paths.length === 0) return kill();
     return this.#enqueue(async () => {
       if ((await this.#readBoot()) === undefined) return kill();
@@ -74,7 +73,7 @@ export class NodeDisks {
         await this.#run('power-off');
       } catch (cause) {
         const message = `the node was killed, but its disks kept their unsynced data: ${errorMessage(cause)}`;
-        throw new ClusterError('E_FAILED', message, { cause });
+        throw new ClusterError('E_FAILED', message, { cause, remedies: [startRemedy] });
       } finally {
         await kill();
       }
@@ -112,11 +111,18 @@ export class NodeDisks {
     try {
       return await runDiskTool(engine, key, info, command);
     } catch (error) {
-      // Docker can report an exit late.
+      // The node may have been killed from outside, and Docker can report an exit late.
+      if (this.#mayBeLimited) await this.#lift();
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
       if (command === 'power-off' || (await this.#readBoot()) === info.State.StartedAt) throw error;
       return '';
     }
+  }
+
+  async #lift(): Promise<void> {
+    const { engine, key, inspect } = this.#options;
+    const info = await inspect();
+    if (info !== undefined) await liftDiskLimit(engine, key, info);
   }
 
   async #readBoot(): Promise<string | undefined> {

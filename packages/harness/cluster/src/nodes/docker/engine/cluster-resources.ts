@@ -16,7 +16,7 @@ import {
 import type { ClusterKey, Labels } from './labels.js';
 import { removeNetwork } from './network.js';
 import { removeContainer, removeVolume } from './removal.js';
-import { diskFilesDir, runDiskTool } from './disk-tool.js';
+import { diskFilesDir, liftDiskLimit } from './disk-tool.js';
 
 /**
  * Covers the clusters in `home` that have a network and at least one node on the engine. If a plan
@@ -121,11 +121,11 @@ async function listAll(
   return { containers, volumes, networks };
 }
 
-/** A program whose write is held back cannot be killed. A node that fails here may still be removable. */
+/** A program whose write is held back cannot be killed. */
 async function liftDiskLimits(engine: Engine, key: ClusterKey): Promise<void> {
   const lifts = (await listNodes(engine, key)).map(async ({ Id: id, Mounts: mounts }) => {
     if (!mounts.some(({ Destination: path }) => path === diskFilesDir)) return;
-    await runDiskTool(engine, key, await engine.docker.getContainer(id).inspect(), 'lift');
+    await liftDiskLimit(engine, key, await engine.docker.getContainer(id).inspect());
   });
   await Promise.allSettled(lifts);
 }

@@ -30,30 +30,50 @@ export async function runDiskTool(
   const wrapper = command === 'apply' ? ['/usr/lib/corral/leaf'] : [];
   const signal = AbortSignal.timeout(timeoutMs);
   const { code, stdout, stderr } = node.State.Paused
-    ? await runInSidecar(engine, key, node, args, signal)
+    ? await runInSidecar(
+        engine,
+        key,
+        node,
+        ['nsenter', '--target=1', '--mount', '--cgroup', ...args],
+        {
+          PidMode: `container:${node.Id}`,
+          DeviceCgroupRules: loopDeviceRules,
+        },
+      )
     : await execInContainer(engine, node.Id, [...wrapper, ...args], undefined, signal);
   if (code === 0) return stdout.trim();
   throw new Error(`${stdout}${stderr}`.trim() || `disks ${command} exited with ${code}`);
 }
 
-/** The sidecar has a cgroup of its own, which is not frozen. It dies with the node's PID namespace. */
+/** Also works on a node whose PID 1 is dead. Never rejects, because the node may be killable anyway. */
+export async function liftDiskLimit(
+  engine: Engine,
+  key: ClusterKey,
+  node: Docker.ContainerInspectInfo,
+): Promise<void> {
+  const args = ['/usr/lib/corral/release-disks', node.Id];
+  await runDiskTool(engine, key, node, 'lift')
+    .catch(() => runInSidecar(engine, key, node, args, { CgroupnsMode: 'host' }))
+    .catch(() => undefined);
+}
+
+/** The sidecar has a cgroup of its own, which is neither frozen nor limited. */
 async function runInSidecar(
   engine: Engine,
   key: ClusterKey,
   node: Docker.ContainerInspectInfo,
   args: readonly string[],
-  abortSignal: AbortSignal,
+  config: Docker.HostConfig & { readonly CgroupnsMode?: string },
 ): Promise<ExecResult> {
   const sidecar = await createContainer(engine, {
     Image: node.Image,
-    Entrypoint: ['nsenter', '--target=1', '--mount', '--cgroup', ...args],
+    Entrypoint: [...args],
     Labels: clusterLabels(key),
     HostConfig: {
-      PidMode: `container:${node.Id}`,
+      ...config,
       NetworkMode: 'none',
       CapAdd: ['SYS_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT'],
       SecurityOpt: ['apparmor=unconfined', 'label=disable'],
-      DeviceCgroupRules: loopDeviceRules,
       Init: false,
     },
   });
@@ -63,6 +83,7 @@ async function runInSidecar(
     engine.docker.modem.demuxStream(stream, output.stream, output.stream);
     const closed = new Promise((resolve) => stream.once('close', resolve).on('error', resolve));
     await sidecar.start();
+    const abortSignal = AbortSignal.timeout(timeoutMs);
     const exit = (await sidecar.wait({ abortSignal })) as { readonly StatusCode: number };
     await closed;
     return { code: exit.StatusCode, stdout: output.text(), stderr: '' };
