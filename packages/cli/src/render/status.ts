@@ -14,6 +14,11 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import { hasProblem, isCentral, addNodesCommand } from '@corral/cluster/internal';
+import {
+  formatUserUnitState,
+  groupUserUnits,
+  summarizeUserUnits,
+} from '@corral/cluster/internal/status';
 import type {
   ClusterStatus,
   FaultRecord,
@@ -44,9 +49,10 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   const { status } = view;
   const rows = nodeRows(status, wide);
   const parts = [
-    `${healthLine(view, context)}${storeSuffix(status)}`,
+    `${healthLine(view, context)}${storeSuffix(status)}${userUnitSuffix(status, context)}`,
     nodeTable(rows, context, wide),
     ...otherMemberLines(status, wide),
+    ...applicationLines(status, wide),
     ...publishedPortLines(status),
     ...waitingLines(status),
     ...removedLines(status),
@@ -72,6 +78,13 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
 /** Empty if the members run Corral's own etcd. */
 function storeSuffix({ etcd }: ClusterStatus): string {
   return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
+}
+
+function userUnitSuffix({ nodes }: ClusterStatus, context: Context): string {
+  const c = createColors(context, 'stdout');
+  return summarizeUserUnits(nodes)
+    .map((text) => ` · ${c.yellow(text)}`)
+    .join('');
 }
 
 export function renderNodes(status: ClusterStatus, context: Context, wide = false): string {
@@ -296,6 +309,33 @@ function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string
 
 const listedUnitsMax = 20;
 
+function applicationLines({ nodes }: ClusterStatus, wide: boolean): readonly string[] {
+  const rows = groupUserUnits(nodes).map((group) => [
+    `  ${group.name}`,
+    formatUserUnitState(group),
+    group.restarts === undefined
+      ? '-'
+      : `${group.restarts} restart${group.restarts === 1 ? '' : 's'}`,
+    group.nodes,
+  ]);
+  return unitSection('application', rows, wide);
+}
+
+function unitSection(
+  title: string,
+  rows: readonly (readonly string[])[],
+  wide: boolean,
+): readonly string[] {
+  if (rows.length === 0) return [];
+  const listedRows = wide ? rows : rows.slice(0, listedUnitsMax);
+  const hiddenCount = rows.length - listedRows.length;
+  return [
+    title,
+    ...tableLines(listedRows),
+    ...(hiddenCount === 0 ? [] : [`  and ${hiddenCount} more; use -o wide to show all`]),
+  ];
+}
+
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
   if (fleet === null)
     return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
@@ -307,17 +347,8 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
       ({ duplicatedOn, wanted }) => duplicatedOn === undefined && wanted !== 'inactive',
     ),
   ];
-  if (activeUnits.length === 0) return [];
-  const listedUnits = wide ? activeUnits : activeUnits.slice(0, listedUnitsMax);
-  const hiddenCount = activeUnits.length - listedUnits.length;
-  const rows = formatTable(
-    listedUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)]),
-  ).split('\n');
-  return [
-    'fleet',
-    ...rows,
-    ...(hiddenCount === 0 ? [] : [`  and ${hiddenCount} more; use -o wide to show all`]),
-  ];
+  const rows = activeUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)]);
+  return unitSection('fleet', rows, wide);
 }
 
 /** For example "running on n1 w1, failed on w2". */

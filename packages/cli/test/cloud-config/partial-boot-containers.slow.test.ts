@@ -41,6 +41,12 @@ coreos:
       content: |
         [Service]
         ExecStart=/bin/sleep infinity
+    - name: flaky.service
+      command: start
+      content: |
+        [Service]
+        Restart=always
+        ExecStart=/bin/sh -c 'mkdir /run/1 || mkdir /run/2 || mkdir /run/3 || exec sleep infinity'
     - name: web@1.service
       command: start
 `;
@@ -58,6 +64,11 @@ it.runIf(hasContainers)(
 
     const up = await corral('up', name, ...sizeArgs, '--cloud-config', `central=${file}`);
     const status = await corral('status', '-n', name, '-o', 'json');
+    await vi.waitFor(async () => {
+      const { stdout } = await corral('status', '-n', name);
+      expect(stdout).toMatch(/^HEALTHY .* broken.service failed on n1/);
+      expect(stdout).toMatch(/flaky.service .* 3 restarts +n1/);
+    }, 30_000);
     const clearJournal = ['journalctl', '--rotate', '--vacuum-time=1us'];
     await corral('exec', 'n1', '-n', name, '--', ...clearJournal);
     // Clearing the journal simulates log rotation. Poll for the new warning, because a node's units

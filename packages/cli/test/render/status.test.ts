@@ -69,6 +69,30 @@ it('lists failed and skipped units with their reasons, only for running nodes', 
   ]);
 });
 
+it('groups the units of 50 workers, and names a restart loop beside the headline', () => {
+  const workers = Array.from({ length: 50 }, (_, index): NodeStatus => ({
+    ...node(`w${index + 1}`, 'running'),
+    role: 'worker',
+    userUnits: [
+      {
+        name: 'db.service',
+        state: 'running',
+        restarts: 0,
+        ...(index === 2 && { restarts: 7, problem: 'restart-loop' }),
+      },
+    ],
+  }));
+  const nodes = [...status.nodes, ...workers];
+
+  const text = renderStatus({ status: { ...status, nodes }, faults: [], wallTime: 0 }, context);
+
+  expect(text).toMatch(/^NO QUORUM .* · db.service keeps restarting on w3\n/);
+  expect(text).toContain(`application
+  db.service  keeps restarting  7 restarts  w3
+  db.service  running           0 restarts  w1 w2 w4..w50
+`);
+});
+
 it('lists a stopped worker as missing, with the command that starts it', () => {
   const worker = { ...node('w1', 'stopped'), role: 'worker' as const };
   const running = { ...node('n1', 'running'), raft: leaderRaft };

@@ -18,6 +18,12 @@ export type UnitState = {
   readonly detail?: 'done' | 'restarting' | undefined;
   readonly reason: string | undefined;
   readonly pid: number | undefined;
+  /** How often Restart= has restarted the service since it was last started on request (systemd's NRestarts). */
+  readonly restarts?: number;
+  /** The duration of the current run. Set only for a running service that has restarted. */
+  readonly uptimeMs?: number;
+  /** Set for a service that is active only because of RemainAfterExit=. */
+  readonly hasExited?: boolean;
   /** Warnings about ignored settings in the unit's files, each with its location. Absent if there are none. */
   readonly warnings?: readonly string[];
 };
@@ -45,6 +51,8 @@ export class ServiceState {
   /** The simplified state that `corral status` shows. It keeps its previous value while the unit is stopping. */
   summary: Exclude<UnitState['state'], 'skipped'> = 'inactive';
   #isDone = false;
+  #restarts = 0;
+  #startedAtMs = 0;
   readonly #clock: Clock;
   readonly #onChange: OnServiceChange;
 
@@ -59,10 +67,21 @@ export class ServiceState {
     return this.#isDone ? 'done' : undefined;
   }
 
+  get runInfo(): Pick<UnitState, 'hasExited' | 'restarts' | 'uptimeMs'> {
+    const restarts = this.#restarts;
+    if (this.sub === 'exited') return { restarts, hasExited: true };
+    if (restarts === 0 || this.summary !== 'active') return { restarts };
+    return { restarts, uptimeMs: this.#clock.now() - this.#startedAtMs };
+  }
+
   /** Updates the state. An omitted `result` or `reason` keeps its value, and an omitted `isDone` is false. */
   set(active: ActiveState, sub: string, change: StateChange = {}): void {
     const isUnchanged = active === this.active && sub === this.sub;
     if (active !== this.active) this.since = this.#clock.wallTime();
+    if (this.sub === 'auto-restart' && active === 'activating' && !isUnchanged) {
+      this.#restarts += 1;
+      this.#startedAtMs = this.#clock.now();
+    }
     this.active = active;
     this.sub = sub;
     this.result = change.result ?? this.result;

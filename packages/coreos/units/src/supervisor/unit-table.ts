@@ -136,8 +136,8 @@ export class UnitTable {
   states(waiting: ReadonlyMap<string, readonly string[]>): readonly UnitState[] {
     const states = new Map<string, UnitState>();
     for (const [name, { running }] of this.started) {
-      const { summary, detail, reason } = running.state;
-      states.set(name, { name, state: summary, detail, reason, pid: running.pid });
+      const { summary, detail, reason, runInfo } = running.state;
+      states.set(name, { name, state: summary, detail, reason, pid: running.pid, ...runInfo });
     }
     for (const [name, rejection] of this.#rejections) {
       states.set(name, { name, ...rejection, pid: undefined });

@@ -1,3 +1,8 @@
 // The part of `@corral/cluster/status` that only Corral's other packages use. It may change in any release.
 export { reportProblems, summarizeProblems } from '../model/status/problems.js';
 export { currentRole, hasProblem, isCentral } from '../model/status/status.js';
+export {
+  formatUserUnitState,
+  groupUserUnits,
+  summarizeUserUnits,
+} from '../model/status/user-units.js';

@@ -72,6 +72,9 @@ export const schemas: Readonly<Record<string, Schema>> = {
       leader: orNull(string),
       discovery: orNull(objectSchema({ url: string, token: string, size: integer })),
       nodes: list(ref('NodeStatus')),
+      'publishedPorts?': list(
+        objectSchema({ node: string, port: integer, hostPort: integer, 'problem?': string }),
+      ),
       'alarms?': {
         ...list(objectSchema({ alarm: string, memberId: string, node: orNull(string) })),
         description:
@@ -166,6 +169,27 @@ export const schemas: Readonly<Record<string, Schema>> = {
       }),
     ),
     units: list({ type: 'object' }),
+    'userUnits?': {
+      ...list(
+        objectSchema({
+          name: string,
+          state: kind(
+            'running',
+            'completed',
+            'starting',
+            'restarting',
+            'stopping',
+            'stopped',
+            'skipped',
+            'failed',
+          ),
+          'restarts?': integer,
+          'problem?': kind('failed', 'restart-loop', 'cut-off'),
+        }),
+      ),
+      description:
+        "The user's services on a running node. They do not affect the cluster's `state`.",
+    },
     faults: {
       ...list(string),
       description: 'Active faults, such as kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.',

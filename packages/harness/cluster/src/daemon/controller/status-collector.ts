@@ -21,6 +21,7 @@ import { findDiskProblem } from './node-disks.js';
 import type { DiskFault } from './node-disks.js';
 import { ProblemFinder } from './problem-finder.js';
 import type { Observation } from './problem-finder.js';
+import { UserUnitTracker } from './user-unit-tracker.js';
 
 export type StatusCollectorOptions = {
   readonly runtime: NodeRuntime;
@@ -44,6 +45,7 @@ export class StatusCollector {
   readonly #options: StatusCollectorOptions;
   readonly #members: MemberPoller;
   readonly #problems: ProblemFinder;
+  readonly #userUnits = new UserUnitTracker();
 
   constructor(options: StatusCollectorOptions) {
     this.#options = options;
@@ -104,7 +106,12 @@ export class StatusCollector {
       ...assessHealth(nodes, otherMembers, alarms),
       leader: leaderOf(nodes)?.name ?? null,
       discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
-      nodes,
+      nodes: nodes.map((node, index) =>
+        this.#userUnits.addUserUnits(node, observations[index]?.info.units ?? [], {
+          nodes,
+          otherMembers,
+        }),
+      ),
       ...(otherMembers.length === 0 ? {} : { otherMembers }),
       ...(alarms.length === 0 ? {} : { alarms }),
       timings: this.#options.getTimings(),

@@ -28,6 +28,14 @@ export type NodeUnitInfo = {
    */
   readonly detail?: 'done' | 'restarting' | undefined;
   readonly reason?: string | undefined;
+  /** How often Restart= has restarted the service since it was last started on request (systemd's NRestarts). */
+  readonly restarts?: number;
+  /** The duration of the current run. Set only for a running service that has restarted. */
+  readonly uptimeMs?: number;
+  /** Set for a service that is active only because of RemainAfterExit=. */
+  readonly hasExited?: boolean;
+  /** Set for a fleet unit with Global=true. Only container nodes report it. */
+  readonly isGlobal?: boolean;
   /** Warnings about settings in the unit's files that have no effect. */
   readonly warnings?: readonly string[];
 };

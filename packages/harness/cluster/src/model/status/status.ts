@@ -54,6 +54,24 @@ export type NodeDamage = {
   readonly hasManualTls?: true;
 };
 
+/** A service of the user, from the cloud-config or from fleet. */
+export type UserUnit = {
+  readonly name: string;
+  readonly state:
+    | 'running'
+    | 'completed'
+    | 'starting'
+    | 'restarting'
+    | 'stopping'
+    | 'stopped'
+    | 'skipped'
+    | 'failed';
+  /** Automatic restarts since the unit was last started on request. Omitted if the node does not report them. */
+  readonly restarts?: number;
+  /** `cut-off`: a global unit still runs on a worker that cannot reach etcd. No problem affects the cluster's `state`. */
+  readonly problem?: 'failed' | 'restart-loop' | 'cut-off';
+};
+
 export type NodeStatus = {
   readonly name: string;
   /** What the node was created as. */
@@ -116,6 +134,8 @@ export type NodeStatus = {
   /** Set if the node's etcd cannot start. The node itself stays up if it can, so that it can be repaired. */
   readonly damage?: NodeDamage;
   readonly units: readonly UnitStatus[];
+  /** Omitted if there are none, if the node is not running, or if the daemon is too old to report them. */
+  readonly userUnits?: readonly UserUnit[];
   /** Warnings about the cloud-config from the node's last start. Omitted if there are none. */
   readonly warnings?: readonly string[];
   readonly faults: readonly string[];
@@ -268,6 +288,16 @@ export function writableVoters<N extends HealthFields>(nodes: readonly N[]): rea
 export function hasConnectedLeader(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'>): boolean {
   const members = withExternalVoters(status);
   return connectedVoters(members).length >= majorityOf(votersOf(members));
+}
+
+/** Whether faults block the worker's links to the leader's majority or, if there is none, to all voters. */
+export function isWorkerCutOff(
+  worker: NodeStatus,
+  status: Pick<ClusterStatus, 'nodes' | 'otherMembers'>,
+): boolean {
+  const members = withExternalVoters(status);
+  const voters = hasConnectedLeader(status) ? connectedVoters(members) : votersOf(members);
+  return voters.every((voter) => isBlocked(worker, voter));
 }
 
 /** Returns the leader, and the voters that follow it over links that no fault blocks. */

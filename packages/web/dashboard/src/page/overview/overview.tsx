@@ -1,4 +1,4 @@
-// The default view: the cluster diagram, the fault controls, the timeline and the metrics.
+// The default view: the cluster diagram, the application, the fault controls, the timeline and the metrics.
 import { Metrics } from '../metrics/metrics.js';
 import { ActionPanel } from '../actions/action-panel.js';
 import { Diagram } from '../diagram/diagram.js';
@@ -6,6 +6,7 @@ import { EmptyState } from '../common/components.js';
 import { RecordedActions } from '../recorder/recorded-actions.js';
 import { clusterState } from '../common/state.js';
 import { Timeline } from '../timeline/timeline.js';
+import { Application } from './application.js';
 
 export function Overview() {
   if (clusterState.value === null) return <EmptyState>Waiting for the cluster status.</EmptyState>;
@@ -15,6 +16,7 @@ export function Overview() {
         <section class="card stage" aria-label="Nodes">
           <Diagram />
         </section>
+        <Application />
         <Timeline />
         <RecordedActions />
       </div>

@@ -1,6 +1,6 @@
 // The banner above every view. It shows the cluster's health, its leader, and a button that heals
 // all faults.
-import { reportProblems } from '@corral/cluster/internal/status';
+import { reportProblems, summarizeUserUnits } from '@corral/cluster/internal/status';
 import { alarmAdvice, clearAlarmCommands, reportDisks } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { performAction } from '../actions/perform-action.js';
@@ -35,6 +35,9 @@ export function VerdictBanner() {
         <StateIcon state={status.state} />
         <strong>{title}</strong>
         {suffix}
+        {summarizeUserUnits(status.nodes).map((text) => (
+          <span key={text} class="unit-problem">{` · ${text}`}</span>
+        ))}
       </p>
       {explanation !== '' && <p class="aside">{explanation}</p>}
       <LeaderInfo />

@@ -89,6 +89,29 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     await logLine('lost leader').waitFor();
   });
 
+  it('shows the application without fleet, and names a restart loop as text', async () => {
+    const status = await source.status();
+    const userUnits = [
+      { name: '<i>db</i>.service', state: 'running', restarts: 4, problem: 'restart-loop' },
+    ] as const;
+    source.updateStatus({
+      nodes: status.nodes.map((node) => (node.role === 'worker' ? { ...node, userUnits } : node)),
+      publishedPorts: [{ node: 'w1', port: 5432, hostPort: 15432 }],
+    });
+
+    const application = page.getByRole('region', { name: 'Application' });
+    await application.getByText('localhost:15432 → w1:5432').waitFor();
+    expect(await application.locator('tbody tr > *').allTextContents()).toEqual([
+      '<i>db</i>.service',
+      'keeps restarting',
+      '4',
+      'w1 w2',
+    ]);
+    expect(await page.getByRole('region', { name: 'Cluster health' }).textContent()).toMatch(
+      /^Healthy.* · <i>db<\/i>.service keeps restarting on w1 w2/,
+    );
+  });
+
   it('shows units by machine, or a hint if no node runs fleet', async () => {
     await openView('Units');
     await page.getByText('No node runs fleet').waitFor();

@@ -1,6 +1,7 @@
 // Parses and caches the output of `/usr/lib/corral/units`, which lists the state of a node's units.
 import type { Clock } from '@corral/kit';
 import type { NodeUnitInfo } from '../../../model/runtime/runtime.js';
+import { isGlobalValue } from '../../../model/status/user-units.js';
 import type { ExecResult } from './exec.js';
 import type { StoreProcess } from '../../../model/store-settings/observed-store.js';
 
@@ -26,12 +27,31 @@ exit 0`;
 /** The prefix of a line that reports a cloud-config failure instead of a unit. */
 const failurePrefix = '!\t';
 
+const factLinePattern = /^unit-(restarts|uptime|global) (\S+) (\S*).*\n?/gm;
+
+/** Older images report only the states. */
+export function parseUnits(text: string): readonly NodeUnitInfo[] {
+  const facts = new Map(
+    [...text.matchAll(factLinePattern)].map(([, kind, name, value]) => [`${kind} ${name}`, value]),
+  );
+  return parseStates(text.replace(factLinePattern, '')).map((unit) => {
+    const restarts = facts.get(`restarts ${unit.name}`);
+    const uptime = facts.get(`uptime ${unit.name}`);
+    return {
+      ...unit,
+      ...(restarts !== undefined && { restarts: Number(restarts) }),
+      ...(uptime !== undefined && { uptimeMs: Number(uptime) * 1_000 }),
+      ...(isGlobalValue(facts.get(`global ${unit.name}`)) && { isGlobal: true }),
+    };
+  });
+}
+
 /**
  * Parses one unit per line. The tab-separated fields are NAME, ActiveState, SubState, Result,
  * ConditionResult, MainPID, Type and StatusText, as printed by `systemctl show` (systemctl(1)).
  * Older images omit StatusText.
  */
-export function parseUnits(text: string): readonly NodeUnitInfo[] {
+function parseStates(text: string): readonly NodeUnitInfo[] {
   return text.split('\n').flatMap((line): NodeUnitInfo[] => {
     if (line.startsWith(failurePrefix)) return [];
     const [name = '', state = '', subState = '', result = '', condition = '', , type, status = ''] =
@@ -47,6 +67,7 @@ export function parseUnits(text: string): readonly NodeUnitInfo[] {
     }
     if (['active', 'activating'].includes(state) && status !== '')
       return [{ name, state, reason: status }];
+    if (subState === 'exited') return [{ name, state, hasExited: true }];
     if (state === 'inactive' && condition === 'no') {
       const reason = 'a condition of the unit is not met';
       return [{ name, state: 'skipped', reason }];
@@ -88,8 +109,9 @@ export function parseStoreProcess(text: string): StoreProcess | undefined {
   };
 }
 
+/** Leaves the unit states and the cloud-config failures, for an error message. */
 export function withoutStoreProcess(text: string): string {
-  return text.replace(storeLinePattern, '');
+  return text.replace(storeLinePattern, '').replace(factLinePattern, '');
 }
 
 const cacheTtlMs = 1_000;
