@@ -81,10 +81,8 @@ export class Program {
   }
 
   #open(node: string, target?: string): Connection {
-    const published = this.cluster.plan.publishedPorts?.find(
-      (entry) => entry.node === node && entry.port === servers[this.column].port,
-    );
-    const connection = new Connection(published?.hostPort ?? NaN, target);
+    const { port } = this.cluster.published(node, servers[this.column].port);
+    const connection = new Connection(port, target);
     this.#connections.push(connection);
     return connection;
   }

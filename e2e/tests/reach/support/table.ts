@@ -216,4 +216,13 @@ export const rows: readonly Row[] = [
     columns: ['Published port'],
     warning: 'published-port',
   },
+  {
+    kind: 'drop',
+    title: '`drop` without `--published`',
+    commands: ['drop client:w1 --loss 100%'],
+    effect: 'None',
+    observer: observe.unaffectedConnections,
+    columns: ['Published port'],
+    warning: 'published-port',
+  },
 ];
