@@ -69,6 +69,12 @@ describe('failoverTest', () => {
     expect(paths.map((path) => existsSync(join(dir, path)))).toEqual([true, true]);
   });
 
+  it.each(['wrong value', 'lost write'])('saves the logs of all units after a %s', (title) => {
+    const [, path = ''] = /unit logs {2}(.*)/.exec(findResult(title).message) ?? [];
+
+    expect(existsSync(join(dir, path, 'nodes/n1/etcd2.service.log'))).toBe(true);
+  });
+
   it('reuses a cluster in another variant of the test function', () => {
     expect(findResult('second variant')).toEqual({ status: 'passed', message: '' });
   });
