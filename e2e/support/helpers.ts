@@ -1,11 +1,9 @@
 // Clients, workloads, commands and assertions for a running cluster.
 import assert from 'node:assert/strict';
-import { Writable } from 'node:stream';
 import { checkHistory } from '@corral/history-checker';
 import type {
   Cluster,
   ClusterStatus,
-  NodeAccess,
   NodeStatus,
   OperationCounts,
   Workload,
@@ -92,15 +90,12 @@ export async function expectNoDataLoss(workload: Workload): Promise<OperationCou
   return workload.counts;
 }
 
-export async function execOnNode(
+export function execOnNode(
   cluster: Cluster,
   name: string,
   args: readonly string[],
-): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
-  const access = await accessNode(cluster, name);
-  const [stdout, stderr] = [new TextCollector(), new TextCollector()];
-  const code = await access.run(args, { stdin: undefined, stdout, stderr });
-  return { code, stdout: stdout.text, stderr: stderr.text };
+): ReturnType<Cluster['exec']> {
+  return cluster.exec(name, args);
 }
 
 /**
@@ -112,7 +107,7 @@ export async function measureRoundTripMs(
   name: string,
   ...args: readonly string[]
 ): Promise<number> {
-  const { stdout } = await execOnNode(cluster, name, ['ping', '-Un', '-c1', '-W20', ...args]);
+  const { stdout } = await cluster.exec(name, ['ping', '-Un', '-c1', '-W20', ...args]);
   return Number(/time=([\d.]+) ms/.exec(stdout)?.[1]);
 }
 
@@ -135,11 +130,11 @@ export function pollNodes<T>(
 export async function killMember(cluster: Cluster, name: string): Promise<void> {
   const { pid } = await cluster.resolve(name);
   if (pid !== null) process.kill(pid, 'SIGKILL');
-  else await execOnNode(cluster, name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
+  else await cluster.exec(name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
 }
 
 export async function readMemberLog(cluster: Cluster, name: string, lines = 200): Promise<string> {
-  const access = await accessNode(cluster, name);
+  const access = cluster.access(await cluster.resolve(name, { units: false }), process.env);
   return (await access.lastLines('etcd2.service', lines)).join('\n');
 }
 
@@ -149,20 +144,6 @@ export function centralNodeNames(status: ClusterStatus): string[] {
   return names.sort((a, b) => Number(b === status.leader) - Number(a === status.leader));
 }
 
-/** The state of the units would cost a `docker exec` on every node. */
-async function accessNode(cluster: Cluster, name: string): Promise<NodeAccess> {
-  return cluster.access(await cluster.resolve(name, { units: false }), process.env);
-}
-
 function connect(nodes: readonly NodeStatus[], timeoutMs: number): EtcdClient {
   return new EtcdClient({ endpoints: nodes.map((node) => node.clientUrls[0] ?? ''), timeoutMs });
-}
-
-class TextCollector extends Writable {
-  text = '';
-
-  override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
-    this.text += chunk.toString();
-    done();
-  }
 }

@@ -53,7 +53,7 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
       'systemctl stop flanneld && systemctl --no-block start flanneld',
     );
     await cluster.heal();
-    await vi.waitFor(() => runScript(cluster, 'w1', 'systemctl is-active flanneld'), pollOptions);
+    await cluster.waitFor.unit('flanneld', { nodes: 'w1' });
     expect(await stopPing(), 'lost pings').toEqual([]);
 
     // Both leases expire while the store is unreachable. On w1, only subnet.env remembers the subnet.

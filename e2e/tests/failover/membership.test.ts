@@ -1,5 +1,4 @@
 // The majority follows the member list as members are added, promoted and removed.
-import { Readable } from 'node:stream';
 import {
   addLearner,
   expect,
@@ -181,8 +180,8 @@ async function replaceWithLearner(cluster: Cluster, name: string): Promise<bigin
   await using etcd = await cluster.etcd3({ node: 'n1' });
   const { members } = await etcd.call('memberList', {});
   const run = async (script: string, input = ''): Promise<void> => {
-    const stdio = { stdin: Readable.from([input]), stdout: process.stdout, stderr: process.stderr };
-    expect(await cluster.access(node, process.env).run(['sh', '-ec', script], stdio)).toBe(0);
+    const { code, stderr } = await cluster.exec(name, ['sh', '-ec', script], { input });
+    expect(code, stderr).toBe(0);
   };
   await run('systemctl stop etcd2');
   await removeMember(cluster, name);

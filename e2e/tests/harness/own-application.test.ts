@@ -13,7 +13,6 @@ import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
 import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
-import { execOnNode } from '../../support/helpers.js';
 
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
 const pollOptions = { timeout: 60_000, interval: 50 };
@@ -26,16 +25,12 @@ async function corral({ folder, name }: Cluster, ...args: readonly string[]): Pr
 }
 
 /** Returns the HTTP status, or the code of the error. */
-function request(port: number | undefined): Promise<number | string | undefined> {
+function request(port: number): Promise<number | string | undefined> {
   return new Promise((resolve) => {
     get(`http://localhost:${port}/version`, { agent: false }, (response) =>
       resolve(response.resume().statusCode),
     ).on('error', (error: NodeJS.ErrnoException) => resolve(error.code));
   });
-}
-
-function findHostPort({ plan }: Cluster, name: string): number | undefined {
-  return plan.publishedPorts?.find(({ node }) => node === name)?.hostPort;
 }
 
 async function occupyPort(port = 0): Promise<{ readonly server: Server; readonly port: number }> {
@@ -49,7 +44,7 @@ describeEachRuntime('a published port of %s nodes', { timeout: 300_000 }, (runti
   const it = test.extend('spec', { runtime, central: 1, workers: 0, publish: ['2379'] });
 
   it('is open exactly while its node is up', async ({ cluster }) => {
-    const port = findHostPort(cluster, 'n1');
+    const port = cluster.published('n1', 2379).port;
     expect(await request(port)).toBe(200);
     expect(await corral(cluster, 'env')).toContain(`CORRAL_PUBLISHED_N1_2379=127.0.0.1:${port}`);
 
@@ -65,7 +60,8 @@ describeEachRuntime('a published port of %s nodes', { timeout: 300_000 }, (runti
     await cluster.heal();
     expect(await request(port)).toBe(200);
 
-    await execOnNode(cluster, 'n1', ['systemctl', 'poweroff']);
+    // The shutdown may end the command.
+    await cluster.exec('n1', ['systemctl', 'poweroff']).catch(() => undefined);
     await expect.poll(() => request(port), pollOptions).toBe('ECONNREFUSED');
     await cluster.act('n1', 'reboot');
     expect(await request(port)).toBe(200);
@@ -74,11 +70,11 @@ describeEachRuntime('a published port of %s nodes', { timeout: 300_000 }, (runti
     await cluster.start();
     expect(await request(port)).toBe(200);
 
-    const workerPort = findHostPort(cluster, await cluster.addNode('worker'));
+    const workerPort = cluster.published(await cluster.addNode('worker'), 2379).port;
     expect(await request(workerPort)).toBe(200);
     await cluster.removeNode('w1');
     expect(await request(workerPort)).toBe('ECONNREFUSED');
-    expect(findHostPort(cluster, 'w1')).toBeUndefined();
+    expect(() => cluster.published('w1', 2379)).toThrow('(published ports: n1:2379)');
   });
 
   it('can be added to a running cluster, and is reported while it is taken', async ({

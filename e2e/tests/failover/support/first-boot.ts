@@ -2,6 +2,7 @@
 // cloud-config, until the story opens it.
 import { Cluster } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
+import { saveTestLogs } from '@corral/cluster/internal';
 import { failoverTest, testHome } from 'corral/vitest';
 import { randomBytes } from 'node:crypto';
 import { pollNodes } from '../../../support/helpers.js';
@@ -24,10 +25,16 @@ type FirstBoot = { readonly cluster: Cluster; readonly booted: Promise<unknown> 
  * `startBoot` resolves as soon as the discovery service is up, whereas the `cluster` fixture waits
  * for the whole boot. A failed boot leaves the cluster stopped.
  */
-export const firstBootTest = failoverTest.extend('startBoot', ({ skip }, { onCleanup }) => {
+export const firstBootTest = failoverTest.extend('startBoot', ({ skip, task }, { onCleanup }) => {
   skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
   const cluster = new Cluster(testHome, `test-${randomBytes(4).toString('hex')}`);
-  onCleanup(() => cluster.down());
+  onCleanup(async () => {
+    if (task.result?.state === 'fail') {
+      const location = await saveTestLogs(cluster, `test-results/${cluster.name}`, process.env);
+      process.stderr.write(`"${task.name}" failed: ${location}\n`);
+    }
+    await cluster.down();
+  });
   return (spec: Pick<ClusterSpec, 'central' | 'workers' | 'cloudConfigs'>) =>
     new Promise<FirstBoot>((resolve, reject) => {
       const booted: Promise<unknown> = Cluster.up({

@@ -1,7 +1,6 @@
 // Chooses the nodes for stories that run real units, and runs scripts on them.
 import { reportNotTested } from '@corral/kit/testing';
 import type { Cluster } from 'corral/vitest';
-import { execOnNode } from '../../../support/helpers.js';
 import { findRuntimeSkipReason } from '../../../support/runtimes.js';
 
 const containerProblem = await findRuntimeSkipReason('docker');
@@ -24,7 +23,7 @@ export function canRunUnits(subject: string): boolean {
 
 /** Returns the trimmed output of a shell script. Rejects if the script fails. */
 export async function runScript(cluster: Cluster, node: string, script: string): Promise<string> {
-  const { code, stdout, stderr } = await execOnNode(cluster, node, ['sh', '-c', script]);
+  const { code, stdout, stderr } = await cluster.exec(node, script);
   if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
   return stdout.trim();
 }
