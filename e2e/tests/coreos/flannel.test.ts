@@ -8,7 +8,7 @@ import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { sharedTest, test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
-import { createClient, execOnNode, measureRoundTripMs, pollNodes } from '../../support/helpers.js';
+import { createClient, measureRoundTripMs, pollNodes } from '../../support/helpers.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
@@ -47,7 +47,7 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
   let cluster: Cluster;
 
   async function sh(node: string, script: string): Promise<string> {
-    const { code, stdout, stderr } = await execOnNode(cluster, node, ['sh', '-c', script]);
+    const { code, stdout, stderr } = await cluster.exec(node, script);
     if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
     return stdout.trim();
   }
@@ -59,7 +59,7 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
   async function canReachEcho(): Promise<boolean> {
     const target = `TCP:${await fetchEchoAddress('w1')}:7,connect-timeout=1`;
     const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${target}`;
-    return (await execOnNode(cluster, 'n1', ['sh', '-c', script])).stdout === 'across\n';
+    return (await cluster.exec('n1', script)).stdout === 'across\n';
   }
 
   /** Polls, because flanneld adds the route to a subnet shortly after the subnet is leased. */
@@ -131,7 +131,7 @@ describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => 
     // Once enabled, docker.service starts before the cloud-config is applied.
     await sh('w1', 'systemctl enable docker.service');
 
-    await execOnNode(cluster, 'w1', ['systemctl', 'reboot']).catch(() => undefined);
+    await cluster.exec('w1', ['systemctl', 'reboot']).catch(() => undefined);
     await pollNodes('w1 and its Docker daemon to come back', async () => {
       // The boot ID changes before the Docker socket accepts connections, so check both.
       const script = 'cat /proc/sys/kernel/random/boot_id && docker version >/dev/null';
@@ -222,14 +222,14 @@ processTest.runIf(canBoot('process') && allowsUserNamespaces('flanneld on proces
   "flanneld on the process runtime leases a subnet but does not change the host's routes",
   async ({ cluster }) => {
     await waitForFlanneld(cluster, 'n1', /^active/);
-    const { stdout: subnet } = await execOnNode(cluster, 'n1', ['cat', '/run/flannel/subnet.env']);
+    const { stdout: subnet } = await cluster.exec('n1', ['cat', '/run/flannel/subnet.env']);
     await using client = await createClient(cluster);
     await client.keys.set(
       networkConfigKey,
       '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}',
     );
     const restartScript = `rm ${dropInPath} && systemctl --no-block restart flanneld.service`;
-    await execOnNode(cluster, 'n1', ['sh', '-c', restartScript]);
+    await cluster.exec('n1', restartScript);
 
     expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
     await waitForFlanneld(cluster, 'n1', /^active: .*this node shares the network of the host/);

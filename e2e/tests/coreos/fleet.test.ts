@@ -4,7 +4,7 @@ import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';
-import { execOnNode, pollNodes } from '../../support/helpers.js';
+import { pollNodes } from '../../support/helpers.js';
 
 const makeCloudConfig = (metadata: string): string => `#cloud-config
 coreos:
@@ -49,7 +49,7 @@ describeEachRuntime('fleet on %s nodes', (runtime) => {
     { timeout: 300_000 },
     async ({ cluster }) => {
       const runOnCentral = async (script: string): Promise<string> => {
-        const { code, stdout, stderr } = await execOnNode(cluster, 'n1', ['sh', '-c', script]);
+        const { code, stdout, stderr } = await cluster.exec('n1', script);
         return `${stdout}${stderr}${code === 0 ? '' : `exit ${code}\n`}`;
       };
       const metadata = await pollNodes('fleet to list both machines', async () => {

@@ -6,7 +6,7 @@ import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
 import { canBoot } from '../../support/each-runtime.js';
-import { execOnNode, pollNodes } from '../../support/helpers.js';
+import { pollNodes } from '../../support/helpers.js';
 
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
 const readExample = (file: string): string => readFileSync(join(exampleDir, file), 'utf8');
@@ -37,7 +37,7 @@ describe.runIf(canBoot('docker'))('the production architecture on the Docker run
   }) => {
     const fleet = cluster.fleet();
     const readGreeting = async (visitorNode: string): Promise<string | undefined> => {
-      const { stdout } = await execOnNode(cluster, visitorNode, [
+      const { stdout } = await cluster.exec(visitorNode, [
         'docker',
         'logs',
         '--tail',

@@ -3,23 +3,20 @@
 import type { sharedTest } from 'corral/vitest';
 import { expect } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
-import { createClient, execOnNode, expectReplicated, pollNodes } from '../../support/helpers.js';
+import { createClient, expectReplicated, pollNodes } from '../../support/helpers.js';
 
 export function defineContainerLifecycleTests(it: typeof sharedTest): void {
   it("keeps a node's data, member ID and addresses across a reboot", async ({ cluster }) => {
     const nodeBefore = await cluster.waitFor.leader();
     await using client = await createClient(cluster);
     await client.keys.set('/kept', 'over a reboot');
-    const bootTime = await execOnNode(cluster, nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
+    const bootTime = await cluster.exec(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
 
-    await execOnNode(cluster, nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
+    await cluster.exec(nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
     await pollNodes('the node to come back', async () => {
-      const currentBootTime = await execOnNode(cluster, nodeBefore.name, [
-        'stat',
-        '-c',
-        '%Y',
-        '/proc/1',
-      ]).catch(() => undefined);
+      const currentBootTime = await cluster
+        .exec(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1'])
+        .catch(() => undefined);
       return currentBootTime?.code === 0 && currentBootTime.stdout !== bootTime.stdout
         ? true
         : undefined;

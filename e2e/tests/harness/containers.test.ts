@@ -22,7 +22,7 @@ import {
 } from '../../support/docker.js';
 import { readArticleConfig } from '../../support/article.js';
 import { canBoot } from '../../support/each-runtime.js';
-import { createClient, execOnNode, expectReplicated, pollNodes } from '../../support/helpers.js';
+import { createClient, expectReplicated, pollNodes } from '../../support/helpers.js';
 
 const singleNodeSpec = { runtime: 'docker', central: 1, workers: 0, failover: 'quick' } as const;
 const it = sharedTest.extend('spec', { scope: 'file' }, singleNodeSpec);
@@ -62,7 +62,7 @@ describe.runIf(canBoot('docker'))('nodes on the Docker runtime', () => {
   articleTest(
     "boots the article's core-01.yaml with Docker running inside the node",
     async ({ cluster }) => {
-      const sh = (script: string) => execOnNode(cluster, 'core-01', ['sh', '-c', script]);
+      const sh = (script: string) => cluster.exec('core-01', script);
 
       const [node] = (await cluster.status()).nodes;
       const hostname = await sh('hostname');
@@ -181,7 +181,7 @@ coreos:
       ),
     );
     const timerOutput = await waitFor('the timer', async () => {
-      const { code, stdout } = await execOnNode(cluster, 'n1', ['cat', '/var/lib/ticked']);
+      const { code, stdout } = await cluster.exec('n1', ['cat', '/var/lib/ticked']);
       return code === 0 ? stdout : undefined;
     });
     expect(oneshotValue).toBe('n1');
@@ -193,7 +193,7 @@ coreos:
     const script = `ip address add 192.0.2.10/32 dev lo && systemd-run --quiet --pipe --uid core \
       sudo etcdctl --endpoints http://192.0.2.10:9 set /unit redirected`;
 
-    const { code, stderr } = await execOnNode(cluster, 'n1', ['sh', '-c', script]);
+    const { code, stderr } = await cluster.exec('n1', script);
 
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('the etcd at 192.0.2.10:9 is outside this cluster');

@@ -6,12 +6,7 @@ import type { Browser, Page } from 'playwright-core';
 import { test } from 'corral/vitest';
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
 import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
-import {
-  createClient,
-  execOnNode,
-  expectNoDataLoss,
-  startWorkload,
-} from '../../support/helpers.js';
+import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;
@@ -76,7 +71,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
         /** etcd rejects membership changes until the members have been connected for 5 s. */
         const changeMembers = (args: string) => {
           const command = ['sh', '-c', `ETCDCTL_API=3 etcdctl member ${args} 2>&1; true`];
-          const change = async () => (await execOnNode(cluster, leader.name, command)).stdout;
+          const change = async () => (await cluster.exec(leader.name, command)).stdout;
           return expect.poll(change, { interval: 1_000, timeout: 60_000 }).toMatch(/^Member /);
         };
 
@@ -109,8 +104,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
     'names the full disk of a container until it has space again',
     async ({ cluster }) => {
       const page = await openPage(cluster.pageUrl!);
-      const sh = async (script: string) =>
-        (await execOnNode(cluster, 'n1', ['sh', '-ec', script])).stdout;
+      const sh = async (script: string) => (await cluster.exec('n1', ['sh', '-ec', script])).stdout;
       const moveToSmallDisk = `systemctl stop etcd2; cp -a /var/lib/etcd2 /tmp/saved
       mount -t tmpfs -o size=32m small /var/lib/etcd2; cp -a /tmp/saved/. /var/lib/etcd2
       systemctl start etcd2; echo moved`;

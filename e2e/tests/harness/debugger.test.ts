@@ -8,7 +8,7 @@ import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { Debugger } from '../../support/debugger.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';
-import { execOnNode, readMemberLog } from '../../support/helpers.js';
+import { readMemberLog } from '../../support/helpers.js';
 import { TreeCopy } from '../../support/tree-copy.js';
 
 const kvCalls = 'packages/kv-raft/src/api/v3/calls/kv-calls.ts';
@@ -64,7 +64,7 @@ describeEachRuntime('a debugger on %s nodes', (runtime) => {
     expect(host).toBe('127.0.0.1');
     await expect(once(connect(Number(port), '127.0.0.2'), 'connect')).rejects.toThrow();
     if (runtime === 'docker') {
-      const listeners = await execOnNode(cluster, 'n1', ['ss', '-Hltn', 'sport', '=', '9228']);
+      const listeners = await cluster.exec('n1', ['ss', '-Hltn', 'sport', '=', '9228']);
       expect(listeners.stdout).toMatch(/^LISTEN +\d+ +\d+ +127\.0\.0\.1:9228 .*\n$/);
     }
 

@@ -10,7 +10,6 @@ import { findDaemonPid } from '../../support/docker.js';
 import { canBoot } from '../../support/each-runtime.js';
 import {
   centralNodeNames,
-  execOnNode,
   expectNoDataLoss,
   pollNodes,
   startWorkload,
@@ -68,10 +67,7 @@ describe.runIf(canRestart)('a Docker cluster', () => {
       await pollNodes(
         'the link to be cut again',
         async () => {
-          const { code } = await execOnNode(cluster, 'w1', [
-            ...curl,
-            `http://${leader}:2379/version`,
-          ]);
+          const { code } = await cluster.exec('w1', [...curl, `http://${leader}:2379/version`]);
           return code === 28 ? true : undefined;
         },
         20_000,

@@ -3,7 +3,7 @@ import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';
-import { createClient, execOnNode, pollNodes } from '../../support/helpers.js';
+import { createClient, pollNodes } from '../../support/helpers.js';
 
 const text = `#cloud-config
 coreos:
@@ -39,7 +39,7 @@ describeEachRuntime('the health of %s nodes', (runtime) => {
     'names each service that does not work, until it recovers',
     async ({ cluster }) => {
       const run = async (node: string, script: string): Promise<void> => {
-        const { code, stderr } = await execOnNode(cluster, node, ['sh', '-c', script]);
+        const { code, stderr } = await cluster.exec(node, script);
         expect(code, stderr).toBe(0);
       };
       const listProblems = async (): Promise<readonly string[]> =>

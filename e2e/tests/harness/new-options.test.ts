@@ -9,7 +9,7 @@ import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { Debugger } from '../../support/debugger.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';
-import { execOnNode, readMemberLog } from '../../support/helpers.js';
+import { readMemberLog } from '../../support/helpers.js';
 import { TreeCopy } from '../../support/tree-copy.js';
 
 const pollOptions = { timeout: 60_000, interval: 200 };
@@ -126,7 +126,7 @@ describeEachRuntime('a new option on %s nodes', { timeout: 400_000 }, (runtime) 
       return { cloudConfig: { file: 'worker.yaml', path, text } };
     };
     const readFiles = async () =>
-      (await execOnNode(cluster, 'w1', ['cat', '/etc/test-motd', '/etc/hex'])).stdout;
+      (await cluster.exec('w1', ['cat', '/etc/test-motd', '/etc/hex'])).stdout;
     await expect(cluster.addNode('worker', saveFile('test_motd: hello'))).rejects.toThrow(
       'test_motd',
     );
@@ -175,7 +175,7 @@ describeEachRuntime('a new option on %s nodes', { timeout: 400_000 }, (runtime) 
       await expect.poll(readGreetings, pollOptions).toEqual(['bye', 'bye', 'bye', 'hello', 'bye']);
 
       // Development code must bring the library that hashes passwords.
-      const user = await execOnNode(cluster, 'n1', [
+      const user = await cluster.exec('n1', [
         'env',
         'ETCDCTL_API=3',
         'etcdctl',
@@ -233,7 +233,7 @@ describeEachRuntime('a new option on %s nodes', { timeout: 400_000 }, (runtime) 
       },
     });
 
-    expect((await execOnNode(fresh, 'w1', ['cat', '/etc/test-motd'])).stdout).toBe('hello');
+    expect((await fresh.exec('w1', ['cat', '/etc/test-motd'])).stdout).toBe('hello');
     await expect.poll(() => readGreeting(fresh, 'n1'), pollOptions).toBe('hi');
     expect(await fetchFromDiscovery(fresh, 'test-ttl')).toBe('60 from main');
     // Restoring a service's installed code must not start that service.

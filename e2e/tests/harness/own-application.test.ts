@@ -142,7 +142,7 @@ describe.runIf(canBoot('docker'))("a user's container", { timeout: 300_000 }, ()
     await cluster.slow('n1', 'client', { delayMs: 3_600_000 });
     const address = docker('exec', id, 'hostname', '-i');
     const send = `head -c 100000 /dev/zero | timeout 30 socat -u -b 1000 - UDP4-SENDTO:${address}:9,sndbuf=4096`;
-    expect((await execOnNode(cluster, 'n1', ['sh', '-c', send])).code).toBe(0);
+    expect((await cluster.exec('n1', send)).code).toBe(0);
     await cluster.heal();
 
     await cluster.slow('client', 'n1', { delayMs: 10, bytesPerSecond: 10_000 });

@@ -3,7 +3,7 @@ import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import type { Cluster } from '@corral/cluster';
 import { describeEachRuntime } from '../../support/each-runtime.js';
-import { createClient, execOnNode } from '../../support/helpers.js';
+import { createClient } from '../../support/helpers.js';
 
 /** Restarts the node's etcd with `settings` in a drop-in that sorts after Corral's own. */
 async function reconfigure(cluster: Cluster, node: string, settings: string): Promise<void> {
@@ -12,7 +12,7 @@ async function reconfigure(cluster: Cluster, node: string, settings: string): Pr
     printf '[Service]\\n%s\\n' "$0" >/etc/systemd/system/etcd2.service.d/99-restore.conf
     systemctl daemon-reload
     systemctl restart etcd2`;
-  const result = await execOnNode(cluster, node, ['sh', '-ec', command, settings]);
+  const result = await cluster.exec(node, ['sh', '-ec', command, settings]);
   expect(result).toMatchObject({ code: 0 });
 }
 
