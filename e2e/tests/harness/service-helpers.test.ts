@@ -184,12 +184,14 @@ describeEachRuntime('a failed test on %s nodes', { timeout: 400_000 }, (runtime)
     );
     writeFileSync(join(cwd, 'db/db.test.js'), failingTests);
 
-    const output = await runProgram(join(modulesDir, '.bin/vitest'), ['run'], { cwd }).catch(
+    const output = await runProgram(join(modulesDir, '.bin/vitest'), ['run'], { cwd }).then(
+      ({ stdout }) => stdout,
       String,
     );
 
     for (const fault of ['kill', 'pause']) {
-      const dir = `test-results/db-db.test.js/${fault}/logs`;
+      const [dir = ''] =
+        new RegExp(`test-results/db-db.test.js/${fault}/logs-\\w+`).exec(output) ?? [];
       expect(output).toContain(`failed with a timeout of 600000\n  unit logs  ${dir}`);
       expect(readFileSync(join(cwd, dir, 'nodes/w1/db.service.log'), 'utf8')).toContain(
         'db is listening',

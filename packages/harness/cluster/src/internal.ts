@@ -17,7 +17,7 @@ export type { ProblemReport } from './model/status/problems.js';
 export { hasProblem } from './model/status/status.js';
 export { roleTargets } from './model/status/targets.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
-export { UnitProbe } from './client/wait/unit-probe.js';
+export { UnitProbe } from './client/services/unit-probe.js';
 export { saveTestLogs } from './testing/save-logs.js';
 export { exportLogs } from './client/log-export/export-logs.js';
 export { formatDiskSize } from './model/plan/disk-size.js';

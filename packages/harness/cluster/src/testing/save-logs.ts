@@ -1,5 +1,5 @@
 // Saves what `corral logs --export` saves, for a failed test.
-import { appendFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
@@ -13,19 +13,19 @@ export async function saveTestLogs(
   resultsDir: string,
   environment: Environment,
 ): Promise<string> {
-  const dir = join(resultsDir, 'logs');
-  const append = (name: string, data: string | Buffer): void => {
-    mkdirSync(dirname(join(dir, name)), { recursive: true, mode: 0o700 });
-    appendFileSync(join(dir, name), data);
-  };
+  if (!existsSync(cluster.folder)) return 'cannot save the logs: the cluster was removed';
   try {
-    rmSync(dir, { recursive: true, force: true });
-    if (!existsSync(cluster.folder)) return 'cannot save the logs: the cluster was removed';
     mkdirSync(resultsDir, { recursive: true });
+    // Each attempt gets its own directory, which only its owner can read.
+    const dir = mkdtempSync(join(resultsDir, 'logs-'));
+    const append = (name: string, data: string | Buffer): void => {
+      mkdirSync(dirname(join(dir, name)), { recursive: true });
+      appendFileSync(join(dir, name), data);
+    };
     const { signal } = new AbortController();
     const errors = await exportLogs(cluster, { home: testHome, environment, signal, append });
     return `unit logs  ${dir}${errors.length === 0 ? '' : ' (incomplete: see errors.txt)'}`;
   } catch (error) {
-    return `cannot save the logs in ${dir}: ${errorMessage(error)}`;
+    return `cannot save the logs in ${resultsDir}: ${errorMessage(error)}`;
   }
 }

@@ -4,8 +4,8 @@ import { errorMessage } from '@corral/kit';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
-import type { Cluster } from '../cluster.js';
-import { execOnNode } from '../exec.js';
+import type { ServiceCluster } from './service-cluster.js';
+import { execOnNode } from './exec.js';
 
 type Observation = {
   readonly node: NodeStatus;
@@ -27,7 +27,7 @@ const uptimeSecondsMin = 2;
 const logLineCount = 10;
 
 export class UnitProbe {
-  readonly #cluster: Cluster;
+  readonly #cluster: ServiceCluster;
   readonly #unit: string;
   readonly #environment: Environment;
   readonly #nodes: readonly string[] | undefined;
@@ -37,7 +37,12 @@ export class UnitProbe {
    * `unit` includes its type, as in `db.service`. `nodes` defaults to the running nodes that have the
    * unit, of which there must be at least one.
    */
-  constructor(cluster: Cluster, unit: string, environment: Environment, nodes?: readonly string[]) {
+  constructor(
+    cluster: ServiceCluster,
+    unit: string,
+    environment: Environment,
+    nodes?: readonly string[],
+  ) {
     this.#cluster = cluster;
     this.#unit = unit;
     this.#environment = environment;

@@ -1,12 +1,12 @@
 // Implements `Cluster.exec`, which runs a command on a node and collects its output.
 import { randomUUID } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { ClusterError, poll, systemClock, tryOrUndefined } from '@corral/kit';
-import type { Environment } from '../model/runtime/provider.js';
-import type { NodeStatus } from '../model/status/status.js';
-import type { Stdio } from '../nodes/access/access.js';
-import type { Cluster } from './cluster.js';
+import type { Environment } from '../../model/runtime/provider.js';
+import type { NodeStatus } from '../../model/status/status.js';
+import type { Stdio } from '../../nodes/access/access.js';
+import { killMarkedProcesses } from '../../nodes/process/sandbox/marked-processes.js';
+import type { ServiceCluster } from './service-cluster.js';
 
 /** A script for `sh`, or a program and its arguments. */
 export type Command = string | readonly string[];
@@ -25,8 +25,6 @@ export type CommandResult = {
   readonly stderr: string;
 };
 
-type ExecCluster = Pick<Cluster, 'access' | 'resolve' | 'plan'>;
-
 const outputMbMax = 64;
 const timeoutMsMax = 2 ** 31 - 1;
 const nodeCheckIntervalMs = 1_000;
@@ -37,7 +35,7 @@ const exitGraceMs = 3_000;
 const markerVariable = 'CORRAL_EXEC';
 
 export async function execOnNode(
-  cluster: ExecCluster,
+  cluster: ServiceCluster,
   node: NodeStatus,
   command: Command,
   options: CommandOptions & { readonly environment: Environment },
@@ -111,7 +109,7 @@ function toArgs(command: unknown): readonly string[] {
 
 /** Resolves one interval after it saw the node down, so that a command that shuts the node down can finish. */
 async function waitForOutage(
-  cluster: ExecCluster,
+  cluster: ServiceCluster,
   node: string,
   signal: AbortSignal,
 ): Promise<string> {
@@ -124,21 +122,13 @@ async function waitForOutage(
 }
 
 /** Returns the node's state, unless it is running or unknown. */
-async function findOutage(cluster: ExecCluster, node: string): Promise<string | undefined> {
+async function findOutage(cluster: ServiceCluster, node: string): Promise<string | undefined> {
   try {
     const { state } = await cluster.resolve(node, { units: false });
     return state === 'running' ? undefined : state;
   } catch {
     const exists = tryOrUndefined(() => cluster.plan.nodes.some(({ name }) => name === node));
     return exists === true ? undefined : 'removed';
-  }
-}
-
-/** A signal reaches only the command itself, whose children would outlive even the cluster. */
-function killMarkedProcesses(marker: string): void {
-  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-    if (tryOrUndefined(() => readFileSync(`/proc/${pid}/environ`))?.includes(marker) === true)
-      tryOrUndefined(() => process.kill(Number(pid), 'SIGKILL'));
   }
 }
 

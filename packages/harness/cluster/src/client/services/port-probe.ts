@@ -6,9 +6,9 @@ import { errorMessage, systemClock } from '@corral/kit';
 import { runAfterIo } from '@corral/kit/internal';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
-import type { Cluster } from '../cluster.js';
-import { execOnNode } from '../exec.js';
-import { findPublishedAddress } from '../published-address.js';
+import type { ServiceCluster } from './service-cluster.js';
+import { execOnNode } from './exec.js';
+import { findPublishedAddress } from './published-address.js';
 
 const holdMs = 500;
 const connectTimeoutMs = 3_000;
@@ -22,7 +22,7 @@ const problemsByCode: Readonly<Record<number, string>> = { 3: closedProblem, 124
 
 /** Returns undefined if the service is reachable at the node's address, and at its published one if it has one. */
 export async function findPortProblem(
-  cluster: Cluster,
+  cluster: ServiceCluster,
   node: NodeStatus,
   port: number,
   environment: Environment,
@@ -62,7 +62,7 @@ function probeFromHost(host: string, port: number): Promise<string | undefined> 
 
 /** The host may have no route to a container. */
 function probeInContainer(
-  cluster: Cluster,
+  cluster: ServiceCluster,
   node: NodeStatus,
   port: number,
   environment: Environment,

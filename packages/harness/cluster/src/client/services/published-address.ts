@@ -1,6 +1,6 @@
 // Finds the address on the host that forwards to a published port of a node.
 import { ClusterError } from '@corral/kit';
-import type { ClusterPlan } from '../model/plan/cluster-plan.js';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 
 export type PublishedAddress = {
   readonly host: string;

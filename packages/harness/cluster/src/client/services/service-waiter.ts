@@ -14,7 +14,7 @@ import type { Environment } from '../../model/runtime/provider.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { getStoreAdapter } from '../../model/store-adapters/adapters.js';
 import { canUseQuickFailover } from '../../model/store-settings/failover-setting.js';
-import type { Cluster } from '../cluster.js';
+import type { ServiceCluster } from './service-cluster.js';
 import { describeUnit, unitStates } from '../fleet/units.js';
 import { findPortProblem } from './port-probe.js';
 import { UnitProbe } from './unit-probe.js';
@@ -33,10 +33,10 @@ const stackUnitPattern = /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docke
 const describedUnitsMax = 5;
 
 export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
-  readonly #cluster: Cluster;
+  readonly #cluster: ServiceCluster;
   readonly #environment: Environment;
 
-  constructor(cluster: Cluster, environment: Environment) {
+  constructor(cluster: ServiceCluster, environment: Environment) {
     super(
       () => cluster.status({ units: false }),
       () => getStoreAdapter(cluster.plan).api,
