@@ -238,6 +238,7 @@ describe('the source code', () => {
       'harness/cluster/src/nodes/docker/exec/streaming-exec.ts',
       'harness/cluster/src/nodes/process/sandbox/',
       'harness/cluster/src/nodes/process/store-observer.ts',
+      'harness/cluster/src/nodes/process/unit-faults.ts',
       // This reads /proc only for a node with many units, which needs Linux.
       'harness/cluster/src/daemon/log-limiter.ts',
       // These run only with strace.

@@ -18,6 +18,7 @@ import {
   needsMachineControl,
   getParameterValues,
   listClientPeers,
+  formatNodeTarget,
 } from '@corral/check/internal/faults';
 import type {
   Fault,
@@ -44,6 +45,7 @@ export type FaultFlags = CommonOptions & {
   readonly for?: string;
   readonly oneWay?: boolean;
   readonly published?: boolean;
+  readonly unit?: string;
   readonly all?: boolean;
   /** If false, the command does not wait for the cluster to settle. */
   readonly wait?: boolean;
@@ -57,6 +59,7 @@ export async function injectNodeFault(
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
+  if (flags.unit !== undefined) return injectUnitFault(kind, target, flags, context);
   const { values } = readFaultParameters(kind, flags);
   const cluster = await openRunningCluster(flags, context);
   if (nodeFaults[kind].acceptsDiscovery === true && target === 'discovery') {
@@ -84,6 +87,26 @@ export async function injectNodeFault(
     },
     lostNode: (leader ?? lostNodes[0])?.name,
     losesLeader: leader !== undefined,
+  });
+}
+
+async function injectUnitFault(
+  kind: NodeFaultKind,
+  target: string,
+  flags: FaultFlags,
+  context: Context,
+): Promise<void> {
+  if (kind === 'kill' && flags.for !== undefined)
+    throw new UsageError(
+      'a kill with --unit takes no --for, because the restart policy decides when the unit is back; omit --for, or pause the unit',
+    );
+  const cluster = await openRunningCluster(flags, context);
+  const names = (await cluster.resolveAll(target)).map(({ name }) => name);
+  const spec = parseFault({ kind, node: names.join(','), unit: flags.unit });
+  const note = kind === 'kill' ? ' · its restart policy now applies' : '';
+  await injectAndReport(cluster, flags, context, {
+    inject: (options) => cluster.inject(spec, options),
+    description: `${nodeFaults[kind].past} ${formatNodeTarget(spec, names.join(', '))}${note}`,
   });
 }
 

@@ -66,6 +66,8 @@ Container nodes:
 function addNodeFaults(fault: Command, context: Context): void {
   for (const kind of nodeFaultKinds) {
     const command = fault.command(kind).description(nodeFaults[kind].help).argument('<targets...>');
+    const { unitHelp } = nodeFaults[kind];
+    if (unitHelp !== undefined) command.option('--unit <name>', unitHelp);
     addTimedFaultOptions(addParameterOptions(command, kind)).action(
       async (targets: readonly string[], flags: FaultFlags) =>
         (await load()).injectNodeFault(kind, targets.join(','), flags, context),

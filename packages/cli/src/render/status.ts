@@ -94,6 +94,7 @@ export function renderNodes(status: ClusterStatus, context: Context, wide = fals
 /** For example "n2", "n2 (full)" or "n1:n2 n2:n1". */
 export function formatFaultTarget({ spec }: FaultRecord): string {
   if ('node' in spec) {
+    if (spec.unit !== undefined) return `${spec.unit} on ${spec.node}`;
     const amounts = listAmounts(spec);
     return amounts.length === 0 ? spec.node : `${spec.node} (${amounts.join(', ')})`;
   }

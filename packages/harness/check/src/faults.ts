@@ -32,6 +32,8 @@ type FieldsOf<Descriptor> =
     ? {
         /** One node, or several separated by commas. See `getAffectedNodes`. */
         readonly node: string;
+        /** Limits a `kill` or `pause` to this unit and its containers. */
+        readonly unit?: string | undefined;
       } & Values
     : Descriptor extends LinkFaultDescriptor<infer Values>
       ? {
@@ -85,6 +87,7 @@ export const missCauses = [
   'process-node',
   'old-node',
   'published-port',
+  'unknown-container',
 ] as const;
 
 export type FaultMiss = {
@@ -243,10 +246,22 @@ function findNodeDescriptor(kind: string): NodeFaultDescriptor<ParameterValues> 
   return isNodeKind(kind) ? nodeFaults[kind] : undefined;
 }
 
+/** Returns the unit that the fault hits instead of the whole node, if any. */
+export function getUnit(spec: FaultSpec): string | undefined {
+  return 'unit' in spec ? spec.unit : undefined;
+}
+
+/** Returns "n1" or "db.service on n1". `nodes` is the text for the fault's nodes. */
+export function formatNodeTarget(spec: Fault, nodes: string): string {
+  const unit = getUnit(spec);
+  return unit === undefined ? nodes : `${unit} on ${nodes}`;
+}
+
 /** Whether the fault may keep the member on `node` from serving its clients. */
 export function impairsNode(spec: Fault, node: string): boolean {
   return (
     'node' in spec &&
+    spec.unit === undefined &&
     findNodeDescriptor(spec.kind)?.keepsServing !== true &&
     getAffectedNodes(spec).includes(node)
   );

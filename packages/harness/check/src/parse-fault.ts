@@ -8,6 +8,7 @@ import {
   isNodeKind,
   listClientPeers,
   listParameters,
+  nodeFaults,
   toParameterSchema,
 } from './faults.js';
 import type {
@@ -26,12 +27,24 @@ export function parseFault(value: unknown): Fault {
   const fields = isRecord(value) ? value : {};
   const { kind } = fields;
   const published = parsePublished(fields);
+  const unit = parseUnit(fields);
   if (isClusterKind(kind)) return { kind };
   if (!isNodeKind(kind) && !isLinkKind(kind))
     throw createInvalidError('kind', `one of ${faultKinds.join(' ')}`, kind);
   const values = parseValues(kind, fields);
   const target = isNodeKind(kind) ? { node: parseNodeList(fields) } : { links: parseLinks(fields) };
-  return { kind, ...target, ...values, ...(published && { published }) } as Fault;
+  return { kind, ...target, ...values, ...unit, ...(published && { published }) } as Fault;
+}
+
+/** As in systemctl, a name without a type is that of a service. */
+function parseUnit({ kind, unit }: Fields): { readonly unit?: string } {
+  if (unit === undefined) return {};
+  if (!isNodeKind(kind) || nodeFaults[kind].unitHelp === undefined)
+    throw createInvalidError('kind', 'kill or pause if "unit" is set', kind);
+  const isName = typeof unit === 'string' && /^\w[\w:.@\\-]{0,254}$/.test(unit);
+  if (!isName || /\.(socket|timer|path|mount|target|slice|scope)$/.test(unit))
+    throw createInvalidError('unit', 'the name of one service, such as db.service', unit);
+  return { unit: unit.endsWith('.service') ? unit : `${unit}.service` };
 }
 
 function parsePublished(fields: Fields): boolean {

@@ -1,7 +1,12 @@
 // Records a cluster's faults, recoveries and elections. Reports draw them behind the client
 // operations, and use them to show which fault caused a stall.
 import type { TimelineEvent } from '@corral/history-checker';
-import { getPartitionSides, getClusterFaultTexts, listAmounts } from './faults.js';
+import {
+  formatNodeTarget,
+  getPartitionSides,
+  getClusterFaultTexts,
+  listAmounts,
+} from './faults.js';
 import type { Fault } from './faults.js';
 
 export class Timeline {
@@ -26,7 +31,8 @@ export class Timeline {
 
 /** Returns a short description, such as "kill n1" or "cut n1 -x- n2 n3". */
 export function describeFault(spec: Fault): string {
-  if ('node' in spec) return [`${spec.kind} ${spec.node}`, ...listAmounts(spec)].join(', ');
+  if ('node' in spec)
+    return [`${spec.kind} ${formatNodeTarget(spec, spec.node)}`, ...listAmounts(spec)].join(', ');
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).mark;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   return `${spec.kind} ${left.join(' ')} ${isMutual ? '-x-' : '-x>'} ${right.join(' ')}`;

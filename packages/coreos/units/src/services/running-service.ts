@@ -257,6 +257,10 @@ export class RunningService {
     return this.#stopping;
   }
 
+  get processes(): ServiceProcesses {
+    return this.#processes;
+  }
+
   /** True while a stop is in progress. A new start waits for it to finish. */
   get isStopping(): boolean {
     return this.#stopping !== undefined;

@@ -7,6 +7,7 @@ import type { Timer } from '@corral/kit';
 import { enableUnit } from '../files/enable.js';
 import { findUnitFiles, resolveAlias } from '../files/load.js';
 import { parseBoolean } from '../files/unit-file.js';
+import type { RunningUnit } from '../kinds/running-unit.js';
 import type { JobResult, UnitManager } from '../manager/unit-manager.js';
 import type { UnitDependencies } from '../options/dependencies.js';
 import type { UnitState } from '../services/service-state.js';
@@ -156,8 +157,9 @@ export class Supervisor {
     });
   }
 
-  signalAll(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    for (const { running } of this.#units.started.values()) running.signal(signal);
+  signalAll(signal: 'SIGSTOP' | 'SIGCONT', exceptUnits: readonly string[] = []): void {
+    for (const [name, { running }] of this.#units.started)
+      if (!exceptUnits.includes(name)) running.signal(signal);
   }
 
   /**
@@ -192,6 +194,10 @@ export class Supervisor {
       const isRemoved = findUnitFiles(this.#options.root, name).length === 0;
       if (isRemoved && !this.#units.isUp(name)) this.#units.forget(name);
     }
+  }
+
+  findStarted(name: string): RunningUnit | undefined {
+    return this.#units.started.get(name)?.running;
   }
 
   pidOf(name: string): number | undefined {

@@ -33,6 +33,8 @@ export type NodeFaultDescriptor<P = unknown> = Descriptor<P> & {
   readonly action?: 'kill' | 'pause' | 'stop';
   /** Whether the target `discovery` stops the discovery service. */
   readonly acceptsDiscovery?: true;
+  /** The description of `--unit`, if the fault can hit one unit instead of its node. */
+  readonly unitHelp?: string;
   /** Whether unsynced writes are lost after `action`, as chosen by the parameter `seed`. */
   readonly losesUnsyncedData?: true;
   /** Set if the node's member stays available. */

@@ -1,5 +1,6 @@
 // The library's main class, with one instance for each cluster. It holds no cluster state itself
 // and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
+import { getUnit } from '@corral/check/internal/faults';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
@@ -418,7 +419,8 @@ export class Cluster extends FaultShorthands {
       await this.replaceOutdatedDaemon((progress) => {
         if (progress.kind === 'warning') this.warnOnce(progress.text);
       });
-    const result = await this.#daemon.call('inject', {
+    const call = getUnit(spec) === undefined ? 'inject' : 'injectIntoUnit';
+    const result = await this.#daemon.call(call, {
       spec: await this.#resolveNodeNames(spec),
       forMs: options.forMs ?? 0,
     });

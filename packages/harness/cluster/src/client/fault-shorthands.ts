@@ -20,6 +20,11 @@ type LinkFaultOptions = FaultOptions & {
   readonly published?: boolean | undefined;
 };
 
+type UnitFaultOptions = FaultOptions & {
+  /** Hits only this unit and its containers, and leaves the node running. */
+  readonly unit?: string | undefined;
+};
+
 /** Names or roles of nodes, or `all`. A fault hits them together. */
 type Targets = string | readonly string[];
 
@@ -38,14 +43,26 @@ export abstract class FaultShorthands {
   /** Accepts a node's name, a unique prefix of its name, its role, or `client`. */
   abstract linkEnd(target: string): Promise<string>;
 
-  /** Sends SIGKILL to all processes of a node. */
-  kill(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'kill', node: toList(node) }, options);
+  /** Sends SIGKILL to all processes of a node. A kill of one `unit` needs no healing: its restart policy applies. */
+  kill(
+    node: Targets,
+    { unit, ...options }: UnitFaultOptions = {},
+  ): Promise<FaultRecord | undefined> {
+    return this.inject(
+      { kind: 'kill', node: toList(node), ...(unit !== undefined && { unit }) },
+      options,
+    );
   }
 
-  /** Sends SIGSTOP to all processes of a node. */
-  pause(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'pause', node: toList(node) }, options);
+  /** Sends SIGSTOP to all processes of a node, or of one `unit`. */
+  pause(
+    node: Targets,
+    { unit, ...options }: UnitFaultOptions = {},
+  ): Promise<FaultRecord | undefined> {
+    return this.inject(
+      { kind: 'pause', node: toList(node), ...(unit !== undefined && { unit }) },
+      options,
+    );
   }
 
   /** Kills a node, and drops or tears its unsynced writes, as chosen by `seed`. */

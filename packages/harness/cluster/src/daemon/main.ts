@@ -211,6 +211,7 @@ const handlers: CallHandlers = {
     return controller.nodes.status();
   },
   inject: ({ spec, forMs }) => controller.inject(spec, forMs),
+  injectIntoUnit: ({ spec, forMs }) => controller.inject(spec, forMs),
   async checkFault({ spec }) {
     await controller.faults.check(spec);
     return undefined;

@@ -1,7 +1,12 @@
 // JSON Schemas for the HTTP API, mirroring the types in api-types.ts. They allow additional fields,
 // which later versions may add.
 import { supportedRequestFaultKinds } from '@corral/cluster';
-import { linkFaultKinds, nodeFaultKinds, clusterFaultKinds } from '@corral/check/faults';
+import {
+  linkFaultKinds,
+  nodeFaults,
+  nodeFaultKinds,
+  clusterFaultKinds,
+} from '@corral/check/faults';
 import { listParameters, missCauses, toParameterSchema } from '@corral/check/internal/faults';
 import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 
@@ -192,7 +197,8 @@ export const schemas: Readonly<Record<string, Schema>> = {
     },
     faults: {
       ...list(string),
-      description: 'Active faults, such as kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.',
+      description:
+        'Active faults, such as kill, pause, pause:db.service, stop, no-leader, cut:n1>n2, slow:n1>n2.',
     },
     dev: { type: 'object' },
   }),
@@ -203,7 +209,12 @@ export const schemas: Readonly<Record<string, Schema>> = {
   },
   FaultSpec: {
     oneOf: [
-      ...nodeFaultKinds.map((name) => faultSchema(name, { node: nodeList })),
+      ...nodeFaultKinds.map((name) =>
+        faultSchema(name, {
+          node: nodeList,
+          ...(nodeFaults[name].unitHelp !== undefined && { 'unit?': string }),
+        }),
+      ),
       objectSchema({ kind: kind(...clusterFaultKinds) }),
       ...linkFaultKinds.map((name) => faultSchema(name, { links, 'published?': published })),
     ],

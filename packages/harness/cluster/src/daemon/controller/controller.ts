@@ -196,6 +196,11 @@ export class Controller implements ControllerParts {
   async adopt(): Promise<void> {
     await this.options.runtime.setPlan(this.nodes.plan);
     await this.options.runtime.adopt();
+    await Promise.all(this.nodes.list().map(async ({ unitFaults }) => unitFaults?.adopt?.())).catch(
+      (error: unknown) => {
+        this.options.logger.error('cannot resume the paused units', errorFields(error));
+      },
+    );
     await this.changes.updateInspectors();
     // Only log the error if another process has taken a port, because the running nodes still need
     // a daemon.

@@ -18,6 +18,7 @@ import {
   getMachineEffect,
   getParameterValues,
   takesDown,
+  getUnit,
 } from '@corral/check/internal/faults';
 import type { NodeFault, OneShotResult } from '@corral/check/internal/faults';
 import type { RecordEvent } from '../../model/events/events.js';
@@ -30,6 +31,7 @@ import { requireAvailable } from './fault-availability.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
 import { collectNodeFacts } from './reach-facts.js';
+import { UnitPauses, findUnitTarget } from './unit-faults.js';
 
 /** `at` is the wall time at which the fault's injection was recorded in the event log. */
 type ActiveFault = {
@@ -61,11 +63,17 @@ export class FaultManager {
   readonly #active = new Map<number, ActiveFault>();
   readonly #injecting = new Set<Fault>();
   readonly #machines: MachineFaults;
+  readonly #unitPauses: UnitPauses;
   #lastId = 0;
 
   constructor(options: FaultManagerOptions) {
     this.#options = options;
     this.#machines = new MachineFaults({ ...options, listFaults: () => this.list() });
+    this.#unitPauses = new UnitPauses({
+      ...options,
+      listFaults: () => this.list(),
+      removeNode: (id, node) => this.#removeNodes(id, [node]),
+    });
   }
 
   list(): readonly FaultRecord[] {
@@ -78,10 +86,13 @@ export class FaultManager {
     );
   }
 
-  /** Returns labels such as `kill`, `no-leader` or `cut:n1>n2` for the active faults that affect a node. */
+  /** Returns labels such as `kill`, `pause:db.service`, `no-leader` or `cut:n1>n2` for the active faults that affect a node. */
   listLabels(node: string): readonly string[] {
     const labels = this.list().flatMap(({ spec }): string[] => {
-      if ('node' in spec) return getAffectedNodes(spec).includes(node) ? [spec.kind] : [];
+      if ('node' in spec) {
+        const label = spec.unit === undefined ? spec.kind : `${spec.kind}:${spec.unit}`;
+        return getAffectedNodes(spec).includes(node) ? [label] : [];
+      }
       const links = this.#affectedLinks(spec).filter(involvesNode(node));
       return links.map(({ from, to }) =>
         spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
@@ -100,13 +111,18 @@ export class FaultManager {
     const { runtime, getPlan, clock } = this.#options;
     const plan = { ...getPlan(), runtime: runtime.kind };
     const handles = getAffectedNodes(spec).map((node) => this.#options.getHandle(node));
+    const unit = getUnit(spec);
+    const units =
+      unit === undefined
+        ? []
+        : await Promise.all(handles.map((handle) => findUnitTarget(handle, spec.kind, unit)));
     if ('node' in spec && nodeFaults[spec.kind].action === 'pause' && handles.length > 1)
       await Promise.all(handles.map((handle) => requireRunning(handle, spec)));
     const [coverages, nodeFacts] = await Promise.all([
       requireAvailable(spec, handles, plan),
       Promise.all(handles.map((handle) => collectNodeFacts(spec, handle, plan, clock))),
     ]);
-    const nodes = nodeFacts.map((node, i) => ({ ...node, coverage: coverages[i] }));
+    const nodes = nodeFacts.map((node, i) => ({ ...node, coverage: coverages[i], unit: units[i] }));
     return { spec, facts: { name: plan.name, runtime: plan.runtime, nodes } };
   }
 
@@ -118,6 +134,10 @@ export class FaultManager {
    */
   async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
     const { runtime, clock } = this.#options;
+    if ('node' in request && request.unit !== undefined) {
+      const { unit } = request;
+      return this.#unitPauses.enqueue(unit, () => this.#hitUnit(request, unit, forMs));
+    }
     const { spec, facts } = await this.check(request);
     // Take the event's timestamp before injecting, because applications notice that a node is dying
     // before all its processes have exited.
@@ -200,6 +220,8 @@ export class FaultManager {
 
   /** Ends a node's disk and clock faults before it shuts down for good, so that it can save its state. */
   async releaseMachine(node: string): Promise<void> {
+    // The node resumes its units itself when it stops.
+    this.#unitPauses.forget(node);
     const faults = listMachineFaults(this.list(), node);
     if (faults.length === 0) return;
     for (const { id } of faults) this.#removeNodes(id, [node]);
@@ -226,6 +248,7 @@ export class FaultManager {
 
   /** Cancels the timers without healing anything. */
   close(): void {
+    this.#unitPauses.close();
     for (const { timer } of this.#active.values()) timer?.cancel();
   }
 
@@ -288,6 +311,7 @@ export class FaultManager {
     this.#injecting.delete(spec);
     if (succeeded.length === 0) throw errors[0];
     for (const node of succeeded) this.forgetNode(node, at);
+    if (action !== 'pause') for (const node of succeeded) this.#unitPauses.forget(node);
     let record = this.#register(withNodes(spec, succeeded), facts, at);
     try {
       if (losses !== undefined) {
@@ -303,13 +327,57 @@ export class FaultManager {
     return record;
   }
 
+  /** A pause that fails on one node is undone on the others. A kill is recorded where it succeeded. */
+  async #hitUnit(
+    spec: NodeFault,
+    unit: string,
+    forMs: number,
+  ): Promise<FaultRecord | OneShotResult> {
+    const { clock } = this.#options;
+    const pauses = this.#unitPauses;
+    const action = spec.kind === 'kill' ? 'kill' : 'pause';
+    if (action === 'kill' && forMs > 0)
+      throw new ClusterError(
+        'E_CONFIG',
+        `a kill of ${unit} takes no duration, because its restart policy decides when it is back`,
+      );
+    const nodes = getAffectedNodes(spec);
+    await Promise.all(nodes.map((node) => pauses.dropIfEnded(node, unit)));
+    const { facts } = await this.check(spec);
+    const at = clock.wallTime();
+    const { succeeded, errors } = await runOnNodes(nodes, async (node) =>
+      facts.nodes.find(({ name }) => name === node)?.unit?.[action](),
+    );
+    if (action === 'kill' && succeeded.length > 0) {
+      this.#options.recordEvent?.(
+        { kind: 'fault', fault: null, spec: withNodes(spec, succeeded) },
+        at,
+      );
+      for (const node of succeeded) pauses.forget(node, unit);
+    }
+    if (errors.length > 0) {
+      await runOnNodes(nodes, (node) => pauses.release(node, unit));
+      throw errors[0];
+    }
+    if (action === 'kill') return { spec, reach: decideReach(spec, facts) };
+    const record = this.#register(spec, facts, at);
+    for (const node of nodes) pauses.watch(node, unit);
+    return this.#healAfter(record, forMs, clock.now());
+  }
+
+  #undo(spec: NodeFault, node: string): Promise<void> {
+    const { unit } = spec;
+    if (unit !== undefined)
+      return this.#unitPauses.enqueue(unit, () => this.#unitPauses.release(node, unit));
+    return getMachineEffect(spec) === undefined
+      ? this.#options.start(node)
+      : this.#machines.update(node);
+  }
+
   /** Starts the nodes together, because each member waits for a quorum. */
   async #healNodes(record: FaultRecord, spec: NodeFault, nodes: readonly string[]): Promise<void> {
     this.#removeNodes(record.id, nodes);
-    const isMachineFault = getMachineEffect(spec) !== undefined;
-    const { failed, errors } = await runOnNodes(nodes, (node) =>
-      isMachineFault ? this.#machines.update(node) : this.#options.start(node),
-    );
+    const { failed, errors } = await runOnNodes(nodes, (node) => this.#undo(spec, node));
     if (failed.length === 0) {
       // A member that was paused may have exited on a disk error that is already healed.
       await Promise.all(nodes.map((node) => this.#machines.recover(node)));

@@ -62,6 +62,11 @@ export type DaemonCalls = {
     // An older daemon returns nothing for a one-shot fault.
     FaultRecord | OneShotResult | undefined
   >;
+  /** A call of its own, because the `inject` of an older daemon would ignore `unit` and hit the whole node. */
+  readonly injectIntoUnit: CallSignature<
+    { readonly spec: FaultSpec; readonly forMs: number },
+    FaultRecord | OneShotResult
+  >;
   /** Fails as `inject` would, but changes nothing. */
   readonly checkFault: CallSignature<{ readonly spec: FaultSpec }, undefined>;
   readonly faults: CallSignature<NoParams, readonly FaultRecord[]>;
@@ -170,6 +175,10 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       action: params.oneOf('action', ['start', 'stop', 'restart', 'reboot']),
     }),
     inject: (params) => ({
+      spec: parseFault(params.any('spec')),
+      forMs: params.optionalNumber('forMs') ?? 0,
+    }),
+    injectIntoUnit: (params) => ({
       spec: parseFault(params.any('spec')),
       forMs: params.optionalNumber('forMs') ?? 0,
     }),

@@ -6,7 +6,11 @@ import {
   getPartitionSides,
   getClusterFaultTexts,
 } from '@corral/check/faults';
-import { describeEffect, getParameterValues } from '@corral/check/internal/faults';
+import {
+  describeEffect,
+  getParameterValues,
+  formatNodeTarget,
+} from '@corral/check/internal/faults';
 import type { Fault, LinkFault } from '@corral/check/faults';
 
 /** Joins names as in "n1, n2 and n3". A list of more than `max` names is shortened, as in "n1, n2 and 5 others". */
@@ -20,7 +24,8 @@ export function formatList(names: readonly string[], max = 6): string {
 
 /** Returns a short label such as "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
 export function formatFaultLabel(spec: Fault): string {
-  if ('node' in spec) return `${formatList(getAffectedNodes(spec), 4)} ${describeEffect(spec)}`;
+  if ('node' in spec)
+    return `${formatNodeTarget(spec, formatList(getAffectedNodes(spec), 4))} ${describeEffect(spec)}`;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).title;
   const { left, right, isMutual } = getPartitionSides(spec.links);
   const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${formatList(right, 4)}`;
@@ -31,6 +36,8 @@ export function formatFaultLabel(spec: Fault): string {
 export function describeInjection(spec: Fault): string {
   if ('node' in spec) {
     const [names, descriptor] = [getAffectedNodes(spec), nodeFaults[spec.kind]];
+    if (spec.unit !== undefined)
+      return `${formatNodeTarget(spec, formatList(names))} was ${descriptor.past}`;
     const text = descriptor.formatInjection?.(formatList(names), getParameterValues(spec));
     return text ?? `${withWasOrWere(names)} ${descriptor.past}`;
   }
@@ -45,6 +52,8 @@ export function describeInjection(spec: Fault): string {
 export function describeHealing(spec: Fault): string {
   if ('node' in spec) {
     const names = getAffectedNodes(spec);
+    if (spec.unit !== undefined)
+      return `${formatNodeTarget(spec, formatList(names))} is no longer paused`;
     const text = nodeFaults[spec.kind].formatHealing?.(formatList(names));
     return text ?? `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} back`;
   }

@@ -2,11 +2,12 @@
 import type { Remedy } from '@corral/kit';
 import { clientEndpoint, getAffectedNodes, linkFaults } from '@corral/check/faults';
 import type { Fault, LinkFault } from '@corral/check/faults';
-import { getMachineEffect, listClientPeers } from '@corral/check/internal/faults';
+import { getMachineEffect, listClientPeers, getUnit } from '@corral/check/internal/faults';
 import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
 import { formatList } from '../events/describe-fault.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import type { DiskCoverage } from '../runtime/machine-faults.js';
+import type { UnitTarget } from '../runtime/unit-faults.js';
 import { nameFlag } from '../status/missing-nodes.js';
 import { storeUnit } from '../store-settings/store-unit.js';
 import { formatDiskRemedy } from './disk-remedy.js';
@@ -31,6 +32,8 @@ export type NodeFacts = {
   /** Present for disk faults and power losses. */
   readonly coverage?: DiskCoverage | undefined;
   readonly isOutdated?: boolean;
+  /** Present for a fault on one unit. */
+  readonly unit?: UnitTarget | undefined;
 };
 
 export type ReachFacts = Pick<ClusterPlan, 'name' | 'runtime'> & {
@@ -54,6 +57,8 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
       ],
     };
   }
+  const unit = getUnit(spec);
+  if (unit !== undefined) return decideUnit(unit, nodes);
   const processes = `all processes of ${formatNames(nodes)}`;
   switch (spec.kind) {
     case 'kill':
@@ -84,6 +89,24 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
     default:
       return spec satisfies never;
   }
+}
+
+function decideUnit(unit: string, nodes: readonly NodeFacts[]): FaultReach {
+  const containers = nodes.flatMap((node) =>
+    (node.unit?.containers ?? []).map((name) => `container ${name} on ${node.name}`),
+  );
+  const missed = nodes.flatMap((node) =>
+    toMisses(
+      node,
+      (node.unit?.unknownContainers ?? []).map((name) => ({ name: `container ${name}` })),
+      {
+        cause: 'unknown-container',
+        reason: `the owner is unknown, and may be ${unit}`,
+        remedy: 'run containers without -d, or with a literal --name in the unit file',
+      },
+    ),
+  );
+  return { reached: [`the processes of ${unit} on ${formatNames(nodes)}`, ...containers], missed };
 }
 
 function decideNodeLinks({ links }: LinkFault, facts: ReachFacts): FaultReach {

@@ -12,6 +12,7 @@ import type {
   NodeSettings,
   RuntimeKind,
 } from '../plan/cluster-plan.js';
+import type { UnitFaultControl } from './unit-faults.js';
 import type { ApplicationControl } from './application.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
@@ -130,6 +131,8 @@ export interface NodeHandle {
   readonly machine?: MachineFaultControl;
   /** Absent if the runtime has no disks. */
   readonly application?: ApplicationControl;
+  /** Absent if the node has no units. */
+  readonly unitFaults?: UnitFaultControl;
   /** Absent if the node has no loopback address of its own. */
   readonly inspectorAccess?: InspectorAccess;
   /** Resolves once a start has loaded the images of `plan.loadImage`. Absent if nodes have no Docker. */

@@ -67,6 +67,7 @@ import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
 import { MountProbe } from './exec/mount-probe.js';
 import { NodeDisks } from './disks/node-disks.js';
+import { ContainerUnitFaults } from './unit-faults/unit-faults.js';
 import { ContainerApplication } from './application.js';
 
 type Boot = {
@@ -86,6 +87,7 @@ export class DockerNode implements NodeHandle {
   readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafWrapper]);
   readonly machine: ContainerMachine;
   readonly application: ContainerApplication;
+  readonly unitFaults: ContainerUnitFaults;
   readonly stateCache: RunningStateCache;
   readonly imagesLoaded: Promise<void>;
   plan: NodePlan;
@@ -127,6 +129,7 @@ export class DockerNode implements NodeHandle {
     const paths = selectRules(options.plan.disk, options.node).map(({ path }) => path);
     this.#disks = new NodeDisks({ ...containerOptions, paths });
     this.application = new ContainerApplication(this, paths);
+    this.unitFaults = new ContainerUnitFaults(this, this.#disks);
     this.machine = new ContainerMachine({
       ...containerOptions,
       disks: this.#disks,
@@ -402,6 +405,7 @@ export class DockerNode implements NodeHandle {
       // Its units must not shut down behind a link fault that was healed during the pause.
       await this.#options.onResumed(this.plan).catch(() => undefined);
     }
+    await this.unitFaults.resumeAll().catch(() => undefined);
     const shutDown = (): Promise<NodeStopResult> => halt(this.#container, this.#options.clock);
     return this.stateCache.bypassDuring(shutDown).catch((error: unknown) => {
       throw this.#wrapError('stopped', error);
@@ -421,6 +425,7 @@ export class DockerNode implements NodeHandle {
       // Link rules that were set while the node was paused have not been applied to it yet.
       await this.#options.onResumed(this.plan);
       await this.updateMemberRoutes();
+      await this.unitFaults.resumePending();
       return;
     }
     throwIfCanceled();

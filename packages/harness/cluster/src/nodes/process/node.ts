@@ -70,6 +70,7 @@ import type { StoreProcess } from '../../model/store-settings/observed-store.js'
 import { StoreObserver, readStoreProcess } from './store-observer.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
 import { selectRules } from '../../model/plan/node-rules.js';
+import { ProcessUnitFaults } from './unit-faults.js';
 import { requireMountNamespaces } from './host-mounts.js';
 
 export class ProcessNode implements NodeHandle {
@@ -77,6 +78,7 @@ export class ProcessNode implements NodeHandle {
   readonly devDir: string;
   readonly inspectorAccess: InspectorAccess;
   readonly machine: HostMachine;
+  readonly unitFaults: ProcessUnitFaults;
   plan: NodePlan;
   readonly #root: string;
   #options: ProcessNodeOptions;
@@ -106,6 +108,11 @@ export class ProcessNode implements NodeHandle {
     this.devDir = nodeDevDir(options.root);
     this.inspectorAccess = hostInspectorAccess(options.node.address);
     this.#sandbox = this.#createSandbox();
+    this.unitFaults = new ProcessUnitFaults({
+      clock: options.clock,
+      getSupervisor: () => this.#supervisor,
+      isNodePaused: () => this.#state === 'paused',
+    });
     this.machine = new HostMachine({
       ...options,
       getState: () => this.#state,
@@ -128,7 +135,7 @@ export class ProcessNode implements NodeHandle {
 
   async start(): Promise<void> {
     if (this.#state === 'paused') {
-      this.#resume();
+      this.#resume(this.unitFaults.paused);
       return;
     }
     await this.#starts.join(async (throwIfCanceled) => {
@@ -484,8 +491,8 @@ export class ProcessNode implements NodeHandle {
     return { [nodeMarkerVariable]: `${clusterDir}#${node.name}` };
   }
 
-  #resume(): void {
-    this.#supervisor?.signalAll('SIGCONT');
+  #resume(pausedUnits: readonly string[] = []): void {
+    this.#supervisor?.signalAll('SIGCONT', pausedUnits);
     if (this.#state === 'paused') this.#state = 'running';
   }
 

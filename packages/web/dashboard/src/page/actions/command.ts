@@ -30,7 +30,10 @@ export function formatCommand(action: UserAction, cluster: string): string {
 }
 
 function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
-  if ('node' in spec) return [[spec.kind, spec.node, ...faultParameterFlags(spec)]];
+  if ('node' in spec) {
+    const unit = spec.unit === undefined ? [] : ['--unit', spec.unit];
+    return [[spec.kind, spec.node, ...unit, ...faultParameterFlags(spec)]];
+  }
   if (!('links' in spec)) return [clusterFaults[spec.kind].command];
   const published = spec.published === true ? ['--published'] : [];
   if (spec.kind !== 'cut') {

@@ -104,7 +104,7 @@ function hasDeterministicEffect(action: UserAction): boolean {
   if (action.kind === 'heal') return false;
   const { spec } = action;
   return (
-    ('node' in spec && getMachineEffect(spec) === undefined) ||
+    ('node' in spec && spec.unit === undefined && getMachineEffect(spec) === undefined) ||
     spec.kind === 'no-leader' ||
     (spec.kind === 'cut' && getPartitionSides(spec.links).isMutual)
   );
@@ -166,7 +166,8 @@ function generateFaultCall(
       ? nameExpression(names[0] ?? '')
       : `[${names.map(nameExpression).join(', ')}]`;
   if (spec.kind === 'kill' || spec.kind === 'pause') {
-    return `cluster.${spec.kind}(${formatArgs(nameExpression(spec.node), forMs)})`;
+    const unit = spec.unit === undefined ? [] : [`unit: ${JSON.stringify(spec.unit)}`];
+    return `cluster.${spec.kind}(${formatArgs(nameExpression(spec.node), forMs, unit)})`;
   }
   if (spec.kind === 'no-leader') return `cluster.loseLeader(${formatArgs('', forMs)})`;
   const published = 'links' in spec && spec.published === true ? ['published: true'] : [];

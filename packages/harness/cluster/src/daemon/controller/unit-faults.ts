@@ -1,0 +1,119 @@
+// Finds the unit that a fault names, and notices when a unit's pause ends without being healed.
+import { ClusterError } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
+import { getAffectedNodes } from '@corral/check/faults';
+import type { FaultRecord } from '@corral/check/faults';
+import { getUnit } from '@corral/check/internal/faults';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import type { UnitTarget } from '../../model/runtime/unit-faults.js';
+
+type UnitPausesOptions = {
+  readonly getHandle: (node: string) => NodeHandle;
+  readonly listFaults: () => readonly FaultRecord[];
+  /** Takes a node out of an active fault. */
+  readonly removeNode: (id: number, node: string) => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+const pollIntervalMs = 1_000;
+
+/** Throws ClusterError E_FAULT_UNAVAILABLE, or E_FAILED if the unit is not running. */
+export async function findUnitTarget(
+  handle: NodeHandle,
+  kind: string,
+  unit: string,
+): Promise<UnitTarget> {
+  const prefix = `cannot ${kind} ${unit} on ${handle.plan.name}`;
+  if (handle.unitFaults === undefined)
+    throw new ClusterError('E_FAULT_UNAVAILABLE', `${prefix}: the node has no units`);
+  const { state } = await handle.inspect({ units: false, fresh: true });
+  if (state !== 'running') throw new ClusterError('E_FAILED', `${prefix}: the node is ${state}`);
+  const targets = await handle.unitFaults.listTargets();
+  const target = targets.find(({ name }) => name === unit);
+  if (target !== undefined) return target;
+  const running = targets.map(({ name }) => name).toSorted();
+  throw new ClusterError(
+    'E_FAILED',
+    `${prefix}: found no process or container of that unit; running units: ${running.join(', ') || 'none'}`,
+  );
+}
+
+export class UnitPauses {
+  readonly #options: UnitPausesOptions;
+  readonly #timers = new Map<string, Timer>();
+  readonly #changes = new Map<string, Promise<unknown>>();
+  #isClosed = false;
+
+  constructor(options: UnitPausesOptions) {
+    this.#options = options;
+  }
+
+  /** Orders the changes to a unit, so that the end of one pause cannot undo the next. */
+  enqueue<T>(unit: string, change: () => Promise<T>): Promise<T> {
+    const result = (this.#changes.get(unit) ?? Promise.resolve()).then(change);
+    this.#changes.set(
+      unit,
+      result.catch(() => undefined),
+    );
+    return result;
+  }
+
+  /** Resumes the unit, unless an active fault still pauses it. */
+  async release(node: string, unit: string): Promise<void> {
+    if (this.#list(node, unit).length === 0)
+      await this.#options.getHandle(node).unitFaults?.resume(unit);
+  }
+
+  /** Drops the pauses of one unit, or of all units of the node, without resuming anything. */
+  forget(node: string, unit?: string): void {
+    for (const { id } of this.#list(node, unit)) this.#options.removeNode(id, node);
+  }
+
+  /** Also resumes what is left of the unit, because systemd does not know of its containers. */
+  async dropIfEnded(node: string, unit: string): Promise<void> {
+    if (!(await this.#hasEnded(node, unit))) return;
+    this.forget(node, unit);
+    await this.release(node, unit);
+  }
+
+  /** Polls for as long as a fault pauses the unit. */
+  watch(node: string, unit: string): void {
+    const { clock, logger } = this.#options;
+    const key = `${node}/${unit}`;
+    if (this.#isClosed || this.#timers.has(key) || this.#list(node, unit).length === 0) return;
+    const check = async (): Promise<void> => {
+      try {
+        // The first query is outside the queue, because it hangs if the node is paused meanwhile.
+        if (await this.#hasEnded(node, unit))
+          await this.enqueue(unit, () => this.dropIfEnded(node, unit));
+      } catch (error) {
+        logger.warn('cannot check a paused unit', { node, unit, ...errorFields(error) });
+      }
+      this.#timers.delete(key);
+      this.watch(node, unit);
+    };
+    this.#timers.set(
+      key,
+      clock.setTimer(pollIntervalMs, () => void check()),
+    );
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#timers.values()) timer.cancel();
+  }
+
+  async #hasEnded(node: string, unit: string): Promise<boolean> {
+    if (this.#list(node, unit).length === 0) return false;
+    return (await this.#options.getHandle(node).unitFaults?.hasEnded(unit)) === true;
+  }
+
+  #list(node: string, unit: string | undefined): readonly FaultRecord[] {
+    return this.#options
+      .listFaults()
+      .filter(({ spec }) => getUnit(spec) !== undefined && getAffectedNodes(spec).includes(node))
+      .filter(({ spec }) => unit === undefined || getUnit(spec) === unit);
+  }
+}
