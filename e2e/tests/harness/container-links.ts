@@ -262,7 +262,7 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     await expect
       .poll(async () => (await listReceived()).map(({ number }) => number), { timeout: 20_000 })
       .toEqual(sentNumbers);
-    const listLeftovers = '{ iptables -t raw -S; ls /run; ps -e -o comm; } | grep -i corral-delay';
+    const listLeftovers = '{ iptables-save; ls /run; ps -e -o comm; } | grep -i corral-delay';
     await expect.poll(() => sh(cluster, 'w1', listLeftovers), { timeout: 20_000 }).toBe('');
   });
 
