@@ -88,6 +88,7 @@ export const missCauses = [
   'old-node',
   'published-port',
   'unknown-container',
+  'node-down',
 ] as const;
 
 export type FaultMiss = {

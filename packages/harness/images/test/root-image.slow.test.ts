@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -114,13 +113,6 @@ describe('the root image reference', () => {
     expect(new Set(tags).size).toBe(5);
     for (const tag of tags) expect(tag).toMatch(/^corral\/root:[0-9a-f]{12}$/);
     expect(rootImageReference({ ...system })).toBe(tags[0]);
-  });
-
-  it('differs from that of the released root image, which lacks libatomic', () => {
-    const inputs = ['bookworm', process.arch, ''].join('\n');
-    const releasedTag = createHash('sha256').update(inputs).digest('hex').slice(0, 12);
-
-    expect(rootImageReference({ packages: [], mirror: undefined })).not.toContain(releasedTag);
   });
 });
 

@@ -15,10 +15,7 @@ import {
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { isCentral } from '../../model/status/status.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
-import { waitAtMost } from '../../nodes/docker/exec/units.js';
-
-/** Only a container node runs scripts. */
-type QueriedNode = NodeHandle & { run?(script: string): Promise<{ readonly stdout: string }> };
+import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
 const queryTimeoutMs = 5_000;
 
@@ -28,7 +25,7 @@ const queryTimeoutMs = 5_000;
  */
 export async function collectNodeFacts(
   spec: Fault,
-  handle: QueriedNode,
+  handle: NodeHandle,
   plan: ClusterPlan,
   clock: Clock,
 ): Promise<NodeFacts> {
@@ -39,11 +36,13 @@ export async function collectNodeFacts(
   const usesDisks = spec.kind === 'disk' || spec.kind === 'power-loss';
   let programs: readonly UserProgram[] = [];
   let isOutdated = false;
+  let wasDown = false;
   const query = async (): Promise<void> => {
     isOutdated = resetsConnections && (await handle.machine?.isOutdated?.()) === true;
     if (!canMiss && !isOutdated) return;
     const { state, units } = await handle.inspect({ units: true, asTold: true });
-    if (state !== 'running' && state !== 'paused') return;
+    wasDown = state !== 'running' && state !== 'paused';
+    if (wasDown) return;
     programs = await selectRunning(handle, units.map(({ name }) => name).filter(isUserService));
     if (state === 'paused' || handle.run === undefined) return;
     const disks = usesDisks ? selectRules(plan.disk, node).map(({ path }) => path) : [];
@@ -57,6 +56,7 @@ export async function collectNodeFacts(
     publishedPorts: [...new Set(selectRules(plan.publish, node).map(({ port }) => port))],
     programs,
     isOutdated,
+    wasDown,
   };
 }
 

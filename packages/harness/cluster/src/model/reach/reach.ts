@@ -19,6 +19,8 @@ export type UserProgram = {
   readonly isNonRootContainer?: boolean;
   /** A file that it has open for writing. Absent if it also has one open on a disk. */
   readonly fileOutsideDisks?: string | undefined;
+  /** Whether it is a container that mounts none of the node's disks. */
+  readonly mountsNoDisk?: boolean;
 };
 
 export type NodeFacts = {
@@ -32,6 +34,8 @@ export type NodeFacts = {
   /** Present for disk faults and power losses. */
   readonly coverage?: DiskCoverage | undefined;
   readonly isOutdated?: boolean;
+  /** Whether the node was down before the fault. */
+  readonly wasDown?: boolean;
   /** Present for a fault on one unit. */
   readonly unit?: UnitTarget | undefined;
 };
@@ -84,7 +88,9 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
     case 'power-loss':
       return {
         reached: [...(spec.kind === 'disk' ? [] : [processes]), ...describeFiles(spec, nodes)],
-        missed: nodes.flatMap((node) => findFileMisses(node, facts)),
+        missed: nodes.flatMap((node) =>
+          isWrittenBack(spec, node) ? [toWriteBackMiss(node)] : findFileMisses(node, facts),
+        ),
       };
     default:
       return spec satisfies never;
@@ -189,11 +195,16 @@ function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly strin
     ...(spec.kind === 'power-loss'
       ? ['unsynced data discarded, uncounted and without a seed']
       : []),
-    ...(syncDelayMs > 0 ? ['the delay is approximate'] : []),
+    ...(syncDelayMs > 0
+      ? [
+          `the delay is approximate, and applies to ${syncDelayMs > 500 ? 'every 4 KiB' : 'each write to the device'}`,
+        ]
+      : []),
     ...(diskError === 'EIO' ? ['healing reboots the node'] : []),
   ];
   const suffix = notes.length === 0 ? '' : ` (${notes.join(', ')})`;
-  const formatDisks = ({ coverage }: NodeFacts): string => formatList(coverage?.disks ?? []);
+  const formatDisks = (node: NodeFacts): string =>
+    isWrittenBack(spec, node) ? '' : formatList(node.coverage?.disks ?? []);
   const simulated = nodes.filter(({ coverage }) => coverage?.store === 'simulated');
   const disks = [...new Set(nodes.map(formatDisks))]
     .filter((paths) => paths !== '')
@@ -204,6 +215,20 @@ function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly strin
   return simulated.length === 0
     ? disks
     : [...disks, `etcd's files on ${formatNames(simulated)} (simulated)`];
+}
+
+function isWrittenBack({ kind }: Fault, { wasDown = false, coverage }: NodeFacts): boolean {
+  return kind === 'power-loss' && wasDown && (coverage?.disks.length ?? 0) > 0;
+}
+
+function toWriteBackMiss({ name }: NodeFacts): FaultMiss {
+  return {
+    node: name,
+    cause: 'node-down',
+    units: [],
+    message: `the disks of ${name} lose nothing, because it was already down`,
+    remedy: 'cut the power of a running or paused node',
+  };
 }
 
 function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly FaultMiss[] {
@@ -223,6 +248,16 @@ function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly Faul
     ...(coverage.store === 'none' && dataDir !== undefined
       ? missFiles([{ name: storeUnit }], `${dataDir} is on no disk`, dataDir)
       : []),
+    ...toMisses(
+      node,
+      programs.filter((program) => program.mountsNoDisk === true && !writers.includes(program)),
+      {
+        cause,
+        prefix: 'the files of ',
+        reason: 'no disk is mounted there',
+        remedy: `if it stores data, add -v ${coverage.disks[0] ?? ''}:PATH to docker run`,
+      },
+    ),
     ...toMisses(node, writers, {
       cause,
       prefix: 'the files of ',

@@ -27,6 +27,7 @@ jq -r '"container \(.ID) \(.NetworkSettings.Networks.host != null) \(.Name)"' /v
   // The mode of a link in fd/ is the mode in which the file was opened.
   return String.raw`${processes}
 stat -c 'disk %d' ${disks.map(shellQuote).join(' ')}
+grep -sl ' - ext4 /dev/loop' [0-9]*/mountinfo
 find [0-9]*/fd -lname '/*' -perm -u+w -xtype f -printf 'file %p %l\n' -exec stat -Lc 'device %n %d' {} +`;
 }
 
@@ -45,6 +46,7 @@ export function parsePrograms(output: string): readonly UserProgram[] | undefine
   const containerNames = new Map(select(/^container (\w+) \w+ \/(.*)$/gm));
   const onHostNetwork = new Map(select(/^container (\w+) true /gm));
   const diskDevices = new Map(select(/^disk (\d+)$/gm));
+  const withDiskMount = new Map(select(/^(\d+)\/mountinfo$/gm));
   const devices = new Map(select(/^device (\S+) (\d+)$/gm));
   const files = select(/^file (\S+) (.*)$/gm).filter(([link]) => devices.has(link));
 
@@ -67,6 +69,8 @@ export function parsePrograms(output: string): readonly UserProgram[] | undefine
       name: `container ${containerNames.get(owner) ?? owner.slice(0, 12)}`,
       isNonRootContainer: uids.get(firstPid) !== '0' && !onHostNetwork.has(owner),
       fileOutsideDisks,
+      ...(diskDevices.size > 0 &&
+        ![...pids].some((pid) => withDiskMount.has(pid)) && { mountsNoDisk: true }),
     };
   });
 }

@@ -139,6 +139,8 @@ export interface NodeHandle {
   readonly imagesLoaded?: Promise<void>;
   /** Makes a change in `devDir` visible to the node. Absent if the node always reads that directory itself. */
   syncDevDir?(): Promise<void>;
+  /** Runs a shell script as root. Only container nodes have it. */
+  run?(script: string): Promise<{ readonly stdout: string }>;
   /**
    * Applies the cloud-config and boots the node, or resumes it if it is paused. Resolves when etcd
    * is serving, or when the boot is done if the config does not start etcd. Throws ClusterError

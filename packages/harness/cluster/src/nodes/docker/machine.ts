@@ -16,10 +16,11 @@ import { containerDisk, machineDir } from './container/container-factory.js';
 import { toNodeState } from './container/node-container.js';
 import { machineFaultsLabel } from './engine/labels.js';
 import type { ExecResult } from './exec/exec.js';
-import { parseStoreProcess, parseUnits, waitAtMost } from './exec/units.js';
+import { parseStoreProcess, parseUnits } from './exec/units.js';
 import type { NodeDisks } from './disks/node-disks.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
+import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
 export type ContainerMachineOptions = MachineOptions & {
   readonly disks: NodeDisks;

@@ -54,7 +54,6 @@ import { publishedUrls } from './published-ports.js';
 import { toNodeError, removeContainer, removeVolume } from './engine/removal.js';
 import {
   UnitCache,
-  waitAtMost,
   parseMainPid,
   parseConfigFailures,
   parseStoreProcess,
@@ -69,6 +68,7 @@ import { MountProbe } from './exec/mount-probe.js';
 import { NodeDisks } from './disks/node-disks.js';
 import { ContainerUnitFaults } from './unit-faults/unit-faults.js';
 import { ContainerApplication } from './application.js';
+import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
 type Boot = {
   readonly bootReport: BootReport | undefined;

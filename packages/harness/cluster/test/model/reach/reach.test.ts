@@ -62,7 +62,7 @@ it.each<[Fault, Setup, string]>([
   [
     { kind: 'disk', node: 'w1', delayMs: 5, error: true },
     withDisk,
-    "any program's files on w1, but only in /data (the delay is approximate, healing reboots the node)",
+    "any program's files on w1, but only in /data (the delay is approximate, and applies to each write to the device, healing reboots the node)",
   ],
   [
     power,
@@ -89,6 +89,14 @@ it.each<[Fault, Setup, string, string[], string]>([
   [{ kind: 'cut', links }, onProcesses, 'process-node', ['app.service'], '--runtime docker'],
   [{ kind: 'reset', links }, old, 'old-node', ['container db'], 'corral upgrade -n x'],
   [{ kind: 'refuse', links }, old, 'old-node', ['container db'], 'corral upgrade -n x'],
+  [power, { ...withDisk, wasDown: true }, 'node-down', [], 'already down'],
+  [
+    full,
+    { ...withDisk, programs: [{ name: 'a', mountsNoDisk: true }] },
+    'outside-disk',
+    ['a'],
+    '-v /data:',
+  ],
   [clientCut, withPort, 'published-port', [], '--published'],
 ])('%j with %j warns of %s', (spec, setup, cause, units, text) => {
   const { missed } = decide(spec, setup);

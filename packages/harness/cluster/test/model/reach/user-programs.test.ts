@@ -33,3 +33,12 @@ it.each([
 
   expect(parsePrograms(output)).toEqual([{ name: 'a.service', fileOutsideDisks }]);
 });
+
+it.each([
+  ['1/mountinfo', true],
+  ['1/mountinfo\n2/mountinfo', undefined],
+])('tells from %j whether a container mounts no disk', (mounts, expected) => {
+  const output = `1/cgroup:0::/init.scope\n2/cgroup:0::/docker/${id}\ndisk 7\n${mounts}`;
+
+  expect(parsePrograms(output)?.map(({ mountsNoDisk }) => mountsNoDisk)).toEqual([expected]);
+});

@@ -8,7 +8,7 @@ import { machineDir } from '../container/container-factory.js';
 import { liftDiskLimit, runDiskTool } from '../engine/disk-tool.js';
 import type { DiskCommand } from '../engine/disk-tool.js';
 import type { ClusterKey } from '../engine/labels.js';
-import { waitAtMost } from '../exec/units.js';
+import { waitAtMost } from '../../../model/runtime/wait-at-most.js';
 
 export type NodeDisksOptions = {
   readonly engine: Engine;

@@ -5,7 +5,7 @@ import type { Clock } from '@corral/kit';
 import { isReplaced, isReplacedInVm, tryStat } from '../../../model/mounts/mount-identity.js';
 import type { MountRule } from '../../../model/plan/cluster-plan.js';
 import type { ExecResult } from './exec.js';
-import { waitAtMost } from './units.js';
+import { waitAtMost } from '../../../model/runtime/wait-at-most.js';
 
 export type MountProbeOptions = {
   readonly mounts: readonly MountRule[];

@@ -4,6 +4,7 @@ import type { NodeUnitInfo } from '../../../model/runtime/runtime.js';
 import { isGlobalValue } from '../../../model/status/user-units.js';
 import type { ExecResult } from './exec.js';
 import type { StoreProcess } from '../../../model/store-settings/observed-store.js';
+import { waitAtMost } from '../../../model/runtime/wait-at-most.js';
 
 /**
  * A script that restarts the unit named by $0, even if the unit has hit its start limit. It then
@@ -180,21 +181,4 @@ export class UnitCache {
     const { done } = this.#lastQuery;
     await waitAtMost(this.#clock, queryTimeoutMs, () => done);
   }
-}
-
-/**
- * Waits until `work` settles, but for at most `timeoutMs`. Then aborts the signal that was passed
- * to `work`. A rejection of `work` is ignored.
- */
-export async function waitAtMost(
-  clock: Clock,
-  timeoutMs: number,
-  work: (signal: AbortSignal) => Promise<unknown>,
-): Promise<void> {
-  const abortController = new AbortController();
-  const timeout = clock.sleep(timeoutMs, { signal: abortController.signal });
-  const settled = [work(abortController.signal), timeout].map((promise) =>
-    promise.catch(() => undefined),
-  );
-  await Promise.race(settled).finally(() => abortController.abort());
 }
