@@ -106,6 +106,9 @@ describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_00
     expect(await corral('node', 'load-image', `n1=${foreignImage}`)).toContain(
       `${foreignImage} is for s390x`,
     );
+    expect(await corral(...up, '--load-image', foreignImage, '--recreate', '--dry-run')).toContain(
+      'is for s390x',
+    );
     expect(await corral('node', 'load-image', image)).not.toContain('--platform');
   });
 

@@ -24,11 +24,17 @@ type RunningCluster = {
   status(options: { readonly units: false }): Promise<ClusterStatus>;
 };
 
-/** Each request is `[ROLE|NODE=]IMAGE`. Throws ClusterError if one is invalid, or the host lacks its image. */
-export async function checkImages(plan: ClusterPlan, requests: readonly string[]): Promise<void> {
-  if (requests.length === 0) return;
+/**
+ * Each request is `[ROLE|NODE=]IMAGE`. Returns warnings. Throws ClusterError if a request is invalid, or
+ * the host lacks its image.
+ */
+export async function checkImages(
+  plan: ClusterPlan,
+  requests: readonly string[],
+): Promise<readonly string[]> {
+  if (requests.length === 0) return [];
   const rules = parseRequests(plan, requests);
-  await requireHostImages(await connect(plan), rules);
+  return (await requireHostImages(await connect(plan), rules)).map(({ text }) => text);
 }
 
 /** Lists the running nodes to which `loadImages` would copy each image. Call `checkImages` first. */

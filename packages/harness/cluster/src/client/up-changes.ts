@@ -151,9 +151,10 @@ async function planUpdate(
   const spec = await withValidators(options.spec, state);
   await requireApplicable(spec, plan, isRunning, wasRunning);
   await checkPorts(options.home, spec);
-  await checkImages(plan, spec.loadImage ?? []);
+  const imageWarnings = await checkImages(plan, spec.loadImage ?? []);
   if (isRunning) return planRollout(cluster, state, spec, options.signal);
-  const start = planStart(cluster, state, spec, plan);
+  const changes = planStart(cluster, state, spec, plan);
+  const start = { ...changes, warnings: [...changes.warnings, ...imageWarnings] };
   if (clusterFile === undefined || movedPlan === undefined) return start;
   checkNewMounts(movedPlan, options.home);
   const move: Step = {

@@ -61,8 +61,8 @@ export class DockerProvider implements ClusterProvider {
       );
     }
     const chosen = await chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
-    await requireHostImages(engine, chosen.plan.loadImage ?? []);
-    return chosen;
+    const imageWarnings = await requireHostImages(engine, chosen.plan.loadImage ?? []);
+    return { ...chosen, warnings: [...chosen.warnings, ...imageWarnings] };
   }
 
   async prepare(
