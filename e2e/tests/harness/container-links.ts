@@ -281,6 +281,15 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     expect(await measureRoundTripMs(cluster, 'n1', 'w1')).toBeGreaterThanOrEqual(100);
   });
 
+  it("keeps packet loss when the user's saved iptables rules are restored", async ({ cluster }) => {
+    await cluster.inject({ kind: 'drop', links: [{ from: 'w1', to: 'n1' }], lossRatio: 1 });
+    const restoreRules = `printf '*mangle\\nCOMMIT\\n' >/var/lib/iptables/rules-save
+      /usr/lib/corral/restore-rules && echo restored; rm /var/lib/iptables/rules-save`;
+
+    expect(await sh(cluster, 'w1', restoreRules)).toBe('restored\n');
+    expect(await curlVersion(cluster, 'w1', 'n1')).toBe(28);
+  });
+
   it('enforces a partition that was injected while one of its nodes was paused', async ({
     cluster,
   }) => {
