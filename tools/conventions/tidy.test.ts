@@ -236,6 +236,8 @@ describe('the source code', () => {
       'harness/cluster/src/nodes/docker/archive/migration-plan.ts',
       'harness/cluster/src/nodes/docker/container/member-routes.ts',
       'harness/cluster/src/nodes/docker/exec/streaming-exec.ts',
+      'harness/cluster/src/nodes/docker/links/connection-reset.ts',
+      'harness/cluster/src/nodes/docker/links/detour.ts',
       'harness/cluster/src/nodes/process/sandbox/',
       'harness/cluster/src/nodes/process/store-observer.ts',
       'harness/cluster/src/nodes/process/unit-faults.ts',
