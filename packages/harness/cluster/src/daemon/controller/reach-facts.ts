@@ -14,8 +14,9 @@ import {
 } from '../../model/reach/user-programs.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { isCentral } from '../../model/status/status.js';
-import { currentDataDirs } from '../../model/store-settings/observed-store.js';
+import { currentClientPorts, currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
+import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 
 const queryTimeoutMs = 5_000;
 
@@ -49,11 +50,16 @@ export async function collectNodeFacts(
     programs = parsePrograms((await handle.run(createProgramsScript(disks))).stdout) ?? programs;
   };
   if (canMiss || resetsConnections) await waitAtMost(clock, queryTimeoutMs, query);
+  // The packets for these ports look like those of the client proxy, and share their loss.
+  const includedPorts =
+    spec.kind === 'drop' && !hasIsolatedNetwork(plan) ? currentClientPorts(node) : [];
   return {
     name: node.name,
     slot: slotOf(node),
     dataDir: usesDisks && isCentral(node) ? currentDataDirs(node).dataDir : undefined,
-    publishedPorts: [...new Set(selectRules(plan.publish, node).map(({ port }) => port))],
+    publishedPorts: [...new Set(selectRules(plan.publish, node).map(({ port }) => port))].filter(
+      (port) => !includedPorts.includes(port),
+    ),
     programs,
     isOutdated,
     wasDown,
