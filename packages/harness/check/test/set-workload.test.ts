@@ -117,6 +117,19 @@ describe('the matchers on a set history', () => {
     expect(() => expect(history).not.toBeLinearizable()).toThrow('cannot tell');
   });
 
+  it('cannot judge the write gap of an outage that has not ended', async () => {
+    const recorded = await run(createLoad([]));
+    const withFault = (at: number): History => ({
+      ...recorded,
+      marks: [{ kind: 'fault', at, text: 'kill w1' }],
+    });
+
+    expect(withFault(0)).toHaveWriteGapBelow('1m');
+    expect(() => expect(withFault(systemClock.now())).toHaveWriteGapBelow('1m')).toThrow(
+      'before writes resumed',
+    );
+  });
+
   it('count adds that hang at the end as a write gap', async () => {
     let calls = 0;
     const add = (): Promise<void> => (calls++ === 0 ? Promise.resolve() : hang());
@@ -146,6 +159,15 @@ describe('a set workload', () => {
 
     expect(await run(load)).toHaveLostNoAcknowledgedWrite();
     expect(load.failures.toSorted()).toEqual(['no response within 5 ms', 'thrown synchronously']);
+  });
+
+  it.for([
+    ['HTTP status 503', new Response(null, { status: 503 })],
+    ['exit code 1: refused', { code: 1, stdout: '', stderr: 'refused\n' }],
+  ] as const)('takes %s for an error', async ([message, result]) => {
+    const load = createLoad([], { add: () => Promise.resolve(result) });
+
+    await expect(load.start(20)).rejects.toThrow(message);
   });
 
   it('keeps a rare error among frequent ones, with its cause and code', async () => {

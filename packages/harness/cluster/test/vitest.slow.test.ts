@@ -93,7 +93,7 @@ describe('a workload with `add` and `read`', () => {
       await nextLoad.start();
 
       expect(otherLoad.isHalted).toBe(true);
-      expect(explainFailure(evaluateHistory(await nextLoad.stop()))).toContain('earlier test');
+      expect(evaluateHistory(await nextLoad.stop()).verdict).toBe('passed');
       expect(nextLoad.history.marks.filter(({ kind }) => kind === 'fault')).toEqual([]);
     },
   );

@@ -92,6 +92,19 @@ function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {
   };
 }
 
+/** An outage that lasts until the end of a set history may be longer than any limit. */
+function checkRecovery({ set, marks = [], operations }: History): Finding {
+  const fault = marks.findLast(({ kind }) => kind === 'fault');
+  if (set === undefined || fault === undefined) return { kind: 'holds' };
+  // A fault is marked before it takes effect, so writes can still succeed after its mark.
+  const adds = operations.filter(({ invokedAt }) => invokedAt > fault.at);
+  const failedAt = adds.find(({ outcome }) => outcome.kind !== 'ok')?.invokedAt ?? fault.at;
+  if (adds.some(({ outcome, invokedAt }) => outcome.kind === 'ok' && invokedAt > failedAt))
+    return { kind: 'holds' };
+  const reason = `the workload stopped before writes resumed after "${fault.text}"; call progress() first`;
+  return { kind: 'undecided', reason };
+}
+
 /** Saves the results, and returns the message lines that point to them. */
 function saveResults(context: MatcherContext, result: CheckResult, history: History): string {
   const { testPath = 'test', task } = context;
@@ -147,7 +160,8 @@ expect.extend({
   toHaveWriteGapBelow(received: History, limit: Duration): MatcherResult {
     const property = `free of write gaps of ${limit} or longer`;
     const matcher = createMatcher(property, ({ gap }) => {
-      if (gap === undefined || gap.milliseconds < toMilliseconds(limit)) return { kind: 'holds' };
+      if (gap === undefined || gap.milliseconds < toMilliseconds(limit))
+        return checkRecovery(received);
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as WorkloadHistory;
       const advice = suggestQuickFailover(toMilliseconds(limit), couldBeQuicker, lostWriteMsMax);

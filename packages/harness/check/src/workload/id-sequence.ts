@@ -6,7 +6,7 @@ export class IdSequence {
    * Random, because an equal ID from an earlier run would hide a lost write. A billion more IDs
    * still fit in a signed 32-bit column.
    */
-  #first = randomInt(1, 1_000_000) * 1_000;
+  readonly #first = randomInt(1, 1_000_000) * 1_000;
   #next = this.#first;
 
   next(): number {
@@ -14,12 +14,8 @@ export class IdSequence {
     return this.#next - 1;
   }
 
-  /** Whether `id` was issued since the last call of `forget`. */
+  /** Whether `id` was issued. */
   has(id: string): boolean {
     return /^[1-9]\d*$/.test(id) && Number(id) >= this.#first && Number(id) < this.#next;
-  }
-
-  forget(): void {
-    this.#first = this.#next;
   }
 }

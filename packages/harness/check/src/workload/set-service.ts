@@ -94,3 +94,11 @@ function reject(rule: string, value: unknown): never {
 function formatValue(value: unknown): string {
   return inspect(value, { depth: 0, breakLength: Infinity, maxStringLength: 200 });
 }
+
+/** `fetch` and `cluster.exec` resolve on a failure too, which must not count as an acknowledgment. */
+export function requireSuccess(result: unknown): void {
+  if (result instanceof Response && !result.ok) throw new Error(`HTTP status ${result.status}`);
+  const { code, stdout, stderr } = (result ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof code !== 'number' || typeof stdout !== 'string' || typeof stderr !== 'string') return;
+  if (code !== 0) throw new Error(`exit code ${code}: ${stderr.trim() || stdout.trim()}`);
+}

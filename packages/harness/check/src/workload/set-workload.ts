@@ -6,7 +6,7 @@ import type { IdSequence } from './id-sequence.js';
 import type { WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';
-import { callService, parseIds, resolveSetOptions } from './set-service.js';
+import { callService, parseIds, requireSuccess, resolveSetOptions } from './set-service.js';
 import type { SetWorkloadOptions } from './set-service.js';
 
 /** Longer than for etcd, because services commonly take 30 s to detect a failed primary. */
@@ -158,7 +158,10 @@ export class SetWorkload {
     const key = String(id);
     const action = { kind: 'create', value: key } as const;
     const request = { client, key, action, invokedAt: systemClock.now() };
-    const result = await callService((context) => add(id, context), timeoutMs);
+    const result = await callService(
+      async (context) => requireSuccess(await add(id, context)),
+      timeoutMs,
+    );
     const now = systemClock.now();
     if (result.kind === 'ok') {
       this.#recorder.add({ ...request, returnedAt: now, outcome: acknowledgedOutcome });

@@ -476,7 +476,6 @@ export class Cluster extends FaultShorthands {
    */
   async reset({ user }: { readonly user?: string | undefined } = {}): Promise<ClusterStatus> {
     await Promise.all(this.#workloads.map((workload) => workload.halt()));
-    this.#workloadIds.forget();
     this.#resetAt = systemClock.now();
     await this.#faultProxy.reset();
     const status = await (this.plan.data === undefined
