@@ -43,7 +43,7 @@ coreos:
       command: start
       content: |
         [Service]
-        ExecStart=/usr/bin/docker run --rm --name app ${mounts} links /bin/sh /opt/app/writer container
+        ExecStart=/usr/bin/docker run --name app ${mounts} links /bin/sh /opt/app/writer container
 `;
 
 describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, () => {
@@ -56,7 +56,7 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
   async function listStarts(): Promise<readonly string[]> {
     await expect
       .poll(() => exec('ls /data | cut -d. -f1 | xargs'), eventually)
-      .toBe('container plain scheduled settings setup\n');
+      .toBe('container packaged plain scheduled settings setup\n');
     return (await exec('ls /data/*.*')).trim().split('\n');
   }
 
@@ -73,6 +73,8 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
       '--disk=/data:32M',
       '--disk=/var/lib/etcd2',
     );
+    await exec(`printf '[Service]\\nExecStart=/bin/sh /opt/app/writer packaged\\nTimeoutStopSec=2\\n[Install]\\nWantedBy=multi-user.target' \
+      >/usr/lib/systemd/system/packaged.service; systemctl enable --now packaged`);
     for (const [command, name] of [
       ['start', 'scheduled'],
       ['load', 'loaded'],
@@ -92,7 +94,8 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
 
   it.for([
     'status',
-    'exec n1 -- systemctl stop scheduled',
+    'exec n1 -- systemctl stop scheduled packaged',
+    'fault kill n1 --unit packaged',
     'exec n1 -- systemd-run sh /opt/app/writer transient',
     'fault disk n1 --full',
     'fault pause n1 --no-wait',
@@ -107,6 +110,12 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
     expect((await listStarts()).filter((file) => before.includes(file))).toEqual([]);
     expect(await exec('stat -c %U /data; cat /data/settings')).toBe('root\noriginal');
     expect(await cluster.corral('etcdctl', 'get', '--prefix', 'key')).toBe('');
+  });
+
+  it('shows a unit that only systemd knows in the status', async () => {
+    const [node] = (await cluster.status()).nodes;
+
+    expect(node?.userUnits?.map(({ name }) => name)).toContain('packaged.service');
   });
 
   it("spares mounts and etcd's disk, and leaves fleetd running", async () => {

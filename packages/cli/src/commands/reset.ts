@@ -46,7 +46,7 @@ export async function runReset(
   const upNodes = status.nodes.filter(({ damage, removed }) => damage === undefined && !removed);
   const nodes = pluralize(upNodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
-  const disks = cluster.plan.disk === undefined ? '' : '; disks cleared and units started again';
+  const disks = cluster.plan.disk === undefined ? '' : '; your units and their disks were reset';
   printOut(
     context,
     `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}${disks}\n`,

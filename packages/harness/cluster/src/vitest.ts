@@ -36,8 +36,12 @@ export const sharedTest = base
     return cluster;
   })
   .extend('cluster', async ({ booted, task }, { onCleanup }) => {
-    await booted.reset();
-    onCleanup(createLogSaver(booted, task, process.env));
+    const saveLogsIfFailed = createLogSaver(booted, task, process.env);
+    await booted.reset().catch(async (error: unknown) => {
+      if (error instanceof Error) await saveLogsIfFailed(error);
+      throw error;
+    });
+    onCleanup(() => saveLogsIfFailed());
     return booted;
   });
 

@@ -4,7 +4,7 @@ import { shellQuote } from '@corral/kit';
 import type { UserProgram } from './reach.js';
 
 const stackServicePattern =
-  /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docker|containerd|dbus|sshd?|sshd-keygen|console-getty|(systemd|corral)-.*|(sshd|getty|user|user-cloudinit)@.*)\.service$/;
+  /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docker|containerd|dbus|sshd?|sshd-keygen|console-getty|ip6?tables-restore|(systemd|corral)-.*|(sshd|getty|user|user-cloudinit)@.*)\.service$/;
 
 /** Files that hold no data which a program expects to find again. */
 const transientFilePattern = /^\/(proc|sys|dev|run|var\/log)\/|\.(log|pid|lock)$| \(deleted\)$/;

@@ -17,7 +17,8 @@ const listScript = `if systemctl --quiet is-active fleet.service; then
   systemd-run --quiet --collect --unit=corral-resume-fleet --on-active=120 systemctl kill --signal=CONT fleet.service
   systemctl kill --signal=STOP fleet.service
 fi
-systemctl show --property=Id,ActiveState,Job,MainPID,FragmentPath,Transient,Triggers '*.service' '*.socket' '*.timer' '*.path'`;
+systemctl show --property=Id,ActiveState,Job,MainPID,FragmentPath,Transient,Triggers,UnitFileState,ExecStart \
+  '*.service' '*.socket' '*.timer' '*.path' $(ls /etc/systemd/system/multi-user.target.wants)`;
 
 /**
  * Units get only a second, because their data is discarded. Dependencies are ignored, because etcd or
@@ -48,10 +49,12 @@ const startScript = String.raw`containers=$1
 shift
 systemctl kill --signal=CONT fleet.service
 systemctl stop corral-resume-fleet.timer
-[ -z "$containers" ] || docker start $containers
 cloudinit='user-cloudinit@var-lib-coreos\x2dinstall-user_data.service'
 systemctl reset-failed "$cloudinit"
+: >/run/corral-resetting
 systemctl restart --job-mode=ignore-dependencies "$cloudinit"
+rm /run/corral-resetting
+[ -z "$containers" ] || docker start $containers
 for unit in $(ls /run/fleet/units); do
   case " $* " in *" $unit "*) continue ;; esac
   [ -n "$targets" ] || targets=$(fleetctl list-unit-files --no-legend --fields=unit,dstate | tr -s '\t' ' ')
@@ -59,6 +62,9 @@ for unit in $(ls /run/fleet/units); do
 done
 for unit; do systemctl start --no-block -- "$unit"; done
 exit 0`;
+
+const containerNamePattern =
+  /\bdocker (?:container )?run\b(?![^;]* --rm )[^;]*? --name[= ](\w[\w.-]*) /;
 
 export class ContainerApplication implements ApplicationControl {
   readonly #node: Node;
@@ -72,10 +78,19 @@ export class ContainerApplication implements ApplicationControl {
   }
 
   async stop(): Promise<void> {
-    const units = parseProperties(await this.#run('list the units', listScript)).filter(needsStop);
+    const units = parseProperties(await this.#run('list the units', listScript)).filter(
+      needsRestart,
+    );
     // systemd forgets a unit from `systemd-run` when it stops.
-    this.#stoppedUnits = units.filter((unit) => unit.get('Transient') !== 'yes').map(getName);
+    this.#stoppedUnits = [
+      ...new Set(units.filter((unit) => unit.get('Transient') !== 'yes').map(getName)),
+    ];
     this.#stoppedContainers = await this.#run('stop the units', stopScript, units.map(getName));
+    // A stopped container would keep its unit from using the same name again.
+    const names = units.flatMap(
+      (unit) => containerNamePattern.exec(unit.get('ExecStart') ?? '')?.[1] ?? [],
+    );
+    if (names.length > 0) await this.#node.exec(['docker', 'rm', '--force', '--volumes', ...names]);
   }
 
   async emptyDisks(): Promise<void> {
@@ -113,11 +128,13 @@ function parseProperties(text: string): readonly Unit[] {
   });
 }
 
-/** A unit in /usr without a process is a finished step of the node's own boot. */
-function needsStop(unit: Unit): boolean {
-  if (unit.get('ActiveState') === 'inactive' && unit.get('Job') === '') return false;
+/** An active unit in /usr without a process is a finished step of the node's own boot. */
+function needsRestart(unit: Unit): boolean {
+  const state = unit.get('ActiveState');
+  if (state === 'inactive' && unit.get('Job') === '' && unit.get('UnitFileState') !== 'enabled')
+    return false;
   const isPackaged = /^\/(usr\/)?lib\//.test(unit.get('FragmentPath') ?? '');
-  if (isPackaged && Number(unit.get('MainPID') ?? 0) === 0) return false;
+  if (isPackaged && state === 'active' && Number(unit.get('MainPID') ?? 0) === 0) return false;
   const name = getName(unit);
   if (name.endsWith('.service')) return isUserService(name);
   const [service = ''] = (unit.get('Triggers') ?? '').split(' ');
