@@ -61,12 +61,14 @@ function useCluster(runtime: 'process' | 'docker'): void {
     const publish = ['w1=8001', 'w1=8002', 'w1=8004'];
     const name = `units-${runtime}-${process.pid}`;
     const spec = { name, runtime, central: 1, workers: 1, cloudConfigs, publish };
-    cluster = await Cluster.up({
+    await Cluster.up({
       home: testHome,
       environment: process.env,
       isTemporary: true,
       spec,
     });
+    // Unlike the fixtures, an attached cluster lacks the caller's environment.
+    cluster = Cluster.attach(testHome, name);
     return () => cluster.down();
   });
 }

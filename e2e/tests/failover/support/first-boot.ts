@@ -27,7 +27,7 @@ type FirstBoot = { readonly cluster: Cluster; readonly booted: Promise<unknown> 
  */
 export const firstBootTest = failoverTest.extend('startBoot', ({ skip, task }, { onCleanup }) => {
   skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
-  const cluster = new Cluster(testHome, `test-${randomBytes(4).toString('hex')}`);
+  const cluster = new Cluster(testHome, `test-${randomBytes(4).toString('hex')}`, process.env);
   onCleanup(async () => {
     if (task.result?.state === 'fail') {
       const location = await saveTestLogs(cluster, `test-results/${cluster.name}`, process.env);

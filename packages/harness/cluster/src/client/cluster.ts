@@ -102,7 +102,7 @@ export class Cluster extends FaultShorthands {
   readonly timeline = new Timeline();
   readonly #eventReader: EventReader;
   /** Helpers that poll the cluster until they observe a condition. */
-  readonly waitFor: ServiceWaiter = new ServiceWaiter(this, process.env);
+  readonly waitFor: ServiceWaiter;
   /**
    * How long `heal`, `act` and `addNode` wait for a node before they throw ClusterError E_TIMEOUT.
    * Without it, they wait as long as a boot does, which is two minutes.
@@ -119,9 +119,13 @@ export class Cluster extends FaultShorthands {
   readonly requests: RequestFaultClient;
   readonly #state: ClusterState;
   readonly #daemon: DaemonClient;
+  readonly #environment: Environment;
 
-  constructor(home: string, name: string) {
+  /** Commands on process nodes inherit `environment`. */
+  constructor(home: string, name: string, environment: Environment = {}) {
     super();
+    this.#environment = { PATH: '/usr/local/bin:/usr/bin:/bin', ...environment };
+    this.waitFor = new ServiceWaiter(this, this.#environment);
     this.name = name;
     this.#state = new ClusterState(home, name);
     this.#daemon = new DaemonClient(this.#state);
@@ -140,7 +144,7 @@ export class Cluster extends FaultShorthands {
     await createCluster({ ...options, spec: resolved.spec }).catch((error: unknown) => {
       throw explainSource(error, resolved);
     });
-    return new Cluster(options.home, resolved.spec.name);
+    return new Cluster(options.home, resolved.spec.name, options.environment);
   }
 
   /**
@@ -151,7 +155,7 @@ export class Cluster extends FaultShorthands {
   static async ensure(
     options: UpOptions,
   ): Promise<{ readonly cluster: Cluster; readonly was: 'absent' | 'stopped' | 'running' }> {
-    const cluster = new Cluster(options.home, options.spec.name);
+    const cluster = new Cluster(options.home, options.spec.name, options.environment);
     const { was } = await applyUp(cluster, options, await planUp(cluster, options));
     return { cluster, was };
   }
@@ -688,7 +692,7 @@ export class Cluster extends FaultShorthands {
    */
   async exec(target: string, command: Command, options?: CommandOptions): Promise<CommandResult> {
     const node = await this.resolve(target, { units: false });
-    return execOnNode(this, node, command, { ...options, environment: process.env });
+    return execOnNode(this, node, command, { ...options, environment: this.#environment });
   }
 
   /** Returns the host's address for a port that the named node publishes. Throws ClusterError E_NODE_LACKS. */
