@@ -1,37 +1,64 @@
-// Boots the cluster of corral.yaml, and kills the machine that runs the web service.
+// Boots the cluster of corral.yaml, and finds out which faults make the web service lose orders.
 //
 //     npx vitest run examples/app
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
-import { expect, test } from 'corral/vitest';
-import { vi } from 'vitest';
+import { expect, sharedTest as test } from 'corral/vitest';
+import type { Cluster } from 'corral/vitest';
+import { describe } from 'vitest';
 
 const hasDocker = spawnSync('docker', ['version']).status === 0;
 
 test.override('spec', {
-  config: join(import.meta.dirname, 'corral.yaml'),
-  runtime: hasDocker ? 'docker' : 'process',
+  config: 'corral.yaml',
   // Use a free host port, because `corral up` may be using 8080.
   publish: ['w1=8000'],
+  ...(hasDocker ? { runtime: 'docker', disk: ['w1=/var/lib/app:32M'] } : { runtime: 'process' }),
 });
 
-test(
-  'the service comes back with its data after its machine is killed',
-  { timeout: 180_000 },
-  async ({ cluster }) => {
-    const { publishedPorts = [] } = await cluster.status();
-    const url = `http://127.0.0.1:${publishedPorts[0]?.hostPort}/`;
-    const countVisit = async (): Promise<number> => {
-      const page = await (await fetch(url)).text();
-      expect(page).toContain('Visits');
-      return Number(/Visits: (\d+)/.exec(page)?.[1]);
-    };
-    const visitsBefore = await vi.waitFor(countVisit, { timeout: 60_000 });
+async function request(cluster: Cluster, method: string, path: string): Promise<string> {
+  const { address } = cluster.published('w1', 8000);
+  const response = await fetch(`http://${address}${path}`, { method });
+  if (!response.ok) throw new Error(await response.text());
+  return response.text();
+}
 
+async function startOrders(cluster: Cluster, fsync: 'on' | 'off') {
+  const load = cluster.workload({
+    add: (id) => request(cluster, 'POST', `/orders?id=${id}&fsync=${fsync}`),
+    read: async () => (await request(cluster, 'GET', '/orders')).split('\n'),
+  });
+  await load.start();
+  return load;
+}
+
+describe('the web service', { timeout: 180_000 }, () => {
+  test('loses no order or visit in a kill, even without fsync', async ({ cluster }) => {
+    const load = await startOrders(cluster, 'off');
+    expect(await request(cluster, 'GET', '/')).toContain('Visits: 1<');
     await cluster.kill('w1');
-    await expect(fetch(url)).rejects.toThrow('fetch failed');
     await cluster.heal();
+    expect(await load.stop()).toHaveLostNoAcknowledgedWrite();
+    await cluster.waitFor.healthy();
+    expect(await request(cluster, 'GET', '/')).toContain('Visits: 2<');
+  });
 
-    expect(await vi.waitFor(countVisit, { timeout: 60_000 })).toBeGreaterThan(visitsBefore);
-  },
-);
+  test('loses no order on a full disk or in a power loss', async ({ cluster, skip }) => {
+    skip(!hasDocker, 'a disk needs Docker');
+    const load = await startOrders(cluster, 'on');
+    await cluster.fillDisk('w1');
+    await expect.poll(() => load.failures.join(), { timeout: 60_000 }).toMatch('ENOSPC');
+    await cluster.heal();
+    await load.progress(50);
+    await cluster.powerLoss('w1');
+    await cluster.heal();
+    expect(await load.stop()).toHaveLostNoAcknowledgedWrite();
+  });
+
+  test('loses orders in a power loss without fsync', async ({ cluster, skip }) => {
+    skip(!hasDocker, 'a disk needs Docker');
+    const load = await startOrders(cluster, 'off');
+    await cluster.powerLoss('w1');
+    await cluster.heal();
+    expect(await load.stop()).not.toHaveLostNoAcknowledgedWrite();
+  });
+});
