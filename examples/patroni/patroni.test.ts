@@ -1,140 +1,96 @@
-// Tests PostgreSQL with Patroni, which stores its leader lease in etcd. Writes must continue when
-// etcd's leader is killed, and the replica must take over with all data when the primary is killed.
+// Finds out which faults make PostgreSQL under Patroni lose committed rows, and with which settings.
 //
-//     apt-get install patroni postgresql
 //     npx vitest run examples/patroni
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync, readdirSync } from 'node:fs';
-import { chown, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir, userInfo } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { expect, test } from 'corral/vitest';
-import { beforeEach, vi } from 'vitest';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { expect, sharedTest } from 'corral/vitest';
+import { beforeEach, describe } from 'vitest';
+import { configure, orders, query, waitForRole, workers } from './postgres.js';
 
-const postgresRoot = '/usr/lib/postgresql';
-const version = existsSync(postgresRoot) ? readdirSync(postgresRoot).sort().at(-1) : undefined;
-const isInstalled = version !== undefined && existsSync('/usr/bin/patroni');
-/** PostgreSQL refuses to run as root. If this test runs as root, it starts Patroni as the `postgres` user. */
-const postgresAccount = /^postgres:[^:]*:(\d+):(\d+)/m.exec(readFileSync('/etc/passwd', 'utf8'));
-const runAs =
-  userInfo().uid === 0
-    ? { uid: Number(postgresAccount?.[1]), gid: Number(postgresAccount?.[2]) }
-    : {};
-
-type PatroniNode = {
-  readonly patroni: ChildProcess;
-  readonly apiUrl: string;
-  readonly address: string;
-  readonly dataDir: string;
-};
-
-test.override('spec', { workers: 0 });
+const image = 'corral-example/patroni:17';
+const hasImage = (name: string) => spawnSync('docker', ['image', 'inspect', name]).status === 0;
 
 beforeEach(({ skip }) => {
-  skip(!isInstalled, 'Patroni: apt-get install patroni postgresql');
+  skip(!hasImage('corral/node'), 'Patroni needs Docker and "corral image build node"');
+  if (!hasImage(image)) execFileSync('docker', ['build', '--tag', image, import.meta.dirname]);
 });
 
-test(
-  'PostgreSQL keeps all data when the etcd leader and then the primary are killed',
-  { timeout: 180_000 },
-  async ({ cluster }) => {
-    const dir = await mkdtemp(join(tmpdir(), 'corral-patroni-'));
-    if (runAs.uid !== undefined) await chown(dir, runAs.uid, runAs.gid);
-    const { nodes: etcdNodes } = await cluster.status();
-    const hosts = etcdNodes.flatMap(({ clientUrls }) => clientUrls.map((url) => new URL(url).host));
-    const nodes = [
-      startPatroni('pg1', loopbackAddress(1), dir, hosts.join()),
-      startPatroni('pg2', loopbackAddress(2), dir, hosts.join()),
-    ] as const;
-    try {
-      const primary = await waitForPrimary(nodes);
-      await runSql(primary, 'create table accounts (id int)');
+sharedTest.override('spec', { config: 'corral.yaml' });
 
-      await cluster.kill('leader');
-      for (let id = 1; id <= 10; id += 1)
-        await runSql(primary, `insert into accounts values (${id})`);
-      expect(await waitForPrimary(nodes)).toBe(primary);
+const test = sharedTest.extend('db', async ({ cluster }) => {
+  await cluster.waitFor.unit('db.service');
+  const replica = await waitForRole(cluster, 'synchronous');
+  const primary = await waitForRole(cluster, 'primary');
+  await query(cluster, primary, `create table orders (id bigint, note char(500) default '')`);
+  const load = cluster.workload(orders(cluster));
+  await load.start();
+  return { primary, replica, load };
+});
 
-      await killPatroni(primary);
-      const newPrimary = await waitForPrimary(nodes.filter((node) => node !== primary));
-      expect(await runSql(newPrimary, 'select count(*) from accounts')).toBe('10');
-    } finally {
-      for (const node of nodes) await killPatroni(node);
-      await rm(dir, { recursive: true, maxRetries: 9 });
-    }
-  },
-);
-
-/**
- * Returns a loopback address that is derived from the pid, so that concurrent test runs can all use
- * the default ports.
- */
-function loopbackAddress(nodeNumber: number): string {
-  return `127.${100 + nodeNumber}.${(process.pid >> 8) & 255}.${process.pid & 255 || 1}`;
-}
-
-function startPatroni(name: string, address: string, dir: string, hosts: string): PatroniNode {
-  const dataDir = join(dir, name);
-  const log = openSync(`${dataDir}.log`, 'a');
-  const patroni = spawn('patroni', [join(import.meta.dirname, 'patroni.yaml')], {
-    cwd: dir,
-    ...runAs,
-    stdio: ['ignore', log, log],
-    env: {
-      PATH: process.env['PATH'],
-      PATRONI_NAME: name,
-      PATRONI_ETCD3_HOSTS: hosts,
-      PATRONI_RESTAPI_LISTEN: `${address}:8008`,
-      PATRONI_RESTAPI_CONNECT_ADDRESS: `${address}:8008`,
-      PATRONI_POSTGRESQL_LISTEN: `${address}:5432`,
-      PATRONI_POSTGRESQL_CONNECT_ADDRESS: `${address}:5432`,
-      PATRONI_POSTGRESQL_BIN_DIR: join(postgresRoot, version ?? '', 'bin'),
-      PATRONI_POSTGRESQL_DATA_DIR: dataDir,
-      PATRONI_POSTGRESQL_PGPASS: `${dataDir}.pgpass`,
-    },
+describe('synchronous replication', () => {
+  test("loses no row if etcd's leader and then the primary are killed", async ({ cluster, db }) => {
+    await cluster.kill('leader');
+    await cluster.waitFor.leader();
+    await db.load.progress(50);
+    await cluster.kill(db.primary);
+    await db.load.progress(50);
+    expect(await db.load.stop()).toHaveLostNoAcknowledgedWrite();
   });
-  closeSync(log);
-  return { patroni, address, dataDir, apiUrl: `http://${address}:8008` };
-}
 
-/** Waits for a primary and, if there is a second node, for a synchronous replica. Returns the primary. */
-async function waitForPrimary(nodes: readonly PatroniNode[]): Promise<PatroniNode> {
-  const findNodeByRole = async (path: string): Promise<PatroniNode | undefined> => {
-    const checks = nodes.map(async (node) => {
-      const { ok } = await fetch(`${node.apiUrl}${path}`).catch(() => ({ ok: false }));
-      return ok ? node : undefined;
-    });
-    return (await Promise.all(checks)).find((node) => node !== undefined);
-  };
-  return vi.waitFor(
-    async () => {
-      const primary = await findNodeByRole('/primary');
-      const replica = nodes.length > 1 ? await findNodeByRole('/synchronous') : primary;
-      return replica === undefined
-        ? expect.fail('no synchronous replica or primary yet')
-        : (primary ?? expect.fail());
-    },
-    { timeout: 90_000, interval: 200 },
-  );
-}
+  test('loses no row in a partition', async ({ cluster, db }) => {
+    await cluster.isolate(db.primary);
+    await waitForRole(cluster, 'primary', [db.replica]);
+    await db.load.progress(50);
+    expect(await db.load.stop()).toHaveLostNoAcknowledgedWrite();
+  });
 
-async function runSql({ address }: PatroniNode, query: string): Promise<string> {
-  const args = ['-h', address, '-U', 'postgres', '-tAc', query];
-  return (await promisify(execFile)('psql', args)).stdout.trim();
-}
+  test('loses no row on a full disk', async ({ cluster, db }) => {
+    await cluster.fillDisk(db.primary);
+    // The WAL is preallocated, so inserts fail only when the table has to grow.
+    await expect.poll(() => db.load.failures.join(), { timeout: 60_000 }).toMatch('No space left');
+    await cluster.heal();
+    await db.load.progress(50);
+    expect(await db.load.stop()).toHaveLostNoAcknowledgedWrite();
+  });
 
-/** Kills Patroni and PostgreSQL as in a crash, so that Patroni cannot release its lease. */
-async function killPatroni({ patroni, dataDir }: PatroniNode): Promise<void> {
-  if (patroni.exitCode !== null || patroni.signalCode !== null) return;
-  patroni.kill('SIGKILL');
-  await once(patroni, 'exit');
-  const pidFile = join(dataDir, 'postmaster.pid');
-  if (!existsSync(pidFile)) return;
-  const [pid] = readFileSync(pidFile, 'utf8').split('\n');
-  // SIGQUIT is PostgreSQL's immediate shutdown. SIGKILL would leak its shared memory.
-  process.kill(Number(pid), 'SIGQUIT');
-  await vi.waitFor(() => expect(existsSync(pidFile)).toBe(false), { timeout: 30_000 });
-}
+  test('loses no row if both nodes lose power', async ({ cluster, db }) => {
+    await db.load.progress(50);
+    await cluster.powerLoss(workers);
+    await cluster.heal();
+    expect(await db.load.stop()).toHaveLostNoAcknowledgedWrite();
+  });
+});
+
+describe('asynchronous replication', () => {
+  test('loses rows in a partition', async ({ cluster, db }) => {
+    await configure(cluster, { synchronous_mode: false });
+    await cluster.partition(db.primary, db.replica);
+    await db.load.progress(50); // These rows reach only the primary.
+    await cluster.isolate(db.primary);
+    await waitForRole(cluster, 'primary', [db.replica]);
+    await db.load.progress(50);
+    expect(await db.load.stop()).not.toHaveLostNoAcknowledgedWrite();
+  });
+});
+
+describe('fsync=off', () => {
+  test.beforeEach(async ({ cluster, db }) => {
+    await configure(cluster, { postgresql: { parameters: { fsync: 'off' } } });
+    for (const node of workers) {
+      const showFsync = () => query(cluster, node, 'show fsync');
+      await expect.poll(showFsync, { timeout: 60_000 }).toEqual(['off']);
+    }
+    await db.load.progress(50);
+  });
+
+  test('loses no row if both nodes are killed', async ({ cluster, db }) => {
+    await cluster.kill(workers);
+    await cluster.heal();
+    expect(await db.load.stop()).toHaveLostNoAcknowledgedWrite();
+  });
+
+  test('loses rows if both nodes lose power', async ({ cluster, db }) => {
+    await cluster.powerLoss(workers);
+    await cluster.heal();
+    expect(await db.load.stop()).not.toHaveLostNoAcknowledgedWrite();
+  });
+});

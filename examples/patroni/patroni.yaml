@@ -1,24 +1,25 @@
-# Settings shared by all nodes of this PostgreSQL cluster. patroni.test.ts sets the rest (names, ports and
-# etcd endpoints) with PATRONI_* variables.
-scope: accounts
+# Patroni's settings for both workers. worker.yaml adds each node's name and address.
+scope: orders
+etcd3: { hosts: 'n1:2379,n2:2379,n3:2379' }
+restapi: { listen: '0.0.0.0:8008' }
 bootstrap:
   dcs:
-    # The leader's lease in seconds. A killed leader is replaced when its lease expires.
+    # A failed primary is replaced when its lease expires. Patroni's minimum is 20 s.
     ttl: 20
-    loop_wait: 2
+    loop_wait: 1
     retry_timeout: 9
+    maximum_lag_on_failover: 1000000000
     # A write is acknowledged only after the replica has it too.
     synchronous_mode: true
-  initdb:
-    - auth: trust
-    - encoding: UTF8
-  pg_hba:
-    - host all all 127.0.0.0/8 trust
-    - host replication all 127.0.0.0/8 trust
 postgresql:
-  parameters:
-    # No Unix socket: two nodes on one machine would use the same directory.
-    unix_socket_directories: ''
+  listen: 0.0.0.0:5432
+  data_dir: /data/postgres
+  basebackup: { checkpoint: fast }
+  parameters: { jit: 'off', unix_socket_directories: /tmp }
   authentication:
     superuser: { username: postgres }
     replication: { username: replicator }
+  # No passwords, which suits only a test cluster.
+  pg_hba:
+    - host all all all trust
+    - host replication all all trust
