@@ -1,0 +1,18 @@
+// Keeps the code in docs/test-your-service.md equal to that of examples/patroni, which the slow tests run.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+const exampleFiles = ['corral.yaml', 'worker.yaml', 'postgres.ts', 'patroni.test.ts'];
+
+function readUnindented(path: string): string {
+  return readFileSync(join(import.meta.dirname, '../..', path), 'utf8').replace(/^ +/gm, '');
+}
+
+it('the guide to testing a service quotes its example', () => {
+  const example = exampleFiles.map((name) => readUnindented(`examples/patroni/${name}`)).join('');
+  const guide = readUnindented('docs/test-your-service.md');
+  const blocks = guide.match(/(?<=```(ts|yaml)\n)[^]*?(?=```)/g) ?? [];
+  expect(blocks.length).toBeGreaterThan(0);
+  expect(blocks.filter((block) => !example.includes(block))).toEqual([]);
+});
