@@ -88,6 +88,12 @@ export class Program {
   }
 }
 
+/** A proxy may start before n1, and flanneld's unit tries only once to write the network's config. */
+const waitUnit = `[Service]
+Type=oneshot
+ExecStart=/bin/sh -c 'until curl -sf -X PUT http://127.0.0.1:2379/v2/keys/ready; do sleep 0.2; done'
+`;
+
 /** The image has only the links into /usr, which the containers mount from the node. */
 const setUpUnit = `[Unit]
 Requires=docker.service
@@ -102,10 +108,12 @@ ExecStart=/bin/sh -c 'docker image inspect app >/dev/null || (cd / && tar -c bin
 function formatCloudConfig(): string {
   const content = readFileSync(join(import.meta.dirname, 'app.sh'), 'utf8');
   return [
-    confineNetwork(readExample('flannel/node.yaml')).replace(
-      /discovery: .*/,
-      'initial-cluster: n1=http://n1:2380\n    proxy: on',
-    ),
+    confineNetwork(readExample('flannel/node.yaml'))
+      .replace(/discovery: .*/, 'initial-cluster: n1=http://n1:2380\n    proxy: on')
+      .replace(
+        '    - name: flanneld',
+        (entry) => formatUnitEntry('wait-for-etcd.service', waitUnit) + entry,
+      ),
     formatUnitEntry('set-up.service', setUpUnit),
     formatUnitEntry(plain.unit, `[Service]\nExecStart=/srv/app.sh ${plain.port}\n`),
     ...[root, nonRoot].map((server) => formatUnitEntry(server.unit, formatContainerUnit(server))),
