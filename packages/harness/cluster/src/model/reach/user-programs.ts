@@ -36,9 +36,10 @@ export function parsePrograms(output: string): readonly UserProgram[] | undefine
   const select = (pattern: RegExp): readonly (readonly [string, string])[] =>
     [...output.matchAll(pattern)].map(([, key = '', value = '']) => [key, value]);
   // With cgroup v1, only systemd's hierarchy is certain to name the unit, so it takes precedence.
+  // With v2, the kernel may list that hierarchy too, with every process at its root.
   const cgroups = new Map([
     ...select(/^(\d+)\/cgroup:0::(.*)$/gm),
-    ...select(/^(\d+)\/cgroup:\d+:name=systemd:(.*)$/gm),
+    ...select(/^(\d+)\/cgroup:\d+:name=systemd:(\/.+)$/gm),
   ]);
   const root = cgroups.get('1')?.replace(/\/(init\.scope)?$/, '');
   if (root === undefined) return undefined;

@@ -23,6 +23,15 @@ container ${id} false /db`;
   ]);
 });
 
+it("ignores systemd's v1 hierarchy if the node does not use it", () => {
+  const output = `1/cgroup:9:name=systemd:/
+1/cgroup:0::/init.scope
+2/cgroup:9:name=systemd:/
+2/cgroup:0::/system.slice/web.service`;
+
+  expect(parsePrograms(output)).toEqual([{ name: 'web.service' }]);
+});
+
 it.each([
   ['a data file', 'file 2/fd/3 /srv/a b', '/srv/a b'],
   ['a log', 'file 2/fd/3 /srv/a.log', undefined],
