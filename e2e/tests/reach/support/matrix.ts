@@ -22,7 +22,9 @@ export function describeRows(rows: readonly Row[]): void {
     for (const row of rows) {
       // The `cluster` fixture would reset the store, and so delete flannel's leases.
       it(`${row.title}: ${row.effect}`, async ({ booted: cluster, skip }) => {
-        onTestFinished(async () => void (await cluster.heal()));
+        onTestFinished(async () => {
+          await cluster.heal();
+        });
         if (row.throttlesDisk && !(await hasIoController(cluster))) {
           const injection = cluster.inject({ kind: 'disk', node: 'w1', delayMs: 1_000 });
           await expect(injection).rejects.toMatchObject({ code: 'E_FAULT_UNAVAILABLE' });
