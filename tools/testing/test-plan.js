@@ -41,6 +41,8 @@ const packaging = e2e(
  * The newcomer's `npm test` loads the machine enough to cause elections in other clusters.
  */
 const exclusive = e2e('install/macos/*', 'install/newcomer', 'harness/docker-restart');
+/** A starved primary would lose its lease before a test's fault. */
+const patroni = ['examples/patroni/*.test.ts'];
 const long = e2e('faults/{million,overload,repeated-kills,soak}');
 /** Where the failover stories run units. Those of process nodes need user namespaces. */
 const unitRuntime =
@@ -77,7 +79,13 @@ export const testGroups = [
     options: { isolate: true },
   },
   // Isolated, as for users. Otherwise `test.override` would leak into the worker's next file.
-  { name: 'examples', tier: 'slow', files: ['examples/**/*.test.ts'], options: { isolate: true } },
+  {
+    name: 'examples',
+    tier: 'slow',
+    files: ['examples/**/*.test.ts'],
+    except: patroni,
+    options: { isolate: true },
+  },
   { name: 'e2e-light', tier: 'slow', files: light },
   {
     name: 'packaging',
@@ -107,6 +115,14 @@ export const testGroups = [
     files: exclusive,
     phase: 2,
     workers: 1,
+  },
+  {
+    name: 'patroni',
+    tier: 'slow',
+    files: patroni,
+    phase: 2,
+    workers: 1,
+    options: { isolate: true, testTimeout: 600_000, hookTimeout: 600_000 },
   },
   // Four clusters, or three of containers, keep two cores busy. More only add idle time and missed TTLs.
   // In containers on a busy machine, compacting a log takes minutes.
