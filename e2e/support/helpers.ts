@@ -90,14 +90,6 @@ export async function expectNoDataLoss(workload: Workload): Promise<OperationCou
   return workload.counts;
 }
 
-export function execOnNode(
-  cluster: Cluster,
-  name: string,
-  args: readonly string[],
-): ReturnType<Cluster['exec']> {
-  return cluster.exec(name, args);
-}
-
 /**
  * Runs ping with `args` on a container node. Returns NaN without a reply. Without `-U`, ping uses the
  * time at which the kernel received the reply, which is before the delay of that direction.

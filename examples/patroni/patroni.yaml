@@ -9,7 +9,7 @@ bootstrap:
     loop_wait: 1
     retry_timeout: 9
     maximum_lag_on_failover: 1000000000
-    # A write is acknowledged only after the replica has it too.
+    # Patroni promotes only a replica that has every acknowledged write.
     synchronous_mode: true
 postgresql:
   listen: 0.0.0.0:5432

@@ -11,7 +11,6 @@ import { systemClock } from '@corral/kit';
 import { sharedTest } from 'corral/vitest';
 import { expect, onTestFinished } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';
-import { execOnNode } from '../../support/helpers.js';
 import { fastRestartSpec } from './fast-restart.js';
 
 type ConnectedClients = {
@@ -167,7 +166,7 @@ describeEachRuntime('faults between clients and a cluster on the %s runtime', (r
       const pendingRequest = get();
       const firstToSettle = await Promise.race([
         pendingRequest,
-        execOnNode(cluster, node, ['echo', 'silent']),
+        cluster.exec(node, ['echo', 'silent']),
       ]);
       await cluster.heal();
 

@@ -7,7 +7,6 @@ import { killDaemon } from '../../support/docker.js';
 import {
   centralNodeNames,
   createClient,
-  execOnNode,
   expectReplicated,
   measureRoundTripMs,
 } from '../../support/helpers.js';
@@ -43,10 +42,10 @@ async function countDeliveredDatagrams(
 ): Promise<number> {
   const startReceiver = `rm -f /tmp/listening /tmp/count; (node -e "$0" >/tmp/count 2>&1 </dev/null &)
     until [ -e /tmp/listening ]; do sleep 0.05; done`;
-  await execOnNode(cluster, to, ['sh', '-c', startReceiver, receiverScript]);
-  await execOnNode(cluster, from, ['node', '-e', senderScript, to]);
+  await cluster.exec(to, ['sh', '-c', startReceiver, receiverScript]);
+  await cluster.exec(from, ['node', '-e', senderScript, to]);
   const readCount = 'until [ -s /tmp/count ]; do sleep 0.05; done; cat /tmp/count';
-  return Number((await execOnNode(cluster, to, ['sh', '-c', readCount])).stdout);
+  return Number((await cluster.exec(to, ['sh', '-c', readCount])).stdout);
 }
 
 /** Appends a line with the sender, the number and the latency of each datagram to /tmp/datagrams. */
@@ -78,7 +77,7 @@ require('dns').lookup(to, 4, (error, address) => send(address));`;
 type Datagram = { readonly from: string; readonly number: number; readonly latencyMs: number };
 
 async function sh(cluster: Cluster, node: string, ...args: readonly string[]): Promise<string> {
-  return (await execOnNode(cluster, node, ['sh', '-c', ...args])).stdout;
+  return (await cluster.exec(node, ['sh', '-c', ...args])).stdout;
 }
 
 /** Returns a function that lists the datagrams that `node` has received so far. */
@@ -123,7 +122,7 @@ async function curlVersion(
 ): Promise<number> {
   const url = `http://${to}:2379/version`;
   const args = ['curl', '-s', '-o', '/dev/null', '--max-time', String(timeoutSeconds), url];
-  return (await execOnNode(cluster, from, args)).code;
+  return (await cluster.exec(from, args)).code;
 }
 
 export function defineContainerLinkTests(it: typeof sharedTest): void {
@@ -139,7 +138,7 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     const timeDownload = async (): Promise<number> => {
       const curlArgs = ['curl', '-s', '-o', '/dev/null', '-w', '%{time_total} %{size_download}'];
       const url = `http://${serverNode}:2379/v2/keys/large`;
-      const [time, size] = (await execOnNode(cluster, clientNode, [...curlArgs, url])).stdout
+      const [time, size] = (await cluster.exec(clientNode, [...curlArgs, url])).stdout
         .split(' ')
         .map(Number);
       expect(size).toBeGreaterThan(400_000);
@@ -167,7 +166,7 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
     });
     const throttledSeconds = await timeDownload();
     await cluster.heal();
-    const remainingRules = await execOnNode(cluster, serverNode, [
+    const remainingRules = await cluster.exec(serverNode, [
       'sh',
       '-c',
       'tc class show dev eth0; tc filter show dev eth0; iptables -t mangle -S CORRAL',
@@ -195,16 +194,16 @@ export function defineContainerLinkTests(it: typeof sharedTest): void {
         bytesPerSecond,
       });
     const readBytes = async (): Promise<number> =>
-      Number((await execOnNode(cluster, receiver, ['sh', '-c', 'wc -c </tmp/received'])).stdout);
+      Number((await cluster.exec(receiver, ['sh', '-c', 'wc -c </tmp/received'])).stdout);
     // UDP retransmits nothing, so it shows whether a queued packet was dropped.
     const startReceiver = `: >/tmp/received
       (socat -u -T 120 UDP4-RECV:7001,rcvbuf=1000000 - >>/tmp/received 2>/dev/null </dev/null &)
       until ss -Hlun sport = :7001 | grep -q .; do sleep 0.05; done`;
-    await execOnNode(cluster, receiver, ['sh', '-c', startReceiver]);
+    await cluster.exec(receiver, ['sh', '-c', startReceiver]);
     await limit(200);
     const strictFault = await limit(100);
     const send = `head -c 50000 /dev/zero | socat -u -b 1000 - UDP4-SENDTO:${receiver}:7001`;
-    await execOnNode(cluster, sender, ['sh', '-c', send]);
+    await cluster.exec(sender, ['sh', '-c', send]);
 
     // A change of another link must not allow a new burst.
     await cluster.slow(sender, 'w1', { bytesPerSecond: 1_000_000 });

@@ -66,7 +66,9 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
   ])('neither fills nor shuts down another file system at %s (%s)', async ([path, mount]) => {
     await exec('for i in $(seq 0 63); do [ -e /dev/loop$i ] || mknod /dev/loop$i b 7 $i; done');
     await exec(`rm -f /tmp/scratch; mkfs.ext4 -q /tmp/scratch 8M; ${mount} '${path}'`);
-    onTestFinished(async () => void (await exec(`cd /; umount '${path}'`)));
+    onTestFinished(async () => {
+      await exec(`cd /; umount '${path}'`);
+    });
 
     await expect(cluster.fillDisk('w1')).rejects.toThrow(`${path} is no longer the disk`);
     await expect(cluster.failDisk('w1')).rejects.toThrow(`${path} is no longer the disk`);
@@ -78,7 +80,9 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
   it('does not empty another file system', async () => {
     const path = '/run/corral-disks/0/data';
     await exec(`mount -t tmpfs tmpfs ${path}; echo intact >${path}/file`);
-    onTestFinished(async () => void (await exec(`cd /; umount ${path}`)));
+    onTestFinished(async () => {
+      await exec(`cd /; umount ${path}`);
+    });
 
     await expect(cluster.reset()).rejects.toThrow(`${path} is no longer the disk`);
 

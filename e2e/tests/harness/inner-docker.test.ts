@@ -4,7 +4,6 @@ import type { Cluster } from '@corral/cluster';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
-import { execOnNode } from '../../support/helpers.js';
 
 const spec = { runtime: 'docker', central: 1, workers: 0 } as const;
 const it = sharedTest.extend('spec', { scope: 'file' }, spec);
@@ -19,11 +18,7 @@ if [ ! -e tools.tar ]; then
 fi`;
 
 async function sh(cluster: Cluster, script: string): Promise<string> {
-  const { code, stdout, stderr } = await execOnNode(cluster, 'n1', [
-    'sh',
-    '-ec',
-    `${prelude}\n${script}`,
-  ]);
+  const { code, stdout, stderr } = await cluster.exec('n1', ['sh', '-ec', `${prelude}\n${script}`]);
   expect(code, stderr).toBe(0);
   return stdout.trim();
 }
@@ -99,7 +94,9 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
       cluster,
       'dnsmasq --no-resolv --no-hosts --address=/#/192.0.2.1 --pid-file=/tmp/dns.pid',
     );
-    onTestFinished(async () => void (await sh(cluster, 'kill $(cat dns.pid)')));
+    onTestFinished(async () => {
+      await sh(cluster, 'kill $(cat dns.pid)');
+    });
 
     expect(await sh(cluster, `${run} ${lookUp('db.test')}`)).toBe('192.0.2.1');
     expect(await sh(cluster, `${run} ${lookUp('discovery.etcd.io')}`)).toMatch(/^10\./);

@@ -7,7 +7,6 @@ import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { canBoot } from '../../../support/each-runtime.js';
-import { execOnNode } from '../../../support/helpers.js';
 import { runScript } from '../../failover/support/machines.js';
 import { Program, columns, createSpec, servers } from './programs.js';
 import type { Row } from './table.js';
@@ -40,7 +39,7 @@ export function describeRows(rows: readonly Row[]): void {
 /** Asks the kernel, so that a fault that is wrongly unavailable fails its test. */
 async function hasIoController(cluster: Cluster): Promise<boolean> {
   const script = 'test -e /sys/fs/cgroup/io.max || test -d /sys/fs/cgroup/blkio';
-  return (await execOnNode(cluster, 'w1', ['sh', '-c', script])).code === 0;
+  return (await cluster.exec('w1', ['sh', '-c', script])).code === 0;
 }
 
 async function runRow(cluster: Cluster, row: Row): Promise<void> {

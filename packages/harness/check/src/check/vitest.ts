@@ -93,7 +93,7 @@ function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {
 }
 
 /** An outage that lasts until the end of a set history may be longer than any limit. */
-function checkRecovery({ set, marks = [], operations }: History): Finding {
+function checkRecovery({ set, marks, operations }: History): Finding {
   const fault = marks.findLast(({ kind }) => kind === 'fault');
   if (set === undefined || fault === undefined) return { kind: 'holds' };
   // A fault is marked before it takes effect, so writes can still succeed after its mark.

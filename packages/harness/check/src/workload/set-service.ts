@@ -77,7 +77,8 @@ export function parseIds(result: unknown): readonly string[] {
 /** Includes the code and the cause, because a message such as "fetch failed" gives no reason. */
 function describeError(error: unknown): string {
   const causes = error instanceof Error && error.cause !== undefined ? [error.cause] : [];
-  return [error, ...causes]
+  const members: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
+  return [error, ...causes, ...members]
     .map((part) => {
       if (!(part instanceof Error)) return typeof part === 'string' ? part : formatValue(part);
       const [message, code = ''] = [errorMessage(part).trim(), systemErrorCode(part)];

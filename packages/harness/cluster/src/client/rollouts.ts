@@ -174,7 +174,7 @@ async function findSystem(
   }
   if (from !== undefined) return buildSystem(state, from, onProgress, signal);
   if (provider.systemImage !== undefined) {
-    const needsDisks = state.readPlan()?.disk !== undefined;
+    const needsDisks = state.readPlan().disk !== undefined;
     const imageOptions = { signal, pull, needsDisks, mayBuild: mayBuildImage };
     return {
       image: await provider.systemImage(to, onProgress, imageOptions),

@@ -255,7 +255,7 @@ function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly Faul
         cause,
         prefix: 'the files of ',
         reason: 'no disk is mounted there',
-        remedy: `if it stores data, add -v ${coverage.disks[0] ?? ''}:PATH to docker run`,
+        remedy: `add -v ${coverage.disks[0] ?? ''}:PATH to docker run, if it stores data`,
       },
     ),
     ...toMisses(node, writers, {

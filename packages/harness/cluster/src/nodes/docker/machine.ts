@@ -23,7 +23,7 @@ import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
 export type ContainerMachineOptions = MachineOptions & {
-  readonly disks: NodeDisks;
+  readonly disks: Pick<NodeDisks, 'paths' | 'apply' | 'canLimit' | 'needsReboot'>;
   readonly getNode: () => NodePlan;
   readonly cutPower: () => Promise<void>;
   readonly getContainer: () => Docker.Container;

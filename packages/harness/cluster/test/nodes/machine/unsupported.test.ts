@@ -3,7 +3,6 @@ import type Docker from 'dockerode';
 import { expect, it } from 'vitest';
 import { ContainerMachine } from '../../../src/nodes/docker/machine.js';
 import type { ContainerMachineOptions } from '../../../src/nodes/docker/machine.js';
-import type { NodeDisks } from '../../../src/nodes/docker/disks/node-disks.js';
 
 const currentLabels = { 'io.corral.machine-faults': 'yes' };
 const activeStore = 'etcd2.service\tactive\trunning\tsuccess\tyes\t7\tnotify\t\n';
@@ -18,7 +17,12 @@ function findReason(
     plan,
     node: { name: 'n1' },
     clock: new ManualClock(),
-    disks: {} as NodeDisks,
+    disks: {
+      paths: [],
+      apply: () => expect.unreachable(),
+      canLimit: () => expect.unreachable(),
+      needsReboot: () => expect.unreachable(),
+    },
     getNode: () => expect.unreachable(),
     cutPower: () => expect.unreachable(),
     getContainer: () => expect.unreachable(),

@@ -1,5 +1,5 @@
 // Streams an image out of the host's Docker, and tells its errors apart from those of the receiver.
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
@@ -22,7 +22,8 @@ export async function exportImage(
     });
   };
   // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
-  const archive = (await engine.docker.getImage(id).get().catch(fail)) as Readable;
+  const archive = await engine.docker.getImage(id).get().catch(fail);
+  if (!(archive instanceof Readable)) return fail(new Error('the response is not a stream'));
   let tail = '';
   // Without the pause, the listener would consume data before `receive` pipes the stream.
   archive.pause().on('data', (chunk: Buffer) => {
