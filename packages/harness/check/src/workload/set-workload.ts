@@ -52,13 +52,14 @@ export class SetWorkload {
   }
 
   get history(): History {
+    const now = systemClock.now();
     const events = this.#environment.marks?.() ?? [];
     return {
       operations: this.#recorder.operations,
-      // A fault without an end may still be active.
-      marks: events.filter(
-        ({ kind, at, until = kind === 'fault' ? Infinity : at }) => until >= this.#startedAt,
-      ),
+      // A fault without an end is still active.
+      marks: events
+        .map((event) => (event.kind === 'fault' ? { until: now, ...event } : event))
+        .filter(({ at, until = at }) => until >= this.#startedAt),
       set: this.#finalRead === undefined ? {} : { finalRead: this.#finalRead },
     };
   }

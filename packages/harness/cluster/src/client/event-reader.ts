@@ -108,7 +108,7 @@ function toTimelineEvents(
     const at = event.at + clockOffset;
     switch (event.kind) {
       case 'fault': {
-        const until = healTimes.get(event.fault);
+        const until = event.fault === null ? at : healTimes.get(event.fault);
         healTimes.delete(event.fault);
         const untilField = until === undefined ? {} : { until };
         return [{ at, ...untilField, kind: 'fault', text: describeFault(event.spec) }];
