@@ -105,6 +105,13 @@ describe.runIf(canBoot('docker'))(
       corral up --runtime docker --load-image worker=myapp:dev >&2
       echo 'An edited page' >web/index.html
       curl -fsS --retry 30 --retry-delay 1 --retry-all-errors localhost:8080
+      for fault in 'refuse client:w1' 'partition client / w1' 'drop client:w1 --loss 100%'; do
+        corral fault $fault --published >&2
+        curl -fsS --max-time 1 localhost:8080 && echo "$fault missed the port"
+        corral fault heal --all >&2
+        curl -fsS localhost:8080 >&2
+      done
+      corral up --runtime docker --disk /data --recreate 2>&1 | grep 'needs loop devices' >&2
       corral exec w1 -- docker images --format '{{.Repository}}:{{.Tag}}'`;
 
       const result = await runWithEngine('rootless-systemd', script, image);

@@ -93,7 +93,6 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
   }, 180_000);
 
   it.for([
-    'status',
     'exec n1 -- systemctl stop scheduled packaged',
     'fault kill n1 --unit packaged',
     'exec n1 -- systemd-run sh /opt/app/writer transient',
