@@ -57,12 +57,13 @@ export class ClientProxy {
   constructor(plan: ClientProxyPlan, dependencies: ClientProxyDependencies) {
     this.plan = plan;
     this.#dependencies = dependencies;
-const { clock } = dependencies;
-this.#listeners = plan.targets.map(({ port, to: target }) => {
-const address = { host: plan.host, port };
-const open = (): Promise<CloseListener> => listen(address, (accepted) => this.#relay(accepted, target));
-return new PortListener({ open, blackhole: () => listenBlackhole(address, clock) }, clock);
-});
+    const { clock } = dependencies;
+    this.#listeners = plan.targets.map(({ port, to: target }) => {
+      const address = { host: plan.host, port };
+      const open = (): Promise<CloseListener> =>
+        listen(address, (accepted) => this.#relay(accepted, target));
+      return new PortListener({ open, blackhole: () => listenBlackhole(address, clock) }, clock);
+    });
   }
 
   /** The number of connections that bypass the fault proxy. */
@@ -142,13 +143,19 @@ function toUrl({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
 
-async function listen(address: Address, onConnection: (accepted: Socket) => void): Promise<CloseListener> {
-const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, onConnection);
-server.listen({ ...address, backlog: listenBacklog });
-await once(server, 'listening');
-// Ignore accept errors, such as running out of file descriptors. A later connection may still
-// succeed.
-server.on('error', () => undefined);
-// Existing connections stay open.
-return () => void server.close();
+async function listen(
+  address: Address,
+  onConnection: (accepted: Socket) => void,
+): Promise<CloseListener> {
+  const server = createServer(
+    { allowHalfOpen: true, pauseOnConnect: true, noDelay: true },
+    onConnection,
+  );
+  server.listen({ ...address, backlog: listenBacklog });
+  await once(server, 'listening');
+  // Ignore accept errors, such as running out of file descriptors. A later connection may still
+  // succeed.
+  server.on('error', () => undefined);
+  // Existing connections stay open.
+  return () => void server.close();
 }

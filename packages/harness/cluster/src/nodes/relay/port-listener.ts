@@ -21,19 +21,21 @@ export function toListenerMode(isUp: boolean, toNode: LinkRule, toClient: LinkRu
 }
 
 export class PortListener {
- readonly #binders: Binders;
- readonly #clock: Clock;
+  readonly #binders: Binders;
+  readonly #clock: Clock;
   #desiredMode: ListenerMode = 'closed';
   #mode: ListenerMode = 'closed';
   #closeListener: CloseListener | undefined;
   #transition: Promise<void> = Promise.resolve();
 
-constructor(binders: Binders, clock: Clock) {
-this.#binders = binders;
-this.#clock = clock;
-}
+  constructor(binders: Binders, clock: Clock) {
+    this.#binders = binders;
+    this.#clock = clock;
+  }
 
-get isBound(): boolean { return this.#mode !== 'closed'; }
+  get isBound(): boolean {
+    return this.#mode !== 'closed';
+  }
 
   /** Transitions run one at a time, and a mode that has been superseded is skipped. */
   setMode(mode: ListenerMode): Promise<void> {
@@ -50,10 +52,10 @@ get isBound(): boolean { return this.#mode !== 'closed'; }
   async #applyMode(): Promise<void> {
     const mode = this.#desiredMode;
     if (mode === this.#mode) return;
-await this.#closeListener?.();
-this.#closeListener = undefined;
-this.#mode = 'closed';
-if (mode !== 'closed') this.#closeListener = await this.#binders[mode]();
+    await this.#closeListener?.();
+    this.#closeListener = undefined;
+    this.#mode = 'closed';
+    if (mode !== 'closed') this.#closeListener = await this.#binders[mode]();
     this.#mode = mode;
   }
 }
