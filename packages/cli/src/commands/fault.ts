@@ -83,7 +83,7 @@ export async function injectNodeFault(
       const actual =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
       const text = descriptor.formatInjection?.(names, actual) ?? `${descriptor.past} ${names}`;
-      return `${text}${formatLosses(record)}`;
+      return `${text}${formatLosses(record, cluster.plan.disk !== undefined)}`;
     },
     lostNode: (leader ?? lostNodes[0])?.name,
     losesLeader: leader !== undefined,
@@ -110,7 +110,7 @@ async function injectUnitFault(
   });
 }
 
-function formatLosses(record: FaultRecord | undefined): string {
+function formatLosses(record: FaultRecord | undefined, hasDisks: boolean): string {
   if (record?.losses === undefined || record.losses.length === 0) return '';
   const texts = record.losses
     .filter(({ keptWrites, tornWrites, lostWrites }) => keptWrites + tornWrites + lostWrites > 0)
@@ -118,6 +118,8 @@ function formatLosses(record: FaultRecord | undefined): string {
       (loss) =>
         `${loss.node} lost ${loss.lostWrites}, tore ${loss.tornWrites} and kept ${loss.keptWrites}`,
     );
+  // Beside a real disk, "none" would read as if nothing was lost.
+  if (hasDisks && texts.length === 0) return '';
   return ` · unsynced writes on etcd's simulated disk: ${texts.join('; ') || 'none'}`;
 }
 

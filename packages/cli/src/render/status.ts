@@ -61,7 +61,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     ...missingLines(view, context),
     ...formatServiceProblems(status),
     ...faultLines(view, context),
-    ...formatUnitProblems(status, { warnings: wide }),
+    ...unitProblemLines(status, wide),
     ...(view.fleet === undefined ? [] : fleetLines(view.fleet, wide)),
   ];
   const noDiscovery = status.discovery === null && status.state !== 'stopped';
@@ -320,6 +320,13 @@ function applicationLines({ nodes }: ClusterStatus, wide: boolean): readonly str
     group.nodes,
   ]);
   return unitSection('application', rows, wide);
+}
+
+/** Below an application's sections, these lines need a heading of their own. */
+function unitProblemLines(status: ClusterStatus, wide: boolean): readonly string[] {
+  const lines = formatUnitProblems(status, { warnings: wide });
+  const hasApplication = status.nodes.some(({ userUnits }) => userUnits !== undefined);
+  return hasApplication && lines.length > 0 ? ['details', ...lines] : lines;
 }
 
 function unitSection(

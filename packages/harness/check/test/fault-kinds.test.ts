@@ -39,7 +39,11 @@ it('the table in the docs lists every kind, and where it works', () => {
     faultKinds.map((kind) => [
       kind,
       ...columns.map(([runtime, store]) =>
-        getUnsupportedReason({ kind } as Fault, runtime, store) === undefined ? 'yes' : 'no',
+        getUnsupportedReason({ kind } as Fault, runtime, store) === undefined
+          ? 'yes'
+          : store === 'etcd' && ['disk', 'power-loss'].includes(kind)
+            ? 'with --disk'
+            : 'no',
       ),
     ]),
   );

@@ -183,6 +183,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
             'completed',
             'starting',
             'restarting',
+            'paused',
             'stopping',
             'stopped',
             'skipped',

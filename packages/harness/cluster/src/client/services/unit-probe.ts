@@ -97,6 +97,7 @@ export class UnitProbe {
   async #observeNode(node: NodeStatus): Promise<Observation> {
     const unknown = (text: string): Observation => ({ node, kind: 'unknown', states: [], text });
     if (node.state !== 'running') return unknown(`the node is ${node.state}`);
+    if (node.faults.includes(`pause:${this.#unit}`)) return unknown('paused by a fault');
     const command = ['sh', '-c', showScript, this.#unit];
     return execOnNode(this.#cluster, node, command, { environment: this.#environment }).then(
       ({ code, stdout, stderr }) =>

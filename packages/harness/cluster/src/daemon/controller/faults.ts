@@ -93,7 +93,9 @@ export class FaultManager {
         const label = spec.unit === undefined ? spec.kind : `${spec.kind}:${spec.unit}`;
         return getAffectedNodes(spec).includes(node) ? [label] : [];
       }
-      const links = this.#affectedLinks(spec).filter(involvesNode(node));
+      const links = ('links' in spec ? spec.links : this.#affectedLinks(spec)).filter(
+        involvesNode(node),
+      );
       return links.map(({ from, to }) =>
         spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
       );

@@ -35,7 +35,7 @@ export class UserUnitTracker {
     const isCutOff = !isCentral(node) && (hasFleetLostEtcd(node) || isWorkerCutOff(node, members));
     const userUnits = services.map((unit): UserUnit => {
       const { name, restarts } = unit;
-      const state = toState(unit);
+      const state = node.faults.includes(`pause:${name}`) ? 'paused' : toState(unit);
       const problem =
         this.#findFailure(node.name, unit) ??
         (isCutOff && state === 'running' && isGlobal(node, unit) ? 'cut-off' : undefined);

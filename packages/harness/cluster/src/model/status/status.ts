@@ -62,6 +62,7 @@ export type UserUnit = {
     | 'completed'
     | 'starting'
     | 'restarting'
+    | 'paused'
     | 'stopping'
     | 'stopped'
     | 'skipped'

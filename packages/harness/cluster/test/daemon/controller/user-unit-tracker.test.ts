@@ -47,3 +47,7 @@ it('names a global unit on a worker that reaches no member of the majority', () 
   expect(observe(globalUnit, ['cut:w1>n1'])?.[0]?.problem).toBeUndefined();
   expect(observe(running, cuts)?.[0]?.problem).toBeUndefined();
 });
+
+it('shows a paused unit as paused, although systemd does not', () => {
+  expect(observe(running, ['pause:db.service'])?.[0]?.state).toBe('paused');
+});
