@@ -187,7 +187,7 @@ async function installPackage(dir: string, vitestDir = join(repoRoot, 'node_modu
   await writeFile(join(project, 'package.json'), '{"type":"module"}');
   const args = ['install', '--offline', '--no-audit', '--no-fund', join(packDir.path, file)];
   const npmInstall = await run('npm', args, { cwd: project });
-  for (const name of ['typescript', '@types/node']) {
+  for (const name of ['typescript', '@types/node', '@types/pg']) {
     const linkPath = join(project, 'node_modules', name);
     await mkdir(dirname(linkPath), { recursive: true });
     await symlink(join(repoRoot, 'node_modules', name), linkPath);
