@@ -77,6 +77,18 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
     expect(await cluster.faults()).toEqual([]);
   });
 
+  it('does not break a loop device whose file is not the one of the disk', async () => {
+    const file = '/usr/lib/corral/disk-files/0.ext4';
+    await exec(`mv ${file} ${file}.moved; touch ${file}`);
+    onTestFinished(async () => {
+      await exec(`mv ${file}.moved ${file}`);
+    });
+
+    await expect(cluster.failDisk('w1')).rejects.toThrow('is no longer the disk');
+
+    expect(await sync('intact')).toBe('');
+  });
+
   it('does not empty another file system', async () => {
     const path = '/run/corral-disks/0/data';
     await exec(`mount -t tmpfs tmpfs ${path}; echo intact >${path}/file`);

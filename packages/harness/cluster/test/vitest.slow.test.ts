@@ -85,7 +85,7 @@ describe('a workload with `add` and `read`', () => {
       rows.shift();
 
       expect(explainFailure(evaluateHistory(await load.stop()))).toMatch(
-        /^1 of \d+ acknowledged writes was lost, written \S+ s after "pause n1" \(\d+\)$/,
+        /^1 of \d+ acknowledged writes was lost, written \S+ s into "pause n1" \(\d+\)$/,
       );
 
       await cluster.reset();
