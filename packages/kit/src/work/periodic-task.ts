@@ -7,6 +7,11 @@ export type PeriodicTaskOptions = {
   readonly clock: Clock;
   /** The delay between the end of a round and the next round, unless `wake` is called. */
   readonly periodMs: number;
+  /**
+   * Returns the time before which the task has nothing to do. After a successful round, only `wake`
+   * starts an earlier one.
+   */
+  readonly idleUntilMs?: () => number;
   /** The delay after a failed round. Defaults to `periodMs`. */
   readonly retryMs?: number;
   /**
@@ -34,10 +39,12 @@ const cooldownMaxMs = 1_000;
 /** Runs one round at a time. The first round starts immediately. */
 export class PeriodicTask {
   readonly #options: PeriodicTaskOptions;
-  readonly #closing = new AbortController();
   readonly #loop: Promise<void>;
-  /** Aborted when `wake` is called, and replaced at the start of each round. */
-  #wakeup = new AbortController();
+  /** Ends the current sleep. Abort signals would cost more than most rounds. */
+  #interrupt: (() => void) | undefined;
+  /** Whether `wake` was called since the last round started. */
+  #isWoken = false;
+  #isClosed = false;
   #isFailing = false;
 
   constructor(options: PeriodicTaskOptions) {
@@ -47,27 +54,22 @@ export class PeriodicTask {
 
   /** Signals a change, so that a new round starts soon after this call. */
   wake(): void {
-    this.#wakeup.abort();
+    if (this.#isWoken) return;
+    this.#isWoken = true;
+    this.#interrupt?.();
   }
 
   /** Stops scheduling rounds, and resolves when the current one has finished. */
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#isClosed = true;
+    this.#interrupt?.();
     await this.#loop;
   }
 
   async #run(): Promise<void> {
-    const {
-      clock,
-      periodMs,
-      retryMs = periodMs,
-      gatherMs: debounceMs,
-      rest: cooldownFactor = 0,
-      round,
-    } = this.#options;
-    while (!this.#closing.signal.aborted) {
-      this.#wakeup = new AbortController();
-      const { signal } = this.#wakeup;
+    const { clock, gatherMs: debounceMs, rest: cooldownFactor = 0, round } = this.#options;
+    while (!this.#isClosed) {
+      this.#isWoken = false;
       const startMs = clock.now();
       await round().then(
         () => (this.#isFailing = false),
@@ -77,9 +79,22 @@ export class PeriodicTask {
       const cooldownMs = this.#isFailing
         ? 0
         : Math.min(cooldownFactor * (endMs - startMs), cooldownMaxMs);
-      await this.#sleep(this.#isFailing ? retryMs : periodMs, signal);
-      if (signal.aborted) await this.#sleep(Math.max(debounceMs, endMs + cooldownMs - clock.now()));
+      if ((await this.#waitForWork()) === 'woken')
+        await this.#sleep(Math.max(debounceMs, endMs + cooldownMs - clock.now()));
     }
+  }
+
+  async #waitForWork(): Promise<'woken' | 'due'> {
+    const { clock, periodMs, retryMs = periodMs, idleUntilMs } = this.#options;
+    const getIdleMs = (): number =>
+      this.#isFailing || idleUntilMs === undefined ? 0 : Math.ceil(idleUntilMs() - clock.now());
+    let delayMs = this.#isFailing ? retryMs : Math.max(periodMs, getIdleMs());
+    while (!this.#isWoken && !this.#isClosed) {
+      await this.#sleep(delayMs);
+      delayMs = getIdleMs();
+      if (delayMs <= 0) break;
+    }
+    return this.#isWoken ? 'woken' : 'due';
   }
 
   #logFailure(error: unknown): void {
@@ -88,9 +103,14 @@ export class PeriodicTask {
     this.#isFailing = true;
   }
 
-  async #sleep(ms: number, wakeSignal?: AbortSignal): Promise<void> {
-    const signals = [this.#closing.signal, ...(wakeSignal === undefined ? [] : [wakeSignal])];
-    const signal = AbortSignal.any(signals);
-    await this.#options.clock.sleep(ms, { signal }).catch(() => undefined);
+  #sleep(ms: number): Promise<void> {
+    if (this.#isClosed) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = this.#options.clock.setTimer(ms, resolve);
+      this.#interrupt = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
   }
 }

@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 import { RecordingLog } from '../../src/testing/recording-log.js';
 import { PeriodicTask } from '../../src/work/periodic-task.js';
+import type { PeriodicTaskOptions } from '../../src/work/periodic-task.js';
 
 const startTask = (
   round: (clock: ManualClock) => Promise<void>,
-  overrides: { readonly rest?: number; readonly periodMs?: number; readonly retryMs?: number } = {},
+  overrides: Partial<PeriodicTaskOptions> = {},
 ): { readonly task: PeriodicTask; readonly clock: ManualClock; readonly log: RecordingLog } => {
   const clock = new ManualClock();
   const log = new RecordingLog();
@@ -60,6 +61,25 @@ it('retries after retryMs when a round fails', async () => {
   await clock.advance(1_300);
 
   expect(startTimes).toEqual([0, 100, 200, 1_200]);
+  await task.close();
+});
+
+it('starts a round before idleUntilMs only after wake() or a failure', async () => {
+  const startTimes: number[] = [];
+  let untilMs = 5_000;
+  const failSecond = (roundClock: ManualClock): Promise<void> => {
+    startTimes.push(roundClock.now());
+    return startTimes.length === 2 ? Promise.reject(new Error('no')) : Promise.resolve();
+  };
+  const { task, clock } = startTask(failSecond, { idleUntilMs: () => untilMs });
+
+  await clock.advance(2_000);
+  task.wake();
+  await clock.advance(2_000);
+  untilMs = 7_000;
+  await clock.advance(4_000);
+
+  expect(startTimes).toEqual([0, 2_050, 3_050, 7_000, 8_000]);
   await task.close();
 });
 
