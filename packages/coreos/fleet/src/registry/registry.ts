@@ -3,23 +3,16 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Logger } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
-import type {
-  SchedulingState,
-  Job,
-  Snapshot,
-  StartRequest,
-  TargetState,
-} from '../model/snapshot.js';
+import type { SchedulingState, Snapshot, StartRequest, TargetState } from '../model/snapshot.js';
 import { isTemplate, validateUnitName } from '../model/unit-name.js';
 import { unitFile } from '../model/unit-text.js';
 import type { UnitOption } from '../model/unit-text.js';
 import { validateUnit } from '../model/validation.js';
-import { readJobEntries, readMachines, readStates, attachUnitFiles } from './directories.js';
-import type { InvalidKeyHandler } from './directories.js';
 import { encodeJob } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 import { EngineLeaseStore } from './engine-lease-store.js';
 import { UnitFileStore } from './unit-file-store.js';
+import { RegistryDecoder } from './registry-decoder.js';
 
 /** fleet's default prefix, where its clients look. */
 export const defaultKeyPrefix = '/_coreos.com/fleet/';
@@ -41,20 +34,14 @@ export class Registry {
   readonly #keys: RegistryKeys;
   readonly #lease: EngineLeaseStore;
   readonly #unitFiles: UnitFileStore;
-  readonly #logger: Logger;
-  #jobs: ReadonlyMap<string, Job> = new Map();
-  /**
-   * Maps each invalid key to the modified index at which it was logged, so that each bad value is
-   * logged only once.
-   */
-  readonly #loggedInvalidKeys = new Map<string, number>();
+  readonly #decoder: RegistryDecoder;
 
   constructor(options: RegistryOptions) {
     const { etcd, prefix = defaultKeyPrefix } = options;
     this.#keys = new RegistryKeys(etcd, prefix);
     this.#lease = new EngineLeaseStore({ etcd, prefix });
     this.#unitFiles = new UnitFileStore(this.#keys);
-    this.#logger = options.logger;
+    this.#decoder = new RegistryDecoder(this.#unitFiles, options.logger);
   }
 
   /** Reads the machines and units, which is all that scheduling needs. */
@@ -63,14 +50,7 @@ export class Registry {
       this.#keys.read(['job'], { recursive: true }),
       this.#keys.read(['machines'], { recursive: true }),
     ]);
-    const entries = readJobEntries(jobs.node, this.#onInvalidKey);
-    const files = await this.#unitFiles.get(entries.map(({ hash }) => hash));
-    this.#jobs = attachUnitFiles(entries, { files, jobs: this.#jobs }, this.#onInvalidKey);
-    return {
-      machines: readMachines(machines.node, this.#onInvalidKey),
-      jobs: this.#jobs,
-      index: Math.min(jobs.index, machines.index),
-    };
+    return this.#decoder.decodeAssignments(jobs, machines);
   }
 
   async snapshot(): Promise<Snapshot> {
@@ -79,8 +59,7 @@ export class Registry {
       this.#keys.read(['states'], { recursive: true }),
       this.#lease.read(),
     ]);
-    const unitStates = readStates(states.node, this.#onInvalidKey);
-    return { ...assignments, states: unitStates, lease };
+    return { ...assignments, states: this.#decoder.decodeStates(states.node), lease };
   }
 
   /**
@@ -155,12 +134,6 @@ export class Registry {
       (await this.#keys.read(['job', name, 'object'])).node !== undefined
     );
   }
-
-  readonly #onInvalidKey: InvalidKeyHandler = ({ key, modifiedIndex }, reason) => {
-    if (this.#loggedInvalidKeys.get(key) === modifiedIndex) return;
-    this.#loggedInvalidKeys.set(key, modifiedIndex);
-    this.#logger.warn('ignored an invalid registry value', { key, why: reason });
-  };
 }
 
 /**
