@@ -146,7 +146,7 @@ export class Agent {
     if (cluster === undefined) return;
     if (!this.#isRestored) {
       const { registry, machineId } = this.#options;
-      this.#loaded.restore(await registry.snapshot(), machineId);
+      if (this.#loaded.byName.size > 0) this.#loaded.restore(await registry.snapshot(), machineId);
       this.#isRestored = true;
     }
     await this.#converge(cluster);

@@ -6,8 +6,6 @@ import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { outageVotePath } from '../peers/outage-voter.js';
-import type { OutageVoter } from '../peers/outage-voter.js';
 import type { Registry } from '../registry/registry.js';
 import { discoveryResource } from './discovery.js';
 import { explainResource, reportResources, startResources } from './extensions.js';
@@ -67,12 +65,11 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
   return app;
 }
 
-/** Creates the API that the daemons of other machines call. It serves only unit status, logs and outage votes. */
+/** Creates the API that the daemons of other machines call. It serves only unit status and logs. */
 export function createReportsApi(
   options: Pick<FleetApiOptions, 'clock' | 'logger' | 'version'> & {
     readonly registry: Pick<Registry, 'snapshot'>;
     readonly reports: UnitReports;
-    readonly voter: Pick<OutageVoter, 'cast' | 'read'>;
   },
 ): FastifyInstance {
   const app = createApp(options);
@@ -81,8 +78,6 @@ export function createReportsApi(
     '/ext/v1',
     reportResources(options.reports, new SnapshotProvider(options)),
   );
-  app.get(outageVotePath, (_request, reply) => reply.send(options.voter.read()));
-  app.post(outageVotePath, (_request, reply) => reply.send(options.voter.cast()));
   return app;
 }
 

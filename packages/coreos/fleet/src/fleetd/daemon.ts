@@ -7,11 +7,9 @@ import { errorFields } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
-import type { FastifyInstance } from 'fastify';
 import { Agent } from '../agent/agent.js';
 import type { FenceStorage } from '../agent/fence.js';
 import { EtcdMemberProber } from '../agent/etcd-member-prober.js';
-import { createFleetApi, createReportsApi } from '../api/server.js';
 import { ClusterView } from '../registry/cluster-view.js';
 import { Engine } from '../engine/engine.js';
 import { LeaderElection } from '../engine/leader-election.js';
@@ -24,6 +22,8 @@ import { OutageVoter } from '../peers/outage-voter.js';
 import { PeerQuorum } from '../peers/peer-quorum.js';
 import type { FleetdConfig } from './config.js';
 import { MachineReports } from './unit-reports.js';
+import { createLazyApi } from '../api/lazy-api.js';
+import { withVoteRoute } from '../peers/vote-route.js';
 
 export type FleetdOptions = {
   readonly config: Pick<
@@ -79,15 +79,11 @@ export class Fleetd {
   readonly #peers: PeerQuorum;
   readonly #agent: Agent;
   readonly #engine: Engine | undefined;
-  readonly #api: FastifyInstance;
-  readonly #reportsApi: FastifyInstance;
 
   /** Handles API requests from this machine's clients. */
-  readonly answer: RequestListener = (request, response) =>
-    void routeRequest(this.#api, request, response);
+  readonly answer: RequestListener;
   /** Handles report requests from the daemons of other machines. */
-  readonly report: RequestListener = (request, response) =>
-    void routeRequest(this.#reportsApi, request, response);
+  readonly report: RequestListener;
 
   /**
    * Creates the daemon and starts it immediately, even if the store is unavailable. On a reload, it
@@ -164,12 +160,14 @@ export class Fleetd {
       addressOf: (id) => view.latest?.machines.get(id)?.publicIp,
     });
     const apiOptions = { registry, clock, logger, reports, version: fleetVersion };
-    this.#reportsApi = createReportsApi({ ...apiOptions, voter: this.voter });
-    this.#api = createFleetApi({
+    const reportsApi = createLazyApi((api) => api.createReportsApi(apiOptions), logger);
+    this.report = withVoteRoute(this.voter, reportsApi);
+    const clientOptions = {
       ...apiOptions,
       pageLimit: config.pageLimit,
       metrics: () => this.#metrics(),
-    });
+    };
+    this.answer = createLazyApi((api) => api.createFleetApi(clientOptions), logger);
   }
 
   /** Stops all fleet units on this machine, and removes the machine from the registry if the store responds. */
@@ -226,12 +224,4 @@ export class Fleetd {
       placements: new Placements({ etcd, prefix }),
     });
   }
-}
-
-async function routeRequest(
-  app: FastifyInstance,
-  ...[request, response]: Parameters<RequestListener>
-): Promise<void> {
-  await app.ready();
-  app.routing(request, response);
 }

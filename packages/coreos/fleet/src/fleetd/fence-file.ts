@@ -1,11 +1,13 @@
 // Saves the start of the fence's countdown to a file, so that a restarted fleetd can resume it. The
 // file is under /run, so a reboot clears it along with the units. The time is stored as system
 // uptime, because the wall clock can jump.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { FenceStorage } from '../agent/fence.js';
+
+const digitsMax = 16;
 
 export class FenceFile implements FenceStorage {
   readonly #path: string;
@@ -31,8 +33,11 @@ export class FenceFile implements FenceStorage {
 
   keep(ageMs: number): void {
     try {
-      mkdirSync(dirname(this.#path), { recursive: true });
-      writeFileSync(this.#path, `${Math.floor(this.#uptimeMs() - ageMs)}\n`);
+      const isNew = !existsSync(this.#path);
+      if (isNew) mkdirSync(dirname(this.#path), { recursive: true });
+      // Overwrite in place. Truncation makes ext4 flush the file, and a crash could leave it empty.
+      const text = `${String(Math.floor(this.#uptimeMs() - ageMs)).padStart(digitsMax)}\n`;
+      writeFileSync(this.#path, text, { flag: isNew ? 'w' : 'r+' });
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
@@ -49,7 +54,7 @@ export class FenceFile implements FenceStorage {
 
   #read(): string {
     try {
-      return readFileSync(this.#path, 'utf8').trim();
+      return readFileSync(this.#path, 'utf8').split('\n')[0] ?? '';
     } catch {
       return '';
     }
