@@ -22,7 +22,7 @@ import { StatePublisher } from './state-publisher.js';
 export type AgentOptions = {
   readonly machineId: string;
   readonly machine: () => Machine;
-  readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onRead' | 'refresh'>;
+  readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onUpdate' | 'refresh'>;
   readonly registry: Pick<Registry, 'snapshot'>;
   readonly presence: AgentRegistry;
   readonly units: UnitManager;
@@ -38,6 +38,7 @@ export type AgentOptions = {
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly peers: Pick<PeerQuorum, 'hasPeers' | 'confirmOutage' | 'recordHeartbeat'>;
   readonly fenceStorage: FenceStorage;
+  readonly onHeartbeat?: () => void;
   readonly onProblem?: ProblemListener | undefined;
 };
 
@@ -79,6 +80,7 @@ export class Agent {
       onBeat: (atMs) => {
         options.peers.recordHeartbeat(atMs);
         this.#fence?.recordHeartbeat(atMs);
+        options.onHeartbeat?.();
       },
       onAlive: () => view.refresh(),
     });
@@ -90,7 +92,7 @@ export class Agent {
       logger,
       failure: 'cannot reconcile the units of this machine',
     });
-    this.#unsubscribeView = view.onRead(() => this.#reconcileTask.wake());
+    this.#unsubscribeView = view.onUpdate(() => this.#reconcileTask.wake());
   }
 
   /**

@@ -20,7 +20,8 @@ import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 
 export type EngineOptions = {
-  readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onRead' | 'refresh'>;
+  readonly machineId: string;
+  readonly view: Omit<ClusterView, 'close'>;
   readonly peers: Pick<PeerQuorum, 'ruleOutOutage'>;
   readonly leadership: LeaderElection;
   readonly placements: Placements;
@@ -32,6 +33,11 @@ export type EngineOptions = {
 };
 
 const concurrentTasksMax = 16;
+/**
+ * How many engines check the lease in every round, to take over soon after the leader resigns. The
+ * others check it only when it would expire.
+ */
+const standbyCount = 2;
 
 export class Engine {
   readonly metrics = new EngineMetrics();
@@ -46,7 +52,8 @@ export class Engine {
   #lastResponse = { nowMs: -Infinity, wallMs: -Infinity };
   /** The last cluster state that was fully scheduled. Rounds are skipped until the state changes. */
   #scheduledCluster: SchedulingState | undefined;
-  #wasLeading = false;
+  #leadingSinceMs: number | undefined;
+  #isStandby = true;
   #holdReason: string | undefined;
   #unplaced: ReadonlyMap<string, string> = new Map();
 
@@ -58,14 +65,22 @@ export class Engine {
       clock,
       // Cap the period, because a longer gap between rounds would look like a store outage.
       periodMs: Math.min(intervalMs, agentTtlMs / 4),
+      idleUntilMs: () => this.#findIdleEndMs(),
       gatherMs: 0,
       round: () => this.#reconcile(),
       logger,
       failure: 'the engine cannot schedule units',
     });
-    this.#unsubscribeView = view.onRead(() => {
-      if (leadership.isLeading) this.#reconcileTask.wake();
+    this.#unsubscribeView = view.onUpdate(() => {
+      const wasStandby = this.#isStandby;
+      this.#updateStandby();
+      if (leadership.isLeading || (this.#isStandby && !wasStandby)) this.#reconcileTask.wake();
     });
+  }
+
+  /** Call this after each heartbeat of the machine. It tells an idle engine that the store is available. */
+  recordHeartbeat(): void {
+    if (!this.#isStandby && this.#leadingSinceMs === undefined) this.#recordStoreResponse();
   }
 
   /** Resigns, so that another engine can lead immediately. Rejects if the store does not respond. */
@@ -80,22 +95,43 @@ export class Engine {
     await this.#reconcileTask.close();
   }
 
-  async #reconcile(): Promise<void> {
-    const { leadership, logger, view, clock, agentTtlMs } = this.#options;
-    await leadership.acquireOrRenew();
-    this.#recordStoreResponse();
-    if (leadership.isLeading !== this.#wasLeading) {
-      this.#wasLeading = leadership.isLeading;
-      this.metrics.setLeaderSince(this.#wasLeading ? clock.wallTime() : undefined);
-      logger.info(
-        this.#wasLeading ? 'this engine is the leader' : 'this engine is no longer the leader',
-      );
+  #findIdleEndMs(): number {
+    const { otherLeader } = this.#options.leadership;
+    return this.#isStandby || otherLeader === undefined ? -Infinity : otherLeader.expiresAtMs;
+  }
+
+  #updateStandby(): void {
+    const { view, leadership, machineId } = this.#options;
+    const preferred = [...(view.latest?.machines.values() ?? [])].filter(
+      ({ id, isEngineDisabled }) =>
+        id < machineId && !isEngineDisabled && id !== leadership.otherLeader?.machineId,
+    );
+    this.#isStandby = preferred.length < standbyCount;
+  }
+
+  /** Returns the time since which this engine has been the leader. */
+  #updateRole(): number | undefined {
+    const { leadership, logger, view, clock } = this.#options;
+    const { isLeading } = leadership;
+    this.#updateStandby();
+    if (isLeading !== (this.#leadingSinceMs !== undefined)) {
+      this.#leadingSinceMs = isLeading ? clock.now() : undefined;
+      view.setLeading(isLeading);
+      this.metrics.setLeaderSince(isLeading ? clock.wallTime() : undefined);
+      logger.info(isLeading ? 'this engine is the leader' : 'this engine is no longer the leader');
     }
+    return this.#leadingSinceMs;
+  }
+
+  async #reconcile(): Promise<void> {
+    const { leadership, view, clock } = this.#options;
+    await leadership.acquireOrRenew(leadership.isLeading ? view.digest : undefined);
+    this.#recordStoreResponse();
+    const leadingSinceMs = this.#updateRole();
+    // A view from before this engine led may rest on the events of a lagging member.
+    if (leadingSinceMs === undefined || view.readAtMs < leadingSinceMs) return;
     const cluster = view.latest;
-    if (cluster === undefined) return;
-    const options = { nowMs: clock.now(), liveness: this.#liveness, agentTtlMs };
-    this.#liveness = updateLiveness(cluster, options);
-    if (!leadership.isLeading || cluster === this.#scheduledCluster) return;
+    if (cluster === undefined || cluster === this.#scheduledCluster) return;
     await this.metrics.measureRound(clock, () => this.#schedule(cluster));
   }
 
@@ -145,14 +181,17 @@ export class Engine {
   }
 
   async #runTask(task: SchedulingTask): Promise<void> {
-    const { placements, logger } = this.#options;
+    const { placements, view, logger } = this.#options;
     const { unit, machineId } = task;
     if (task.kind === 'place') {
-      if (await placements.place(unit, machineId))
-        logger.info('placed a unit', { unit, machineId });
-    } else if (await placements.remove(unit, machineId)) {
+      if (!(await placements.place(unit, machineId))) return;
+      logger.info('placed a unit', { unit, machineId });
+    } else {
+      if (!(await placements.remove(unit, machineId))) return;
       logger.info('removed a unit from its machine', { unit, machineId, why: task.reason });
     }
+    // The digest must show the change even if the watch hangs.
+    view.refresh();
   }
 
   #recordStoreResponse(): void {
@@ -163,9 +202,12 @@ export class Engine {
       wallMs - this.#lastResponse.wallMs,
     );
     this.#lastResponse = { nowMs, wallMs };
-    if (!isLongOutage(silenceMs, agentTtlMs)) return;
-    this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
-    view.refresh();
+    if (isLongOutage(silenceMs, agentTtlMs)) {
+      this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
+      view.refresh();
+    }
+    if (view.latest !== undefined)
+      this.#liveness = updateLiveness(view.latest, { nowMs, liveness: this.#liveness, agentTtlMs });
   }
 
   #logDecision({ holdReason, unplaced }: SchedulingDecision): void {

@@ -6,6 +6,8 @@ import type { EngineLeaseStore } from '../registry/engine-lease-store.js';
 /** The version of the engine's scheduling rules. fleet 1.0 uses 1. */
 const engineVersion = 1;
 
+type OtherLeader = { readonly machineId: string; readonly expiresAtMs: number };
+
 export class LeaderElection {
   readonly #keys: EngineLeaseStore;
   readonly #clock: Clock;
@@ -19,6 +21,7 @@ export class LeaderElection {
    */
   #leadsFromMs = 0;
   #leadsUntilMs = 0;
+  #otherLeader: OtherLeader | undefined;
 
   constructor(options: {
     readonly keys: EngineLeaseStore;
@@ -38,13 +41,24 @@ export class LeaderElection {
     return this.#leaseIndex !== undefined && now >= this.#leadsFromMs && now < this.#leadsUntilMs;
   }
 
-  /** Rejects if the store does not respond. */
-  async acquireOrRenew(): Promise<void> {
-    if (this.#leaseIndex !== undefined && (await this.#acquire(this.#leaseIndex))) return;
+  /** The engine that held the lease at the last attempt, if that was another one. */
+  get otherLeader(): OtherLeader | undefined {
+    return this.#otherLeader;
+  }
+
+  /** A renewal publishes `viewDigest` in the lease. Rejects if the store does not respond. */
+  async acquireOrRenew(viewDigest?: string): Promise<void> {
+    this.#otherLeader = undefined;
+    if (this.#leaseIndex !== undefined && (await this.#acquire(this.#leaseIndex, viewDigest)))
+      return;
     const lease = await this.#keys.read();
     // The lease may be ours already, after a lost response or from a previous daemon on this machine.
     const isLocal = lease?.machineId === this.#machineId;
-    if (lease !== undefined && !isLocal && lease.version >= engineVersion) return;
+    if (lease !== undefined && !isLocal && lease.version >= engineVersion) {
+      const expiresAtMs = this.#clock.now() + Math.min(lease.ttlMs, this.#ttlMs);
+      this.#otherLeader = { machineId: lease.machineId, expiresAtMs };
+      return;
+    }
     const isAcquired = await this.#acquire(lease?.index);
     if (isAcquired && lease !== undefined && !isLocal)
       this.#leadsFromMs = this.#clock.now() + lease.ttlMs;
@@ -57,13 +71,15 @@ export class LeaderElection {
     if (leaseIndex !== undefined) await this.#keys.release(leaseIndex);
   }
 
-  async #acquire(previousIndex: number | undefined): Promise<boolean> {
+  async #acquire(previousIndex: number | undefined, viewDigest?: string): Promise<boolean> {
     // Compute the expiry before sending the request. The store starts the TTL later, so this engine
     // considers the lease expired before the store does.
     const untilMs = this.#clock.now() + this.#ttlMs;
     const isNewest = (await this.#keys.raiseEngineVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };
-    this.#leaseIndex = isNewest ? await this.#keys.acquire(lease, previousIndex) : undefined;
+    this.#leaseIndex = isNewest
+      ? await this.#keys.acquire(lease, previousIndex, viewDigest)
+      : undefined;
     if (this.#leaseIndex !== undefined) this.#leadsUntilMs = untilMs;
     return this.#leaseIndex !== undefined;
   }

@@ -56,10 +56,10 @@ export type FleetdOptions = {
 };
 
 /**
- * How often to reread the registry even if the watch reports no change. The watch may be hanging on
+ * How often to verify the view even if the watch reports no change. The watch may be hanging on
  * a broken connection. A shorter agent TTL takes its place, so that a failover is not much slower then.
  */
-const rereadIntervalMs = 30_000;
+const verifyIntervalMs = 30_000;
 /** How often to poll the registry when watches are disabled. The original fleet uses the same interval. */
 const pollIntervalMs = 5_000;
 
@@ -94,11 +94,11 @@ export class Fleetd {
     const { keyPrefix: prefix, agentTtlMs, isWatching: enableWatches, isEngineDisabled } = config;
     const etcd = new EtcdClient(options.etcd);
     const registry = new Registry({ etcd, prefix, logger });
-    const shared = { etcd, prefix, registry, clock, logger };
+    const shared = { etcd, prefix, machineId, registry, clock, logger };
     const view = new ClusterView({
       ...shared,
       enableWatches,
-      rereadIntervalMs: enableWatches ? Math.min(rereadIntervalMs, agentTtlMs) : pollIntervalMs,
+      verifyIntervalMs: enableWatches ? Math.min(verifyIntervalMs, agentTtlMs) : pollIntervalMs,
     });
     this.#logger = logger;
     this.#etcd = etcd;
@@ -121,7 +121,6 @@ export class Fleetd {
     this.#peers = new PeerQuorum(peerOptions, previous && previous.#peers);
     this.#agent = new Agent({
       ...shared,
-      machineId,
       view,
       peers: this.#peers,
       units,
@@ -129,6 +128,7 @@ export class Fleetd {
       readUnitFile: options.readUnitFile,
       fenceStorage: options.fenceMemory,
       onProblem: options.onProblem,
+      onHeartbeat: () => this.#engine?.recordHeartbeat(),
       storeMembers: config.isFencing
         ? new EtcdMemberProber({
             etcd,
@@ -213,6 +213,7 @@ export class Fleetd {
     const ttlMs = engineLeaseMs(intervalMs);
     const keys = new EngineLeaseStore({ etcd, prefix });
     return new Engine({
+      machineId,
       view,
       clock,
       logger,

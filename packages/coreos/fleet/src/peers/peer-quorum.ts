@@ -13,7 +13,7 @@ import { peerUrl } from './peer-url.js';
 export type PeerQuorumOptions = {
   readonly machineId: string;
   readonly voter: OutageVoter;
-  readonly view: Pick<ClusterView, 'onRead'>;
+  readonly view: Pick<ClusterView, 'onUpdate'>;
   readonly transport: Transport;
   /** The reports port of all machines. With 0, machines do not vote. */
   readonly port: number;
@@ -43,7 +43,7 @@ export class PeerQuorum {
       for (const [id, peer] of previous.#peers) this.#peers.set(id, peer);
       for (const id of previous.#knownVoters) this.#knownVoters.add(id);
     }
-    this.#unsubscribeView = options.view.onRead(({ machines }) => this.#remember(machines));
+    this.#unsubscribeView = options.view.onUpdate(({ machines }) => this.#remember(machines));
   }
 
   /** Whether there is another machine to poll. A vote proves nothing if some engine would ignore it. */

@@ -1,141 +1,166 @@
-// A cached copy of the registry's machines and units, shared by a daemon's agent and engine. It is
-// reread shortly after each change, and also periodically in case the watch hangs on a broken
-// connection.
-import { isEtcdError } from '@corral/etcd-client';
-import type { EtcdClient } from '@corral/etcd-client';
+// A cached copy of the registry's machines and units, shared by a daemon's agent and engine.
+//
+// A watch event may come from a lagging member, so a change on which this machine must act triggers a
+// quorum read. Other changes are only applied to the copy. A watch can also hang on a broken
+// connection, so the leading engine rereads the registry periodically, and publishes a digest in its
+// lease. The other machines compare digests, and read only if theirs differs.
+import type { EtcdClient, EtcdNode } from '@corral/etcd-client';
 import { PeriodicTask } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
-import type { Registry } from './registry.js';
 import type { SchedulingState } from '../model/snapshot.js';
+import { digestOf } from './digest.js';
+import { findChild, keyBasename } from './directories.js';
+import { DirectoryMirror } from './directory-mirror.js';
+import { EngineLeaseStore } from './engine-lease-store.js';
+import { RegistryKeys } from './keys.js';
+import { RegistryDecoder } from './registry-decoder.js';
+import { UnitFileStore } from './unit-file-store.js';
 
 export type ClusterViewOptions = {
-  readonly etcd: Pick<EtcdClient, 'watch'>;
+  readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   readonly prefix: string;
-  readonly registry: Pick<Registry, 'assignments'>;
+  readonly machineId: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The interval between reads when no change is seen. */
-  readonly rereadIntervalMs: number;
+  /** How often to verify that the view has missed no change. */
+  readonly verifyIntervalMs: number;
   readonly enableWatches: boolean;
 };
 
-/** Changes within this time are picked up by a single read. */
+/** Changes within this time are picked up by a single update. */
 const batchDelayMs = 50;
 /** The delay after a failed read. No watch is open then, so nothing else would trigger the next one. */
 const retryIntervalMs = 1_000;
 /**
- * The pause after a read, as a multiple of the read's duration. It is limited to one second. Each
- * read fetches all units, so without the pause a stream of small changes would keep every machine
- * busy reading.
+ * The pause after an update, as a multiple of its duration. It is limited to one second. Without the
+ * pause, a stream of changes would keep every machine busy reading.
  */
 const readPauseFactor = 9;
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
   readonly #listeners = new Set<(cluster: SchedulingState) => void>();
-  readonly #readTask: PeriodicTask;
-  #watchController = new AbortController();
+  readonly #mirrors: readonly [jobs: DirectoryMirror, machines: DirectoryMirror];
+  readonly #lease: EngineLeaseStore;
+  readonly #decoder: RegistryDecoder;
+  readonly #updateTask: PeriodicTask;
   #latest: SchedulingState | undefined;
+  #digest: string | undefined;
   #readAtMs = -Infinity;
+  #verifiedAtMs = -Infinity;
+  #isWatchLost = false;
+  #isLeading = false;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
-    this.#readTask = new PeriodicTask({
-      clock: options.clock,
-      periodMs: options.rereadIntervalMs,
-      retryMs: Math.min(retryIntervalMs, options.rereadIntervalMs),
+    const { etcd, prefix, machineId, clock, logger, verifyIntervalMs } = options;
+    this.#lease = new EngineLeaseStore(options);
+    this.#decoder = new RegistryDecoder(new UnitFileStore(new RegistryKeys(etcd, prefix)), logger);
+    this.#mirrors = [
+      this.#createMirror('job', (node, job) =>
+        [node, findChild(job, 'target')].some((key) => key?.value === machineId),
+      ),
+      this.#createMirror('machines', (_node, machine) => keyBasename(machine) === machineId),
+    ];
+    this.#updateTask = new PeriodicTask({
+      clock,
+      periodMs: batchDelayMs,
+      idleUntilMs: () => this.#verifiedAtMs + verifyIntervalMs,
+      retryMs: Math.min(retryIntervalMs, verifyIntervalMs),
       gatherMs: batchDelayMs,
       rest: readPauseFactor,
-      round: () => this.#read(),
-      logger: options.logger,
+      round: () => this.#update(),
+      logger,
       failure: 'cannot read the registry',
     });
   }
 
-  /** The result of the last read. Undefined until the store has responded once. */
+  /** Undefined until the store has responded once. The jobs' `launchedOn` may be outdated. */
   get latest(): SchedulingState | undefined {
     return this.#latest;
   }
 
-  /** The time at which the last successful read started. `latest` includes every change made before then. */
+  get digest(): string | undefined {
+    return (this.#digest ??= this.#latest && digestOf(this.#latest));
+  }
+
+  /** Quorum reads prove that `latest` includes every change made before this time. */
   get readAtMs(): number {
     return this.#readAtMs;
   }
 
-  /** Calls `listener` after each read. Returns a function that unsubscribes. */
-  onRead(listener: (cluster: SchedulingState) => void): () => void {
+  /** Calls `listener` after each change or verification. Returns a function that unsubscribes. */
+  onUpdate(listener: (cluster: SchedulingState) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Schedules a read, for example after an outage. */
+  /** Schedules a quorum read, for example after an outage. */
   refresh(): void {
-    this.#readTask.wake();
+    for (const mirror of this.#mirrors) mirror.invalidate();
+    this.#updateTask.wake();
+  }
+
+  /** The leading engine acts on every change, so all of its updates are quorum reads. */
+  setLeading(isLeading: boolean): void {
+    this.#isLeading = isLeading;
+    if (isLeading) this.refresh();
   }
 
   async close(): Promise<void> {
-    await this.#readTask.close();
-    this.#watchController.abort();
+    await this.#updateTask.close();
+    for (const mirror of this.#mirrors) mirror.stopWatch();
   }
 
-  async #read(): Promise<void> {
-    const startMs = this.#options.clock.now();
-    const cluster = await this.#options.registry.assignments();
+  #createMirror(
+    name: string,
+    isLocal: (node: EtcdNode, entry: EtcdNode) => boolean,
+  ): DirectoryMirror {
+    return new DirectoryMirror({
+      ...this.#options,
+      name,
+      classify: (node, entry) => {
+        // No scheduling decision depends on a unit's launched marker.
+        if (node.key === `${entry.key}/job-state`) return 'ignore';
+        return this.#isLeading || isLocal(node, entry) ? 'read' : 'apply';
+      },
+      onChange: () => this.#updateTask.wake(),
+      onWatchLost: () => {
+        this.#isWatchLost = true;
+        this.#updateTask.wake();
+      },
+    });
+  }
+
+  async #update(): Promise<void> {
+    const { clock, enableWatches, verifyIntervalMs } = this.#options;
+    const isDue = this.#isWatchLost || clock.now() >= this.#verifiedAtMs + verifyIntervalMs;
+    if (this.#isLeading || !enableWatches || (isDue && !(await this.#verify()))) {
+      this.#isWatchLost = false;
+      for (const mirror of this.#mirrors) mirror.invalidate();
+    }
+    const reads = this.#mirrors.map((mirror) => mirror.readIfStale());
+    // No read may outlast a failed round, because it starts a watch.
+    await Promise.allSettled(reads);
+    await Promise.all(reads);
+    const [jobs, machines] = this.#mirrors;
+    const cluster = await this.#decoder.decodeAssignments(jobs.content, machines.content);
     this.#latest = cluster;
-    this.#readAtMs = startMs;
-    this.#watch(cluster.index + 1);
+    this.#digest = undefined;
+    this.#readAtMs = Math.min(jobs.readAtMs, machines.readAtMs);
+    this.#verifiedAtMs = Math.max(this.#verifiedAtMs, this.#readAtMs);
     for (const listener of this.#listeners) listener(cluster);
   }
 
-  #watch(fromIndex: number): void {
-    const { etcd, prefix, logger, enableWatches } = this.#options;
-    this.#watchController.abort();
-    if (!enableWatches) return;
-    const { signal } = (this.#watchController = new AbortController());
-    waitForChange({ etcd, prefix, fromIndex, signal }).then(
-      () => {
-        if (!signal.aborted) this.#readTask.wake();
-      },
-      (error: unknown) => {
-        logger.warn('cannot watch the registry; polling instead', {
-          ...errorFields(error),
-        });
-      },
-    );
-  }
-}
-
-/** etcd's error code for a watch index that is no longer in its history. */
-const eventIndexClearedCode = 401;
-
-/**
- * Resolves on the first change to a unit or machine at or after `fromIndex`, or when `signal`
- * aborts. Changes to a unit's launched marker (job-state) are ignored, because no scheduling
- * decision depends on them.
- */
-async function waitForChange(options: {
-  readonly etcd: Pick<EtcdClient, 'watch'>;
-  readonly prefix: string;
-  readonly fromIndex: number;
-  readonly signal: AbortSignal;
-}): Promise<void> {
-  const { etcd, prefix, fromIndex: waitIndex } = options;
-  const done = new AbortController();
-  const signal = AbortSignal.any([options.signal, done.signal]);
-  const firstChangeIn = async (directory: string): Promise<void> => {
-    const key = `${prefix.replace(/\/*$/, '')}/${directory}`;
-    try {
-      for await (const { node } of etcd.watch(key, { recursive: true, waitIndex, signal })) {
-        if (!node.key.endsWith('/job-state')) return;
-      }
-    } catch (error) {
-      if (!isEtcdError(error, eventIndexClearedCode)) throw error;
-    }
-  };
-  try {
-    await Promise.race([firstChangeIn('job'), firstChangeIn('machines')]);
-  } finally {
-    done.abort();
+  /** Whether the leading engine has the same view. Engines of other versions publish no digest. */
+  async #verify(): Promise<boolean> {
+    if (this.#latest === undefined) return false;
+    const startMs = this.#options.clock.now();
+    const { digest, storeIndex } = await this.#lease.readDigest();
+    if (digest !== this.digest) return false;
+    this.#isWatchLost = false;
+    this.#verifiedAtMs = startMs;
+    for (const mirror of this.#mirrors) mirror.resumeWatch(storeIndex);
+    return true;
   }
 }

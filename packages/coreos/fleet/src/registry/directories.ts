@@ -13,7 +13,7 @@ export function keyBasename(node: EtcdNode): string {
   return node.key.slice(node.key.lastIndexOf('/') + 1);
 }
 
-function findChild(directory: EtcdNode, name: string): EtcdNode | undefined {
+export function findChild(directory: EtcdNode, name: string): EtcdNode | undefined {
   return directory.nodes.find((node) => keyBasename(node) === name);
 }
 

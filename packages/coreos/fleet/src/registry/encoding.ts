@@ -102,8 +102,21 @@ export function decodeUnitText(text: string): string | undefined {
   return typeof raw === 'string' ? raw : undefined;
 }
 
-export function encodeLease(lease: Pick<Lease, 'machineId' | 'version'>): string {
-  return stringifyGoJson({ MachineID: lease.machineId, Version: lease.version });
+/** `ViewDigest` is Corral's extension, which other engines ignore. */
+export function encodeLease(
+  lease: Pick<Lease, 'machineId' | 'version'>,
+  viewDigest?: string,
+): string {
+  return stringifyGoJson({
+    MachineID: lease.machineId,
+    Version: lease.version,
+    ViewDigest: viewDigest,
+  });
+}
+
+/** Returns an empty string if the lease has no digest. */
+export function decodeViewDigest(text: string): string {
+  return asString(parseObject(text)?.['ViewDigest']);
 }
 
 /** Old engines stored a bare machine ID instead of JSON, which counts as version 0. */

@@ -1,7 +1,7 @@
 // The registry keys through which the engines elect their leader.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Lease } from '../model/snapshot.js';
-import { encodeLease, decodeLease } from './encoding.js';
+import { encodeLease, decodeLease, decodeViewDigest } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 
 const leaseParts = ['lease', 'engine-leader'];
@@ -21,6 +21,12 @@ export class EngineLeaseStore {
     return { ...decodeLease(node.value ?? ''), ttlMs, index: node.modifiedIndex };
   }
 
+  /** Reads the digest of the leader's view, which is empty if there is none. */
+  async readDigest(): Promise<{ readonly digest: string; readonly storeIndex: number }> {
+    const { node, index } = await this.#keys.read(leaseParts);
+    return { digest: decodeViewDigest(node?.value ?? ''), storeIndex: index };
+  }
+
   /**
    * Acquires or renews the lease with a compare-and-swap on `previousIndex`. Without that index,
    * the lease must be free. Returns the new index, or undefined if another engine got there first.
@@ -28,11 +34,13 @@ export class EngineLeaseStore {
   async acquire(
     lease: Pick<Lease, 'machineId' | 'version' | 'ttlMs'>,
     previousIndex: number | undefined,
+    viewDigest?: string,
   ): Promise<number | undefined> {
     const condition =
       previousIndex === undefined ? { prevExist: false } : { prevIndex: previousIndex };
     const options = { ...condition, ttlMs: lease.ttlMs };
-    return (await this.#keys.write(leaseParts, encodeLease(lease), options))?.modifiedIndex;
+    return (await this.#keys.write(leaseParts, encodeLease(lease, viewDigest), options))
+      ?.modifiedIndex;
   }
 
   async release(index: number): Promise<void> {

@@ -35,7 +35,7 @@ export class RegistryKeys {
   /** Reads a key. It uses a quorum read, so that users see their own writes even through another member. */
   async read(parts: KeyParts, options: GetOptions = {}): Promise<ReadResult> {
     try {
-      const response = await this.#keys.get(this.#path(parts), { quorum: true, ...options });
+      const response = await this.#keys.get(this.path(parts), { quorum: true, ...options });
       return { node: response.node, index: response.etcdIndex };
     } catch (error) {
       return { node: undefined, index: unmetConditionIndex(error) };
@@ -50,7 +50,7 @@ export class RegistryKeys {
   ): Promise<EtcdNode | undefined> {
     try {
       const ttl = ttlMs === undefined ? undefined : toTtlSeconds(ttlMs);
-      return (await this.#keys.set(this.#path(parts), value, { ...options, ttl })).node;
+      return (await this.#keys.set(this.path(parts), value, { ...options, ttl })).node;
     } catch (error) {
       unmetConditionIndex(error);
       return undefined;
@@ -65,7 +65,7 @@ export class RegistryKeys {
     if (await this.#canRefresh(parts, value, ttlMs)) {
       const options = { prevExist: true, refresh: true, ttl: toTtlSeconds(ttlMs) };
       try {
-        const { node } = await this.#keys.set(this.#path(parts), undefined, options);
+        const { node } = await this.#keys.set(this.path(parts), undefined, options);
         if (node.value === value) return;
       } catch (error) {
         unmetConditionIndex(error);
@@ -83,7 +83,7 @@ export class RegistryKeys {
     if (this.#supportsRefresh !== undefined) return this.#supportsRefresh;
     try {
       const options = { refresh: true, ttl: toTtlSeconds(ttlMs) };
-      await this.#keys.set(this.#path(parts), value, options);
+      await this.#keys.set(this.path(parts), value, options);
       this.#supportsRefresh = false;
     } catch (error) {
       if (!isEtcdError(error, refreshWithValueCode)) throw error;
@@ -95,7 +95,7 @@ export class RegistryKeys {
   /** Deletes a key. Returns false if it is missing, or a precondition such as `prevValue` is not met. */
   async remove(parts: KeyParts, options: DeleteOptions = {}): Promise<boolean> {
     try {
-      await this.#keys.delete(this.#path(parts), options);
+      await this.#keys.delete(this.path(parts), options);
       return true;
     } catch (error) {
       unmetConditionIndex(error);
@@ -103,7 +103,7 @@ export class RegistryKeys {
     }
   }
 
-  #path(parts: KeyParts): string {
+  path(parts: KeyParts): string {
     return [this.#prefix, ...parts].join('/');
   }
 }

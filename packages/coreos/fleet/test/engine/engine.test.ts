@@ -8,7 +8,6 @@ import { LeaderElection } from '../../src/engine/leader-election.js';
 import { EngineLeaseStore } from '../../src/registry/engine-lease-store.js';
 import type { PeerQuorum } from '../../src/peers/peer-quorum.js';
 import { Placements } from '../../src/registry/placements.js';
-import { Registry } from '../../src/registry/registry.js';
 import { TestCluster } from '../support/cluster.js';
 import { StoreConnection } from '../support/store-connection.js';
 import { useStore } from '../support/store.js';
@@ -57,12 +56,13 @@ function startEngine(
     prefix,
     clock,
     logger,
-    rereadIntervalMs: 10_000,
+    verifyIntervalMs: 10_000,
     enableWatches: true,
-    registry: new Registry({ etcd, prefix, logger }),
+    machineId,
   });
   const keys = new EngineLeaseStore({ etcd, prefix });
   const engine = new Engine({
+    machineId,
     view,
     clock,
     logger,

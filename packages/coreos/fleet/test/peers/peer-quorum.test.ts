@@ -35,13 +35,13 @@ class Machines {
   /** Starts a machine's fleetd, or reloads it. */
   load(machineId: string): void {
     const shared = { clock: this.clock, ttlMs, machineId };
-    const onRead = (listener: (cluster: SchedulingState) => void): (() => void) => {
+    const onUpdate = (listener: (cluster: SchedulingState) => void): (() => void) => {
       this.#listeners.push(listener);
       return () => undefined;
     };
     const voter = new OutageVoter(shared, this.#voters.get(machineId));
     const options = { ...shared, voter, port: 4002, leaseMs: 10_000, movesInMinority: false };
-    const links = { view: { onRead }, transport: this.#transport };
+    const links = { view: { onUpdate }, transport: this.#transport };
     const previous = this.#quorums.get(machineId);
     this.#voters.set(machineId, voter);
     this.#quorums.set(

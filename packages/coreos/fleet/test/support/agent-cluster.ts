@@ -57,8 +57,8 @@ export class AgentCluster extends TestCluster {
     const log = new RecordingLog();
     const { etcd } = connection;
     const registry = new Registry({ etcd, prefix, logger: log });
-    const shared = { etcd, prefix, registry, clock, logger: log };
-    const view = new ClusterView({ ...shared, rereadIntervalMs: 10_000, enableWatches: true });
+    const shared = { etcd, prefix, machineId, registry, clock, logger: log };
+    const view = new ClusterView({ ...shared, verifyIntervalMs: 10_000, enableWatches: true });
     const store: TestMachine['store'] = { probeResults: ['silent', 'silent', 'silent'] };
     const storeMembers = {
       refresh: () => Promise.resolve(),
@@ -73,7 +73,6 @@ export class AgentCluster extends TestCluster {
     };
     const agent = new Agent({
       ...shared,
-      machineId,
       view,
       units,
       readUnitFile: (path) => {
