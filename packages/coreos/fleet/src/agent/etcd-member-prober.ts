@@ -1,7 +1,7 @@
 // Probes each member of the store directly. The configured endpoints are not enough, because they
 // are often a single member or a proxy.
-import { HttpTransport } from '@corral/etcd-client';
-import type { EtcdClient, EtcdClientOptions, Transport, MemberInfo } from '@corral/etcd-client';
+import { EtcdClient, HttpTransport } from '@corral/etcd-client';
+import type { EtcdClientOptions, Transport, MemberInfo } from '@corral/etcd-client';
 import { systemErrorCode } from '@corral/kit';
 import type { ProbeResult } from '../model/outage.js';
 
@@ -12,7 +12,10 @@ export class EtcdMemberProber {
   readonly #etcd: Pick<EtcdClient, 'members'>;
   readonly #connections: Transport;
   readonly #timeoutMs: number;
+  readonly #clock: EtcdClientOptions['clock'];
   #members: readonly MemberAddress[] = [];
+  /** The leaderless members whose own member lists are included in `#members`. */
+  readonly #mergedIds = new Set<string>();
 
   constructor(options: {
     readonly etcd: Pick<EtcdClient, 'members'>;
@@ -22,16 +25,25 @@ export class EtcdMemberProber {
     this.#etcd = options.etcd;
     this.#connections = options.connect.exchange ?? new HttpTransport(options.connect);
     this.#timeoutMs = options.timeoutMs;
+    this.#clock = options.connect.clock;
+  }
+
+  /** Whether every member has a URL to probe. */
+  get isComplete(): boolean {
+    return this.#members.length > 0 && this.#members.every(({ url }) => url !== undefined);
   }
 
   /** Rejects and keeps the old list if the store does not respond. */
   async refresh(): Promise<void> {
     const members = await this.#etcd.members.list({ timeoutMs: this.#timeoutMs });
     this.#members = await Promise.all(members.map((member) => this.#resolveAddress(member)));
+    this.#mergedIds.clear();
   }
 
-  probeAll(): Promise<readonly ProbeResult[]> {
-    return Promise.all(this.#members.map(({ url }) => this.#probe(url)));
+  /** Members that joined since the last refresh count too, if a leaderless member knows them. */
+  async probeAll(): Promise<readonly ProbeResult[]> {
+    const results = await Promise.all(this.#members.map((member) => this.#probeAndMerge(member)));
+    return this.#members.map((_, i) => results[i] ?? 'silent');
   }
 
   close(): void {
@@ -52,6 +64,29 @@ export class EtcdMemberProber {
       if (result.ok && result.answer.body.includes(`"id":"${id}"`)) return { id, url };
     }
     return { id, url: undefined };
+  }
+
+  async #probeAndMerge({ id, url }: MemberAddress): Promise<ProbeResult> {
+    const result = await this.#probe(url);
+    if (result !== 'has no leader') this.#mergedIds.delete(id);
+    if (result !== 'has no leader' || url === undefined || this.#mergedIds.has(id)) return result;
+    const client = new EtcdClient({
+      endpoints: [url],
+      exchange: this.#connections,
+      clock: this.#clock,
+      rounds: 1,
+    });
+    const listed = await client.members.list({ timeoutMs: this.#timeoutMs }).catch(() => undefined);
+    if (listed === undefined) return 'silent';
+    const isNew = (member: { readonly id: string }): boolean =>
+      !this.#members.some((known) => known.id === member.id);
+    const added = await Promise.all(
+      listed.filter(isNew).map((member) => this.#resolveAddress(member)),
+    );
+    // The probe of another member may have added them in the meantime.
+    this.#members = [...this.#members, ...added.filter(isNew)];
+    this.#mergedIds.add(id);
+    return result;
   }
 
   async #probe(url: string | undefined): Promise<ProbeResult> {

@@ -21,7 +21,7 @@ export interface FenceStorage {
 }
 
 export type FenceOptions = {
-  readonly members: Pick<EtcdMemberProber, 'refresh' | 'probeAll' | 'close'>;
+  readonly members: Pick<EtcdMemberProber, 'isComplete' | 'refresh' | 'probeAll' | 'close'>;
   readonly peers: Pick<PeerQuorum, 'hasPeers' | 'confirmOutage'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -32,8 +32,8 @@ export type FenceOptions = {
 };
 
 /**
- * How many times per TTL the fence runs its check. This is often enough to confirm a long outage
- * before the countdown expires.
+ * How many times per TTL the fence runs its check while heartbeats are late. This is
+ * often enough to confirm a long outage before the countdown expires.
  */
 const checksPerTtl = 24;
 /** How many times per TTL a won vote is repeated. Like a heartbeat, it leaves most of the countdown. */
@@ -47,7 +47,7 @@ const stopRetriesPerTtl = 48;
  * - `stopMarginFraction`: units are stopped this long before the TTL expires, so that they have
  *   time to exit.
  */
-const [lateHeartbeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
+const [lateHeartbeatFraction, stopMarginFraction] = [1 / 4, 1 / 12];
 
 export class Fence {
   readonly #options: FenceOptions;
@@ -79,6 +79,7 @@ export class Fence {
     this.#checkTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / checksPerTtl,
+      idleUntilMs: () => this.#lateFromMs,
       gatherMs: 0,
       round: () => this.#check(),
       logger,
@@ -91,6 +92,7 @@ export class Fence {
     this.#lastHeartbeatMs = atMs;
     this.#isOutageLogged = false;
     this.#restartCountdown(atMs);
+    if (this.#outage !== undefined || this.#isMemberListDue) this.#checkTask.wake();
   }
 
   async close(): Promise<void> {
@@ -100,16 +102,36 @@ export class Fence {
     this.#options.members.close();
   }
 
+  get #lateFromMs(): number {
+    return this.#lastHeartbeatMs + this.#options.ttlMs * lateHeartbeatFraction;
+  }
+
+  get #deadlineMs(): number {
+    return this.#countdownFromMs + this.#options.ttlMs * (1 - stopMarginFraction);
+  }
+
+  /**
+   * A probe learns of new members from those without a leader. Without peers, refused connections count
+   * as proof too, and they name no members. So the list must then follow every heartbeat.
+   */
+  get #isMemberListDue(): boolean {
+    const { members, peers, ttlMs } = this.#options;
+    const ageMs = this.#lastHeartbeatMs - this.#membersRefreshedMs;
+    return ageMs > (peers.hasPeers && members.isComplete ? ttlMs : 0);
+  }
+
   async #check(): Promise<void> {
     const { members, clock, ttlMs } = this.#options;
-    if (clock.now() - this.#lastHeartbeatMs < ttlMs * lateHeartbeatFraction) {
+    if (clock.now() < this.#lateFromMs) {
       this.#outage = undefined;
-      if (this.#membersRefreshedMs === this.#lastHeartbeatMs) return;
+      if (!this.#isMemberListDue) return;
       this.#membersRefreshedMs = this.#lastHeartbeatMs;
       await members.refresh();
       return;
     }
-    await this.#probeMembers();
+    // Probes add to the load of a slow store, so send only those that can still prove an outage in time.
+    if (this.#outage !== undefined || isLongOutage(this.#deadlineMs - clock.now(), ttlMs))
+      await this.#probeMembers();
     await this.#pollPeers();
   }
 
@@ -131,9 +153,10 @@ export class Fence {
 
   async #pollPeers(): Promise<void> {
     const { peers, clock, ttlMs } = this.#options;
-    const polledAtMs = clock.now();
-    if (this.#isFenced || polledAtMs - this.#countdownFromMs < ttlMs / votesPerTtl) return;
-    if (!(await peers.confirmOutage())) return;
+    const countdownAgeMs = clock.now() - this.#countdownFromMs;
+    if (this.#isFenced || countdownAgeMs < ttlMs / votesPerTtl) return;
+    const polledAtMs = await peers.confirmOutage();
+    if (polledAtMs === undefined) return;
     this.#logOutage('most machines cannot reach etcd; units keep running');
     this.#restartCountdown(polledAtMs);
   }
@@ -154,9 +177,8 @@ export class Fence {
   }
 
   #scheduleDeadline(): Timer {
-    const { clock, ttlMs } = this.#options;
-    const deadlineMs = this.#countdownFromMs + ttlMs * (1 - stopMarginFraction);
-    return clock.setTimer(deadlineMs - clock.now(), () => {
+    const { clock } = this.#options;
+    return clock.setTimer(this.#deadlineMs - clock.now(), () => {
       this.#isFenced = true;
       this.#stopTask.wake();
     });

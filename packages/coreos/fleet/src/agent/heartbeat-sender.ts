@@ -4,7 +4,7 @@
 import { PeriodicTask } from '@corral/kit';
 import { EtcdProblemTracker } from '@corral/kit/internal';
 import type { ProblemListener } from '@corral/kit/internal';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
 import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Machine } from '../model/snapshot.js';
 
@@ -28,15 +28,20 @@ export type HeartbeatSenderOptions = {
 };
 
 /**
- * Heartbeats are sent `heartbeatsPerTtl` times per TTL, and the task checks whether one is due
- * `checksPerTtl` times. The original fleet sends only two per TTL, so a store outage of half a TTL
- * can cost a machine its units.
+ * Heartbeats are sent `heartbeatsPerTtl` times per TTL, and retried `retriesPerTtl` times. The original
+ * fleet sends only two per TTL, so a store outage of half a TTL can cost a machine its units.
  */
-const [heartbeatsPerTtl, checksPerTtl] = [6, 12];
+const [heartbeatsPerTtl, retriesPerTtl] = [6, 12];
+/**
+ * A heartbeat without a response after this fraction of the TTL is sent a second time. A write that was
+ * forwarded to a dead leader fails only at its timeout, which would make many machines late at once.
+ */
+const hedgeFraction = 1 / 5;
 
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions;
   readonly #heartbeatTask: PeriodicTask;
+  readonly #pendingRenewals = new Set<Promise<void>>();
   #lastHeartbeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
 
@@ -49,9 +54,10 @@ export class HeartbeatSender {
     );
     this.#heartbeatTask = new PeriodicTask({
       clock,
-      periodMs: ttlMs / checksPerTtl,
+      periodMs: ttlMs / retriesPerTtl,
+      idleUntilMs: () => this.#lastHeartbeatMs + ttlMs / heartbeatsPerTtl,
       gatherMs: 0,
-      round: () => tracker.track(() => this.#sendIfDue()),
+      round: () => tracker.track(() => this.#send()),
       logger,
       failure: 'cannot send the heartbeat of this machine to the registry',
     });
@@ -64,13 +70,15 @@ export class HeartbeatSender {
   get aliveSinceMs(): number | undefined {
     const { clock, ttlMs } = this.#options;
     // Assume expiry slightly earlier than the store does, because acting on the result takes time.
-    const isAlive = clock.now() - this.#lastHeartbeatMs < ttlMs - ttlMs / checksPerTtl;
+    const isAlive = clock.now() - this.#lastHeartbeatMs < ttlMs - ttlMs / retriesPerTtl;
     return isAlive ? this.#aliveSinceMs : undefined;
   }
 
   /** Removes the machine from the registry. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
+    // A late renewal would register the machine again.
+    await Promise.allSettled(this.#pendingRenewals);
     await this.#options.presence.leave();
   }
 
@@ -79,12 +87,11 @@ export class HeartbeatSender {
     return this.#heartbeatTask.close();
   }
 
-  async #sendIfDue(): Promise<void> {
-    const { presence, machine, clock, ttlMs, logger, onBeat, onAlive } = this.#options;
-    const startMs = clock.now();
-    if (startMs - this.#lastHeartbeatMs < ttlMs / heartbeatsPerTtl) return;
+  async #send(): Promise<void> {
+    const { presence, machine, clock, logger, onBeat, onAlive } = this.#options;
+    let startMs = clock.now();
     if (this.aliveSinceMs !== undefined) {
-      await presence.renew(machine());
+      startMs = await this.#renewWithHedge();
     } else if (!(await presence.announce(machine()))) {
       throw new DuplicateIdError(`another machine has the same machine ID, ${machine().id}`);
     }
@@ -95,5 +102,34 @@ export class HeartbeatSender {
     this.#aliveSinceMs = startMs;
     logger.info('registered this machine', { machineId: machine().id });
     onAlive();
+  }
+
+  /**
+   * Resolves with the start time of the attempt that succeeds first. Rejects as soon as the original
+   * attempt fails, so that a lost hedge delays no retry.
+   */
+  async #renewWithHedge(): Promise<number> {
+    const { clock, ttlMs } = this.#options;
+    let timer: Timer | undefined;
+    const hedge = new Promise<number>((resolve) => {
+      timer = clock.setTimer(
+        ttlMs * hedgeFraction,
+        () => void this.#renew().then(resolve, () => undefined),
+      );
+    });
+    try {
+      return await Promise.race([this.#renew(), hedge]);
+    } finally {
+      timer?.cancel();
+    }
+  }
+
+  async #renew(): Promise<number> {
+    const { presence, machine, clock } = this.#options;
+    const startMs = clock.now();
+    const renewal = presence.renew(machine());
+    this.#pendingRenewals.add(renewal);
+    await renewal.finally(() => this.#pendingRenewals.delete(renewal));
+    return startMs;
   }
 }

@@ -34,7 +34,7 @@ export class StatePublisher {
   readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
   /** Recently stopped units, each with the time until which it is still reported as launched. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();
-  #lastRefreshMs = -Infinity;
+  #refreshDueMs = -Infinity;
 
   /** Starts publishing immediately. */
   constructor(options: StatePublisherOptions) {
@@ -43,6 +43,7 @@ export class StatePublisher {
     this.#publishTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / 12,
+      idleUntilMs: () => this.#refreshDueMs,
       gatherMs: batchDelayMs,
       round: () => this.#publish(),
       logger,
@@ -80,14 +81,13 @@ export class StatePublisher {
     const { units, clock, ttlMs } = this.#options;
     const { byName } = this.#options.loaded;
     const nowMs = clock.now();
-    const refreshIntervalMs = (ttlMs > 10_000 ? 0.8 : 0.5) * ttlMs;
-    const isRefreshDue = nowMs - this.#lastRefreshMs + ttlMs / 12 > refreshIntervalMs;
+    const isRefreshDue = nowMs >= this.#refreshDueMs;
     const names = [...new Set([...(isRefreshDue ? byName.keys() : []), ...this.#dirty])];
-    if (names.length === 0) return;
     this.#dirty.clear();
     try {
       const present = names.filter((name) => byName.has(name));
-      const states = new Map((await units.states(present)).map((status) => [status.name, status]));
+      const statuses = present.length === 0 ? [] : await units.states(present);
+      const states = new Map(statuses.map((status) => [status.name, status]));
       for (let offset = 0; offset < names.length; offset += concurrentWritesMax) {
         const batch = names.slice(offset, offset + concurrentWritesMax);
         await Promise.all(
@@ -98,7 +98,8 @@ export class StatePublisher {
       for (const name of names) this.#dirty.add(name);
       throw error;
     }
-    if (isRefreshDue) this.#lastRefreshMs = nowMs;
+    // A short TTL needs a larger share of it to outlast an election.
+    if (isRefreshDue) this.#refreshDueMs = nowMs + ttlMs * (ttlMs > 10_000 ? 3 / 4 : 5 / 12);
   }
 
   #countsAsLaunched(name: string, isStarted: boolean): boolean {

@@ -3,12 +3,23 @@
 // any engine that wants to reschedule units.
 import type { Clock } from '@corral/kit';
 
+/** The result of a poll that was won. Its votes bind engines no matter who collected them. */
+export type Majority = {
+  /** The time since the poll started. */
+  readonly ageMs: number;
+  readonly voteCount: number;
+  /** The highest `isolatedMs` among the votes. */
+  readonly isolatedMaxMs: number;
+};
+
 export type OutageVote = {
   readonly machineId: string;
   /** Whether the machine has voted for an outage within the last TTL. */
   readonly hasVoted: boolean;
   /** The time since the machine's last heartbeat or won vote. Set only in the response that casts a vote. */
   readonly isolatedMs?: number;
+  /** The last majority that the machine knows. Set only together with `isolatedMs`. */
+  readonly majority?: Majority;
 };
 
 /** The path on the reports port. POST requests a vote, and GET reads it. */
@@ -30,6 +41,7 @@ export class OutageVoter {
   #lastHeartbeatMs: number | undefined;
   #lastVoteMs = -Infinity;
   #lastMajorityMs = -Infinity;
+  #lastMajority: Omit<Majority, 'ageMs'> | undefined;
 
   /** `previous` is the voter that this one replaces on a reload. */
   constructor(options: OutageVoterOptions, previous?: OutageVoter) {
@@ -38,6 +50,7 @@ export class OutageVoter {
       this.#lastHeartbeatMs = previous.#lastHeartbeatMs;
       this.#lastVoteMs = previous.#lastVoteMs;
       this.#lastMajorityMs = previous.#lastMajorityMs;
+      this.#lastMajority = previous.#lastMajority;
     } else if (options.countdownAgeMs !== undefined) {
       this.#lastHeartbeatMs = options.clock.now() - options.countdownAgeMs;
     }
@@ -47,9 +60,10 @@ export class OutageVoter {
     this.#lastHeartbeatMs = atMs;
   }
 
-  /** Records that a majority voted for an outage at this machine's request. */
-  recordMajority(atMs: number): void {
+  /** Records that a majority voted for an outage, in a poll that started at `atMs`. */
+  recordMajority(atMs: number, majority?: Omit<Majority, 'ageMs'>): void {
     this.#lastMajorityMs = atMs;
+    this.#lastMajority = majority;
   }
 
   /** Votes for an outage if heartbeats have stopped. A machine that has never registered does not vote. */
@@ -59,7 +73,12 @@ export class OutageVoter {
     const heartbeatAgeMs = nowMs - (this.#lastHeartbeatMs ?? nowMs);
     if (heartbeatAgeMs < ttlMs * voteAfterFraction) return this.read();
     this.#lastVoteMs = nowMs;
-    return { ...this.read(), isolatedMs: Math.min(heartbeatAgeMs, nowMs - this.#lastMajorityMs) };
+    const ageMs = nowMs - this.#lastMajorityMs;
+    return {
+      ...this.read(),
+      isolatedMs: Math.min(heartbeatAgeMs, ageMs),
+      ...(this.#lastMajority && { majority: { ...this.#lastMajority, ageMs } }),
+    };
   }
 
   read(): OutageVote {
@@ -72,10 +91,22 @@ export class OutageVoter {
 export function decodeVote(text: string, machineId: string): OutageVote | undefined {
   try {
     const vote = JSON.parse(text) as Readonly<Record<string, unknown>>;
-    const { hasVoted, isolatedMs } = vote;
+    const { hasVoted, isolatedMs, majority } = vote;
     if (vote['machineId'] !== machineId || typeof hasVoted !== 'boolean') return undefined;
-    return { machineId, hasVoted, ...(typeof isolatedMs === 'number' && { isolatedMs }) };
+    return {
+      machineId,
+      hasVoted,
+      ...(typeof isolatedMs === 'number' && { isolatedMs }),
+      ...(isMajority(majority) && { majority }),
+    };
   } catch {
     return undefined;
   }
+}
+
+function isMajority(value: unknown): value is Majority {
+  const { ageMs, voteCount, isolatedMaxMs } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  return [ageMs, voteCount, isolatedMaxMs].every(
+    (field) => typeof field === 'number' && field >= 0,
+  );
 }

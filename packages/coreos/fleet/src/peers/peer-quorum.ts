@@ -2,12 +2,15 @@
 // from one that only it cannot reach. An agent keeps its units without the store if more than half
 // of the machines vote for an outage. An engine reschedules units if at least half have not voted.
 // Those two groups would share a machine, so both cannot happen at once.
+//
+// If every machine polled every other, an outage would overload a large cluster. So there, a few
+// coordinators poll, and the other machines ask them for the result.
 import type { Transport } from '@corral/etcd-client';
 import type { Clock } from '@corral/kit';
 import type { Machine } from '../model/snapshot.js';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { decodeVote, outageVotePath } from './outage-voter.js';
-import type { OutageVote, OutageVoter } from './outage-voter.js';
+import type { Majority, OutageVote, OutageVoter } from './outage-voter.js';
 import { peerUrl } from './peer-url.js';
 
 export type PeerQuorumOptions = {
@@ -28,6 +31,16 @@ type Peer = Pick<Machine, 'id' | 'publicIp' | 'isEngineDisabled' | 'canVote'>;
 
 /** How long a machine that is gone still counts, because it may return on the other side of a partition. */
 const peerMemoryMs = 3_600_000;
+/** Up to this many machines all poll for themselves. */
+const directPollMachinesMax = 8;
+const coordinatorCount = 3;
+/**
+ * Fractions of the TTL since a machine's last heartbeat or majority. After the first, it asks the
+ * coordinators. After the second, it also polls for itself, because they may be down or still reach the store.
+ */
+const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
+/** How many times per TTL a machine may fall back to its own poll. */
+const fallbacksPerTtl = 8;
 
 export class PeerQuorum {
   readonly #options: PeerQuorumOptions;
@@ -35,6 +48,7 @@ export class PeerQuorum {
   /** The machines whose last response to this engine admitted a vote. */
   readonly #knownVoters = new Set<string>();
   readonly #unsubscribeView: () => void;
+  #lastFallbackMs = -Infinity;
 
   /** `previous` is the instance that this one replaces on a reload. */
   constructor(options: PeerQuorumOptions, previous?: PeerQuorum) {
@@ -60,25 +74,23 @@ export class PeerQuorum {
     this.#options.voter.recordHeartbeat(atMs);
   }
 
-  /** If this resolves to true, no engine reschedules units within one TTL from the call. */
-  async confirmOutage(): Promise<boolean> {
-    if (!this.hasPeers) return false;
+  /** Returns the start of a poll that was won. No engine reschedules units within one TTL from then. */
+  async confirmOutage(): Promise<number | undefined> {
+    if (!this.hasPeers) return undefined;
     const { voter, clock, ttlMs } = this.#options;
-    const startMs = clock.now();
+    const nowMs = clock.now();
     const { isolatedMs } = voter.cast();
-    if (isolatedMs === undefined) return false;
-    const peers = [...this.#peers.values()];
-    // Engines may have forgotten a machine that was cut off much earlier, so its vote binds nobody.
-    const isolatedMaxMs = isolatedMs + ttlMs / 2;
-    const isOutage = await reachesCount(
-      this.#outageQuorum(peers.length + 1) - 1,
-      peers.map(async (peer) => {
-        const vote = await this.#request('POST', peer);
-        return vote?.isolatedMs !== undefined && vote.isolatedMs <= isolatedMaxMs;
-      }),
-    );
-    if (isOutage) voter.recordMajority(startMs);
-    return isOutage;
+    if (isolatedMs === undefined) return undefined;
+    const coordinators = this.#selectCoordinators();
+    if (coordinators === undefined) return this.#poll(isolatedMs);
+    if (isolatedMs < ttlMs * askFraction) return undefined;
+    if (
+      isolatedMs < ttlMs * fallbackFraction ||
+      nowMs - this.#lastFallbackMs < ttlMs / fallbacksPerTtl
+    )
+      return this.#adoptMajority(coordinators, isolatedMs);
+    this.#lastFallbackMs = nowMs;
+    return this.#poll(isolatedMs);
   }
 
   /**
@@ -110,6 +122,76 @@ export class PeerQuorum {
   close(): void {
     this.#unsubscribeView();
     this.#options.transport.close();
+  }
+
+  /** Returns the registered voters with the lowest IDs, or undefined if this machine polls for itself. */
+  #selectCoordinators(): readonly Peer[] | undefined {
+    if (this.#peers.size < directPollMachinesMax) return undefined;
+    const peers = [...this.#peers.values()];
+    const updatedMs = Math.max(...peers.map(({ lastSeenMs }) => lastSeenMs));
+    const coordinators = peers
+      .filter(
+        ({ id, canVote, lastSeenMs }) =>
+          id < this.#options.machineId && canVote === true && lastSeenMs === updatedMs,
+      )
+      .sort((a, b) => (a.id < b.id ? -1 : 1));
+    return coordinators.length < coordinatorCount
+      ? undefined
+      : coordinators.slice(0, coordinatorCount);
+  }
+
+  async #poll(isolatedMs: number): Promise<number | undefined> {
+    const { voter, clock } = this.#options;
+    const startMs = clock.now();
+    const majority = { voteCount: 1, isolatedMaxMs: isolatedMs };
+    const isOutage = await reachesCount(
+      this.#outageQuorum(this.#peers.size + 1) - 1,
+      [...this.#peers.values()].map(async (peer) => {
+        const vote = await this.#request('POST', peer);
+        if (vote?.isolatedMs === undefined || !this.#isBinding(vote.isolatedMs, isolatedMs))
+          return false;
+        majority.voteCount += 1;
+        majority.isolatedMaxMs = Math.max(majority.isolatedMaxMs, vote.isolatedMs);
+        return true;
+      }),
+    );
+    if (!isOutage) return undefined;
+    voter.recordMajority(startMs, { ...majority });
+    return startMs;
+  }
+
+  /** Accepts a coordinator's majority if it is new, and the same votes would have won a poll of this machine. */
+  async #adoptMajority(
+    coordinators: readonly Peer[],
+    isolatedMs: number,
+  ): Promise<number | undefined> {
+    const { voter, clock } = this.#options;
+    // The age was measured later than this, so the poll is taken to be older than it is.
+    const startMs = clock.now();
+    const accepted: Majority[] = [];
+    await reachesCount(
+      1,
+      coordinators.map(async (peer) => {
+        const { majority } = (await this.#request('POST', peer)) ?? {};
+        if (majority === undefined) return false;
+        const { ageMs, voteCount, isolatedMaxMs } = majority;
+        const isAccepted =
+          ageMs < isolatedMs &&
+          voteCount >= this.#outageQuorum(this.#peers.size + 1) &&
+          this.#isBinding(isolatedMaxMs + ageMs, isolatedMs);
+        if (isAccepted) accepted.push(majority);
+        return isAccepted;
+      }),
+    );
+    const [majority] = accepted;
+    if (majority === undefined) return undefined;
+    voter.recordMajority(startMs - majority.ageMs, majority);
+    return startMs - majority.ageMs;
+  }
+
+  /** Engines may have forgotten a machine that was cut off much earlier than this one, so its vote binds nobody. */
+  #isBinding(voterIsolatedMs: number, isolatedMs: number): boolean {
+    return voterIsolatedMs <= isolatedMs + this.#options.ttlMs / 2;
   }
 
   #remember(machines: ReadonlyMap<string, Machine>): void {

@@ -6,7 +6,12 @@ import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { EtcdMemberProber } from '../../src/agent/etcd-member-prober.js';
 
-type Stub = { readonly url: string; leaderStatus: () => number | undefined; stop(): Promise<void> };
+type Stub = {
+  readonly url: string;
+  leaderStatus: () => number | undefined;
+  members: readonly object[];
+  stop(): Promise<void>;
+};
 
 /**
  * Starts a stub etcd member with this ID. It responds to /v2/members/leader with the HTTP status
@@ -18,6 +23,10 @@ async function startStub(id: string): Promise<Stub> {
       response.end(`{"name":"s","id":"${id}"}`);
       return;
     }
+    if (request.url === '/v2/members') {
+      response.end(JSON.stringify({ members: stub.members }));
+      return;
+    }
     const status = stub.leaderStatus();
     if (status === undefined) return;
     response.statusCode = status;
@@ -27,6 +36,7 @@ async function startStub(id: string): Promise<Stub> {
   const stub: Stub = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     leaderStatus: () => 200,
+    members: [],
     async stop() {
       server.closeAllConnections();
       if (server.listening) await new Promise((resolve) => server.close(resolve));
@@ -60,6 +70,20 @@ it('distinguishes serving, leaderless, stopped and silent members', async () => 
   silent!.leaderStatus = () => undefined;
 
   expect(await members.probeAll()).toEqual(['has a leader', 'has no leader', 'refused', 'silent']);
+});
+
+it('counts the members that joined since the last refresh, once each', async () => {
+  const [a, b, joined] = await Promise.all([startStub('a1'), startStub('b2'), startStub('c3')]);
+  const members = createStoreMembers(() => [member('a1', a.url), member('b2', b.url)]);
+  await members.refresh();
+
+  for (const stub of [a, b]) {
+    stub.members = [{ id: 'a1' }, { id: 'b2' }, { id: 'c3', clientURLs: [joined.url] }];
+    stub.leaderStatus = () => 503;
+  }
+
+  expect(await members.probeAll()).toEqual(['has no leader', 'has no leader', 'silent']);
+  expect(await members.probeAll()).toEqual(['has no leader', 'has no leader', 'has a leader']);
 });
 
 it('reports a member as refused only at a URL where it has responded before', async () => {

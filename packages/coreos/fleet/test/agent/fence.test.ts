@@ -26,33 +26,68 @@ class PausableClock extends ManualClock {
   }
 }
 
-/** Starts the fence of a machine that is cut off. The result collects the times at which it stops units. */
-function startFence(clock: Clock, savedAgeMs?: number): readonly number[] {
+type StartedFence = Record<'stopTimesMs' | 'probeTimesMs' | 'refreshTimesMs', readonly number[]> & {
+  readonly fence: Fence;
+};
+
+/** Starts the fence of a machine that reaches no member. The result collects the times of its actions. */
+function startFence(clock: Clock, savedAgeMs?: number, hasPeers = true): StartedFence {
   const stopTimesMs: number[] = [];
+  const probeTimesMs: number[] = [];
+  const refreshTimesMs: number[] = [];
   const fence = new Fence({
     clock,
     ttlMs,
     logger: silentLogger,
     members: {
-      refresh: () => Promise.resolve(),
-      probeAll: () => Promise.resolve(['silent']),
+      isComplete: true,
+      refresh: () => Promise.resolve(void refreshTimesMs.push(clock.now())),
+      probeAll: () => {
+        probeTimesMs.push(clock.now());
+        return Promise.resolve(['silent']);
+      },
       close: () => undefined,
     },
-    peers: { hasPeers: true, confirmOutage: () => Promise.resolve(false) },
+    peers: { hasPeers, confirmOutage: () => Promise.resolve(undefined) },
     storage: { ageMs: () => savedAgeMs, keep: () => undefined },
     onFence: () => Promise.resolve(void stopTimesMs.push(clock.now())),
   });
   onTestFinished(() => fence.close());
-  return stopTimesMs;
+  return { fence, stopTimesMs, probeTimesMs, refreshTimesMs };
 }
 
 describe('Fence', () => {
+  it('probes the members only while that can still prove an outage in time', async () => {
+    const clock = new ManualClock();
+    const { fence, probeTimesMs } = startFence(clock);
+    fence.recordHeartbeat(0);
+
+    await clock.advance(5 * ttlMs);
+
+    expect(probeTimesMs).toEqual([0, 3_000, 3_500, 4_000, 4_500, 5_000]);
+  });
+
+  it.each([
+    [true, 2],
+    [false, 12],
+  ])('with peers: %s, lists the members %i times in two TTLs', async (hasPeers, count) => {
+    const clock = new ManualClock();
+    const { fence, refreshTimesMs } = startFence(clock, undefined, hasPeers);
+
+    while (clock.now() < 2 * ttlMs) {
+      fence.recordHeartbeat(clock.now());
+      await clock.advance(ttlMs / 6);
+    }
+
+    expect(refreshTimesMs).toHaveLength(count);
+  });
+
   it.each([
     [4_000, countdownMs - 4_000],
     [20_000, 0],
   ])('continues a countdown that an earlier daemon began %i ms ago', async (ageMs, stopMs) => {
     const clock = new ManualClock();
-    const stopTimesMs = startFence(clock, ageMs);
+    const { stopTimesMs } = startFence(clock, ageMs);
 
     await clock.advance(countdownMs);
 
@@ -64,7 +99,7 @@ describe('Fence', () => {
     [30_000, 30_000],
   ])('counts a pause of %i ms toward the countdown', async (pauseMs, stopMs) => {
     const clock = new PausableClock();
-    const stopTimesMs = startFence(clock);
+    const { stopTimesMs } = startFence(clock);
 
     await clock.pause(pauseMs);
     await clock.advance(countdownMs);

@@ -30,3 +30,29 @@ it.each([
 
   expect(problems).toEqual([expected]);
 });
+
+it('repeats a heartbeat that gets no response, and leaves only after both have ended', async () => {
+  const clock = new ManualClock();
+  const durationsMs = [20_000, 100];
+  const beatsMs: number[] = [];
+  let leftAtMs: number | undefined;
+  const sender = new HeartbeatSender({
+    presence: {
+      announce: () => Promise.resolve(true),
+      renew: () => clock.sleep(durationsMs.shift() ?? 0),
+      leave: () => Promise.resolve(void (leftAtMs = clock.now())),
+    },
+    machine: () => ({ id: 'm1' }) as Machine,
+    ttlMs: 30_000,
+    clock,
+    logger: silentLogger,
+    onBeat: (atMs) => beatsMs.push(atMs),
+    onAlive: () => undefined,
+  });
+
+  await clock.advance(17_000);
+  await Promise.all([sender.close(), clock.advance(10_000)]);
+
+  expect(beatsMs).toEqual([0, 11_000, 16_000]);
+  expect(leftAtMs).toBe(25_000);
+});

@@ -8,7 +8,6 @@ import { freePort } from '@corral/kit/testing';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createReportsApi } from '../../src/api/server.js';
 import { MachineReports } from '../../src/fleetd/unit-reports.js';
-import { OutageVoter } from '../../src/peers/outage-voter.js';
 import { TestCluster } from '../support/cluster.js';
 import { createTempDir } from '../support/temp-dir.js';
 import { useStore } from '../support/store.js';
@@ -50,8 +49,7 @@ afterEach(() => void vi.unstubAllEnvs());
 async function connectRemotely(): Promise<MachineReports> {
   const { registry } = cluster;
   const apiOptions = { registry, clock: systemClock, logger: silentLogger, version: '1.0.0' };
-  const voter = new OutageVoter({ machineId: 'm1', clock: systemClock, ttlMs: 30_000 });
-  const app = createReportsApi({ ...apiOptions, voter, reports: createReports('m1') });
+  const app = createReportsApi({ ...apiOptions, reports: createReports('m1') });
   await app.listen({ host: '127.0.0.1', port: 0 });
   onTestFinished(() => app.close());
   return createReports('m2', (app.server.address() as AddressInfo).port);

@@ -70,7 +70,11 @@ class Machines {
     this.sendHeartbeats(connected);
   }
 
-  keepsUnits(id: string): Promise<boolean> {
+  async keepsUnits(id: string): Promise<boolean> {
+    return (await this.confirmOutage(id)) !== undefined;
+  }
+
+  confirmOutage(id: string): Promise<number | undefined> {
     return this.#quorums.get(id)!.confirmOutage();
   }
 
@@ -172,6 +176,60 @@ describe('an agent without the store', () => {
     await machines.advance(ttlMs / 2, []);
 
     expect(await machines.keepsUnits('m1')).toBe(isForgotten);
+  });
+});
+
+describe('in a large cluster', () => {
+  const count = 40;
+  const ids = Array.from({ length: count }, (_, i) => `m${i + 1}`).sort();
+  const coordinators = ids.slice(0, 3);
+
+  it('all machines keep their units with a few requests each', async () => {
+    const machines = new Machines(count);
+    await machines.advance(ttlMs / 2, []);
+
+    for (const id of ids) expect(await machines.keepsUnits(id), id).toBe(true);
+
+    expect(machines.timeoutsMs.length).toBeLessThan(6 * count);
+  });
+
+  it("a coordinator's majority counts once, from the start of its poll", async () => {
+    const machines = new Machines(count);
+    await machines.advance(ttlMs / 3, []);
+    await machines.keepsUnits('m1');
+    await machines.advance(ttlMs / 6, []);
+
+    expect(await machines.confirmOutage('m9')).toBe(ttlMs / 3);
+    await machines.advance(ttlMs / 6, []);
+    expect(await machines.confirmOutage('m9')).toBeUndefined();
+  });
+
+  it('a machine rejects a majority that lost the store much earlier', async () => {
+    const machines = new Machines(count);
+    await machines.advance(ttlMs, ['m9']);
+    await machines.advance(ttlMs / 3, []);
+
+    expect([await machines.keepsUnits('m1'), await machines.keepsUnits('m9')]).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('a machine rejects a majority of fewer machines than it knows', async () => {
+    const machines = new Machines(count);
+    await machines.advance(ttlMs / 3, []);
+    await machines.keepsUnits('m1');
+
+    machines.register([...ids, ...ids.map((id) => `new-${id}`)]);
+
+    expect(await machines.keepsUnits('m9')).toBe(false);
+  });
+
+  it('a machine polls for itself in time if the coordinators still reach the store', async () => {
+    const machines = new Machines(count);
+    await machines.advance((ttlMs * 2) / 3, coordinators);
+
+    expect(await machines.keepsUnits('m9')).toBe(true);
   });
 });
 

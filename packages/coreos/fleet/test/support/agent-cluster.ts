@@ -61,6 +61,7 @@ export class AgentCluster extends TestCluster {
     const view = new ClusterView({ ...shared, verifyIntervalMs: 10_000, enableWatches: true });
     const store: TestMachine['store'] = { probeResults: ['silent', 'silent', 'silent'] };
     const storeMembers = {
+      isComplete: true,
       refresh: () => Promise.resolve(),
       probeAll: () => Promise.resolve(store.probeResults),
       close: () => undefined,
@@ -68,7 +69,8 @@ export class AgentCluster extends TestCluster {
     const peers = {
       hasPeers: false,
       isOutage: false,
-      confirmOutage: (): Promise<boolean> => Promise.resolve(peers.isOutage),
+      confirmOutage: (): Promise<number | undefined> =>
+        Promise.resolve(peers.isOutage ? clock.now() : undefined),
       recordHeartbeat: () => undefined,
     };
     const agent = new Agent({

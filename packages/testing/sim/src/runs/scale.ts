@@ -106,7 +106,7 @@ const faultFreeSettings = {
 } as const satisfies Partial<SimOptions>;
 
 function defaultFleetOptions(machines: number): FleetOptions {
-  return { machines, ttlMs: 30_000, engineIntervalMs: 2_000, isFencing: false, faults: [] };
+  return { machines, ttlMs: 30_000, engineIntervalMs: 2_000, isFencing: true, faults: [] };
 }
 
 export function describeScale({

@@ -55,14 +55,21 @@ it("reschedules a lost machine's units within 5 seconds of its TTL expiring", as
   expect(counts.get('unit of a lost machine')).toBeGreaterThan(0);
 });
 
-it.each([4002, 0])(
-  'keeps units running without a quorum (reports port %i)',
-  async (reportsPort) => {
+it.each([
+  [4002, 4],
+  [0, 4],
+  [4002, 12],
+])(
+  'keeps units running without a quorum (reports port %i, %i machines)',
+  async (reportsPort, machines) => {
     const faults = ['store without majority'] as const;
     // With this seed, the outage is long enough that units would stop if fleetd did not recognize the
     // loss of quorum.
     const { failure, counts } = await runSeed(9, {
-      change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, reportsPort, faults } }),
+      change: profile('fleet', {
+        ...noStoreFaults,
+        fleet: { ...fleet, reportsPort, machines, faults },
+      }),
     });
 
     expect(failure).toBeUndefined();
