@@ -11,6 +11,7 @@ import { Placements } from '../../src/registry/placements.js';
 import { TestCluster } from '../support/cluster.js';
 import { StoreConnection } from '../support/store-connection.js';
 import { useStore } from '../support/store.js';
+import { digestOf } from '../../src/registry/digest.js';
 
 const client = useStore();
 let cluster: TestCluster;
@@ -56,7 +57,7 @@ function startEngine(
     prefix,
     clock,
     logger,
-    verifyIntervalMs: 10_000,
+    verifyIntervalMs: 60_000,
     enableWatches: true,
     machineId,
   });
@@ -89,7 +90,44 @@ const waitFor = (assertion: () => Promise<void>): Promise<void> =>
 const waitForLeader = (machineId: string): Promise<void> =>
   waitFor(async () => expect((await cluster.registry.snapshot()).lease?.machineId).toBe(machineId));
 
+it.each([
+  ['a standby engine checks the lease in every round', 'm3', 8],
+  ['another engine does not check the lease before it would expire', 'm4', 0],
+])('%s', async (_, machineId, readCount) => {
+  for (const id of ['m1', 'm2', 'm3', 'm4']) await cluster.addMachine(id);
+  const keys = new EngineLeaseStore({ etcd: client(), prefix: cluster.prefix });
+  const index = await keys.acquire({ machineId: 'm1', version: 1, ttlMs: 600_000 }, undefined);
+  const clock = new ManualClock();
+  const { connection } = startEngine(machineId, { clock, intervalMs: 500, leaseMs: 8_000 });
+  const countLeaseRequests = async (roundCount: number): Promise<number> => {
+    for (let round = 0; round < roundCount; round += 1) {
+      await clock.advance(500);
+      await connection.waitUntilIdle();
+    }
+    return connection.requestedKeys.splice(0).filter((key) => key.includes('/lease/')).length;
+  };
+  await countLeaseRequests(3);
+
+  expect(await countLeaseRequests(8)).toBe(readCount);
+
+  await keys.release(index!);
+  await countLeaseRequests(8);
+  expect((await keys.read())?.machineId).toBe(machineId);
+});
+
 describe('the leading engine', () => {
+  it('publishes the digest of its view in the lease', async () => {
+    await cluster.addMachine('m1');
+    await cluster.submit('a.service', 'launched');
+    const keys = new EngineLeaseStore({ etcd: client(), prefix: cluster.prefix });
+
+    startEngine('m1', { leaseMs: 60_000 }).connection.hangsWatches = true;
+
+    await waitFor(async () => expect(await readPlacements()).toEqual({ 'a.service': 'm1' }));
+    const digest = digestOf(await cluster.registry.assignments());
+    await waitFor(async () => expect(await keys.readDigest()).toMatchObject({ digest }));
+  });
+
   it('places units and moves them as the cluster changes', async () => {
     await Promise.all([cluster.addMachine('m1'), cluster.addMachine('m2')]);
     startEngine('m1');

@@ -10,6 +10,11 @@ export class StoreConnection {
   cutKeys: RegExp | undefined;
   /** If set, requests on a cut connection hang until this resolves. */
   stall: Promise<void> | undefined;
+  /** While set, a watch that gets an event hangs for good, as on a broken connection. */
+  hangsWatches = false;
+  hangingWatchCount = 0;
+  /** The key of each request, except for watches. */
+  readonly requestedKeys: string[] = [];
   #inFlight = 0;
 
   constructor(client: EtcdClient) {
@@ -20,7 +25,7 @@ export class StoreConnection {
           this.#send(String(args[0]), () => method.apply(target, args));
       },
     });
-    this.etcd = { keys, watch: (key, options) => client.watch(key, options) };
+    this.etcd = { keys, watch: (key, options) => this.#relay(client.watch(key, options)) };
   }
 
   /** Resolves when no request is in flight, and the last response has not triggered another one. */
@@ -31,7 +36,18 @@ export class StoreConnection {
     }
   }
 
+  async *#relay(events: ReturnType<EtcdClient['watch']>): ReturnType<EtcdClient['watch']> {
+    for await (const event of events) {
+      if (this.hangsWatches) {
+        this.hangingWatchCount += 1;
+        await new Promise(() => undefined);
+      }
+      yield event;
+    }
+  }
+
   async #send(key: string, request: () => Promise<unknown>): Promise<unknown> {
+    this.requestedKeys.push(key);
     if (this.isCut || this.cutKeys?.test(key) === true) {
       await this.stall;
       throw new ClientError('E_NO_ENDPOINT', 'the connection is cut');
