@@ -73,7 +73,13 @@ export class LoadedUnits {
     try {
       await this.#options.units.load(name, file.text);
       this.#needsReload = true;
-      this.#update(name, { job, hash: file.hash, isStarted, problem: undefined });
+      this.#update(name, {
+        job,
+        hash: file.hash,
+        isStarted,
+        problem: undefined,
+        ...findCompletedRequest(job),
+      });
     } catch (error) {
       this.#recordProblem(name, { job }, error);
     }
@@ -226,6 +232,13 @@ export class LoadedUnits {
     }
     this.#update(name, { ...change, problem });
   }
+}
+
+/** Marks the start request behind a completed run as fulfilled. A later request belongs to the next run. */
+function findCompletedRequest(job: Job): Partial<UnitRecord> {
+  const generation = job.startRequest?.generation ?? Infinity;
+  const isFulfilled = hasCompletedRun(job) && generation < Number(job.run?.id);
+  return isFulfilled ? { asked: generation, fulfilled: generation } : {};
 }
 
 function hasCompletedRun(job: Job | undefined): boolean {

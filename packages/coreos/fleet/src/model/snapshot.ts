@@ -50,7 +50,7 @@ export type Job = {
  * not repeated.
  */
 export type Run = {
-  /** Identifies the run. It changes whenever the unit's target state changes. */
+  /** The store's index at which the unit's target state was last written. */
   readonly id: string;
   readonly isCompleted: boolean;
 };

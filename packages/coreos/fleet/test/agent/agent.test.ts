@@ -465,31 +465,35 @@ describe('an agent that cannot reach the store', () => {
 describe('oneshot units', () => {
   const text = 'Type=oneshot\n';
 
-  it('does not rerun a completed oneshot on another machine unless a user starts it', async () => {
-    await cluster.launch('a.service', { on: 'm1', text });
-    const first = cluster.start('m1');
-    await cluster.advanceUntil(async () => {
-      const { jobs } = await cluster.registry.assignments();
-      expect(jobs.get('a.service')?.run?.isCompleted).toBe(true);
-    });
-    await first.crash();
-    await cluster.unplace('a.service', 'm1');
-    await cluster.place('a.service', 'm2');
+  it.each([false, true])(
+    'reruns a completed oneshot on another machine only if a user starts it (earlier start request: %s)',
+    async (hasRequest) => {
+      await cluster.launch('a.service', { on: 'm1', text });
+      if (hasRequest) await cluster.registry.startUnit('a.service', 'start');
+      const first = cluster.start('m1');
+      await cluster.advanceUntil(async () => {
+        const { jobs } = await cluster.registry.assignments();
+        expect(jobs.get('a.service')?.run?.isCompleted).toBe(true);
+      });
+      await first.crash();
+      await cluster.unplace('a.service', 'm1');
+      await cluster.place('a.service', 'm2');
 
-    const { units, connection } = cluster.start('m2');
-    await cluster.advanceUntil(async () =>
-      expect(await readStates('a.service')).toContain('m2 loaded inactive'),
-    );
-    connection.isCut = true;
-    await cluster.advance(31_000);
-    connection.isCut = false;
-    await cluster.advance(11_000, connection);
-    const callsAfterMove = [...units.calls];
-    await cluster.registry.startUnit('a.service', 'start');
-    await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
+      const { units, connection } = cluster.start('m2');
+      await cluster.advanceUntil(async () =>
+        expect(await readStates('a.service')).toContain('m2 loaded inactive'),
+      );
+      connection.isCut = true;
+      await cluster.advance(31_000);
+      connection.isCut = false;
+      await cluster.advance(11_000, connection);
+      const callsAfterMove = [...units.calls];
+      await cluster.registry.startUnit('a.service', 'start');
+      await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
 
-    expect(callsAfterMove).toEqual(['load a.service', 'daemon-reload']);
-  });
+      expect(callsAfterMove).toEqual(['load a.service', 'daemon-reload']);
+    },
+  );
 
   it('runs a oneshot with RemainAfterExit= again on each new machine', async () => {
     await cluster.launch('a.service', { on: 'm1', text: `${text}RemainAfterExit=yes\n` });
