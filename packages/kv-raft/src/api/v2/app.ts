@@ -45,6 +45,7 @@ import type { AuthRouteOptions } from './auth/auth-routes.js';
 import type { StatusOptions } from './admin/status-routes.js';
 import type { PprofHandler } from './admin/pprof-routes.js';
 import type { ResponseSink } from './http/response-stream.js';
+import { ReadPacer } from './keys/read-pacer.js';
 
 export type AppOptions = {
   readonly backend: Backend;
@@ -106,7 +107,16 @@ export class App implements FastPathHandler {
     });
     this.#passwords = passwords;
     const largeResponses = new LargeResponses({ clock, defer });
-    this.#keysOptions = { backend, clock, watches, largeResponses, gate, limits, requestLinter };
+    this.#keysOptions = {
+      backend,
+      clock,
+      watches,
+      largeResponses,
+      readPacer: new ReadPacer(defer),
+      gate,
+      limits,
+      requestLinter,
+    };
     this.#authOptions = { backend, gate, changes: new AuthManager(backend, passwords), logger };
     this.#statusOptions = {
       backend,

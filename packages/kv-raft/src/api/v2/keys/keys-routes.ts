@@ -30,12 +30,14 @@ import { identifySender } from '../http/sender.js';
 import { ServerResponseSink, markAsWatch } from '../http/response-stream.js';
 import type { ResponseSink } from '../http/response-stream.js';
 import type { WatchManager } from './watches.js';
+import type { ReadPacer } from './read-pacer.js';
 
 export type KeysOptions = {
   readonly backend: Backend;
   readonly clock: Clock;
   readonly watches: WatchManager;
   readonly largeResponses: LargeResponses;
+  readonly readPacer: ReadPacer;
   readonly gate: Authorizer;
   readonly limits: RequestLimits;
   readonly requestLinter: RequestLinter;
@@ -179,7 +181,7 @@ function executeRead(
   if (params.quorum && method === 'GET') {
     return backend.readBarrier().then((barrier) => {
       if (!barrier.ok) return apiErrorResponse(backend, failureToApiError(barrier.failure));
-      return readNode(options, key, params);
+      return options.readPacer.run(() => readNode(options, key, params));
     });
   }
   return params.wait ? { watch: params, key } : readNode(options, key, params);
