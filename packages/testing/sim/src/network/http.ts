@@ -59,6 +59,7 @@ class FakeResponse extends EventEmitter {
   destroyed = false;
   shouldKeepAlive = true;
   readonly writableLength = 0;
+  readonly writableNeedDrain = false;
   readonly #process: SimProcess;
   readonly #handler: ResponseHandler;
   readonly #headers = new Map<string, string>();
