@@ -58,6 +58,7 @@ export class Fence {
   #isFenced = false;
   #lastHeartbeatMs = -Infinity;
   #membersRefreshedMs = -Infinity;
+  #hasRefreshFailed = false;
   #outage: Outage | undefined;
   #isOutageLogged = false;
 
@@ -117,7 +118,7 @@ export class Fence {
   get #isMemberListDue(): boolean {
     const { members, peers, ttlMs } = this.#options;
     const ageMs = this.#lastHeartbeatMs - this.#membersRefreshedMs;
-    return ageMs > (peers.hasPeers && members.isComplete ? ttlMs : 0);
+    return ageMs > (peers.hasPeers && members.isComplete && !this.#hasRefreshFailed ? ttlMs : 0);
   }
 
   async #check(): Promise<void> {
@@ -126,7 +127,9 @@ export class Fence {
       this.#outage = undefined;
       if (!this.#isMemberListDue) return;
       this.#membersRefreshedMs = this.#lastHeartbeatMs;
+      this.#hasRefreshFailed = true;
       await members.refresh();
+      this.#hasRefreshFailed = false;
       return;
     }
     // Probes add to the load of a slow store, so send only those that can still prove an outage in time.

@@ -130,6 +130,7 @@ export class Engine {
     const leadingSinceMs = this.#updateRole();
     // A view from before this engine led may rest on the events of a lagging member.
     if (leadingSinceMs === undefined || view.readAtMs < leadingSinceMs) return;
+    view.refreshIfBehind(leadership.leaseIndex ?? 0);
     const cluster = view.latest;
     if (cluster === undefined || cluster === this.#scheduledCluster) return;
     await this.metrics.measureRound(clock, () => this.#schedule(cluster));

@@ -41,6 +41,11 @@ export class LeaderElection {
     return this.#leaseIndex !== undefined && now >= this.#leadsFromMs && now < this.#leadsUntilMs;
   }
 
+  /** The store's index at this engine's last renewal. */
+  get leaseIndex(): number | undefined {
+    return this.#leaseIndex;
+  }
+
   /** The engine that held the lease at the last attempt, if that was another one. */
   get otherLeader(): OtherLeader | undefined {
     return this.#otherLeader;

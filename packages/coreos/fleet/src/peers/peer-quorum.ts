@@ -33,10 +33,11 @@ type Peer = Pick<Machine, 'id' | 'publicIp' | 'isEngineDisabled' | 'canVote'>;
 const peerMemoryMs = 3_600_000;
 /** Up to this many machines all poll for themselves. */
 const directPollMachinesMax = 8;
-const coordinatorCount = 3;
+/** The number of coordinators. As many are added whenever none of them casts a vote. */
+const coordinatorStep = 3;
 /**
  * Fractions of the TTL since a machine's last heartbeat or majority. After the first, it asks the
- * coordinators. After the second, it also polls for itself, because they may be down or still reach the store.
+ * coordinators. After the second, it also polls for itself, because they may reach fewer machines.
  */
 const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
 /** How many times per TTL a machine may fall back to its own poll. */
@@ -48,6 +49,7 @@ export class PeerQuorum {
   /** The machines whose last response to this engine admitted a vote. */
   readonly #knownVoters = new Set<string>();
   readonly #unsubscribeView: () => void;
+  #coordinatorCount = coordinatorStep;
   #lastFallbackMs = -Infinity;
 
   /** `previous` is the instance that this one replaces on a reload. */
@@ -72,6 +74,7 @@ export class PeerQuorum {
   /** Records a successful heartbeat, which ends this machine's part in an outage. */
   recordHeartbeat(atMs: number): void {
     this.#options.voter.recordHeartbeat(atMs);
+    this.#coordinatorCount = coordinatorStep;
   }
 
   /** Returns the start of a poll that was won. No engine reschedules units within one TTL from then. */
@@ -135,9 +138,9 @@ export class PeerQuorum {
           id < this.#options.machineId && canVote === true && lastSeenMs === updatedMs,
       )
       .sort((a, b) => (a.id < b.id ? -1 : 1));
-    return coordinators.length < coordinatorCount
+    return coordinators.length < this.#coordinatorCount
       ? undefined
-      : coordinators.slice(0, coordinatorCount);
+      : coordinators.slice(0, this.#coordinatorCount);
   }
 
   async #poll(isolatedMs: number): Promise<number | undefined> {
@@ -156,11 +159,12 @@ export class PeerQuorum {
       }),
     );
     if (!isOutage) return undefined;
-    voter.recordMajority(startMs, { ...majority });
+    // Late votes still add to `majority`, for machines that know more peers and so need more votes.
+    voter.recordMajority(startMs, majority);
     return startMs;
   }
 
-  /** Accepts a coordinator's majority if it is new, and the same votes would have won a poll of this machine. */
+  /** Accepts a coordinator's majority if it extends the countdown, and the same votes would have won a poll of this machine. */
   async #adoptMajority(
     coordinators: readonly Peer[],
     isolatedMs: number,
@@ -169,10 +173,12 @@ export class PeerQuorum {
     // The age was measured later than this, so the poll is taken to be older than it is.
     const startMs = clock.now();
     const accepted: Majority[] = [];
+    let voterCount = 0;
     await reachesCount(
       1,
       coordinators.map(async (peer) => {
-        const { majority } = (await this.#request('POST', peer)) ?? {};
+        const { majority, hasVoted } = (await this.#request('POST', peer)) ?? {};
+        if (hasVoted === true) voterCount += 1;
         if (majority === undefined) return false;
         const { ageMs, voteCount, isolatedMaxMs } = majority;
         const isAccepted =
@@ -183,6 +189,7 @@ export class PeerQuorum {
         return isAccepted;
       }),
     );
+    if (voterCount === 0) this.#coordinatorCount += coordinatorStep;
     const [majority] = accepted;
     if (majority === undefined) return undefined;
     voter.recordMajority(startMs - majority.ageMs, majority);
@@ -198,8 +205,9 @@ export class PeerQuorum {
     const { machineId, port, clock } = this.#options;
     if (port === 0) return;
     const nowMs = clock.now();
-    for (const [id, machine] of machines) {
-      if (id !== machineId) this.#peers.set(id, { ...machine, lastSeenMs: nowMs });
+    for (const { id, publicIp, isEngineDisabled, canVote = false } of machines.values()) {
+      if (id !== machineId)
+        this.#peers.set(id, { id, publicIp, isEngineDisabled, canVote, lastSeenMs: nowMs });
     }
     for (const { id, lastSeenMs } of this.#peers.values()) {
       if (nowMs - lastSeenMs > peerMemoryMs) this.#peers.delete(id);

@@ -1,16 +1,16 @@
 // A cached copy of the registry's machines and units, shared by a daemon's agent and engine.
 //
-// A watch event may come from a lagging member, so a change on which this machine must act triggers a
-// quorum read. Other changes are only applied to the copy. A watch can also hang on a broken
-// connection, so the leading engine rereads the registry periodically, and publishes a digest in its
-// lease. The other machines compare digests, and read only if theirs differs.
+// A watch event may come from a lagging member, so a change to this machine, or to a unit that is
+// placed on it, triggers a quorum read. Other changes are only applied to the copy. A watch can also
+// hang on a broken connection, so the leading engine rereads the registry periodically, and publishes
+// a digest in its lease. The other machines compare digests, and read only if theirs differs.
 import type { EtcdClient, EtcdNode } from '@corral/etcd-client';
 import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { SchedulingState } from '../model/snapshot.js';
 import { digestOf } from './digest.js';
 import { findChild, keyBasename } from './directories.js';
-import { DirectoryMirror } from './directory-mirror.js';
+import { DirectoryMirror, replayedEventsMax } from './directory-mirror.js';
 import { EngineLeaseStore } from './engine-lease-store.js';
 import { RegistryKeys } from './keys.js';
 import { RegistryDecoder } from './registry-decoder.js';
@@ -49,6 +49,7 @@ export class ClusterView {
   #readAtMs = -Infinity;
   #verifiedAtMs = -Infinity;
   #isWatchLost = false;
+  #isFailing = false;
   #isLeading = false;
 
   constructor(options: ClusterViewOptions) {
@@ -69,7 +70,11 @@ export class ClusterView {
       retryMs: Math.min(retryIntervalMs, verifyIntervalMs),
       gatherMs: batchDelayMs,
       rest: readPauseFactor,
-      round: () => this.#update(),
+      round: () =>
+        this.#update().catch((error: unknown) => {
+          this.#isFailing = true;
+          throw error;
+        }),
       logger,
       failure: 'cannot read the registry',
     });
@@ -80,8 +85,9 @@ export class ClusterView {
     return this.#latest;
   }
 
+  /** Undefined while updates fail, so that no other machine trusts an outdated view. */
   get digest(): string | undefined {
-    return (this.#digest ??= this.#latest && digestOf(this.#latest));
+    return this.#isFailing ? undefined : (this.#digest ??= this.#latest && digestOf(this.#latest));
   }
 
   /** Quorum reads prove that `latest` includes every change made before this time. */
@@ -99,6 +105,14 @@ export class ClusterView {
   refresh(): void {
     for (const mirror of this.#mirrors) mirror.invalidate();
     this.#updateTask.wake();
+  }
+
+  /** Keeps the leader's view so recent that the watches of other machines can replay what its digest lacks. */
+  refreshIfBehind(storeIndex: number): void {
+    const isBehind = storeIndex - (this.#latest?.index ?? 0) > replayedEventsMax / 2;
+    // In a busy store, a view is behind as soon as it is read.
+    if (isBehind && this.#options.clock.now() - this.#verifiedAtMs >= retryIntervalMs)
+      this.refresh();
   }
 
   /** The leading engine acts on every change, so all of its updates are quorum reads. */
@@ -134,7 +148,8 @@ export class ClusterView {
 
   async #update(): Promise<void> {
     const { clock, enableWatches, verifyIntervalMs } = this.#options;
-    const isDue = this.#isWatchLost || clock.now() >= this.#verifiedAtMs + verifyIntervalMs;
+    const startMs = clock.now();
+    const isDue = this.#isWatchLost || startMs >= this.#verifiedAtMs + verifyIntervalMs;
     if (this.#isLeading || !enableWatches || (isDue && !(await this.#verify()))) {
       this.#isWatchLost = false;
       for (const mirror of this.#mirrors) mirror.invalidate();
@@ -147,19 +162,19 @@ export class ClusterView {
     const cluster = await this.#decoder.decodeAssignments(jobs.content, machines.content);
     this.#latest = cluster;
     this.#digest = undefined;
+    this.#isFailing = false;
     this.#readAtMs = Math.min(jobs.readAtMs, machines.readAtMs);
-    this.#verifiedAtMs = Math.max(this.#verifiedAtMs, this.#readAtMs);
+    // Count from the end, so that a slow store gets a pause.
+    if (isDue || this.#readAtMs >= startMs) this.#verifiedAtMs = clock.now();
     for (const listener of this.#listeners) listener(cluster);
   }
 
   /** Whether the leading engine has the same view. Engines of other versions publish no digest. */
   async #verify(): Promise<boolean> {
     if (this.#latest === undefined) return false;
-    const startMs = this.#options.clock.now();
     const { digest, storeIndex } = await this.#lease.readDigest();
-    if (digest !== this.digest) return false;
+    if (digest !== (this.#digest ??= digestOf(this.#latest))) return false;
     this.#isWatchLost = false;
-    this.#verifiedAtMs = startMs;
     for (const mirror of this.#mirrors) mirror.resumeWatch(storeIndex);
     return true;
   }

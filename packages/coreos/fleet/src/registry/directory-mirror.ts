@@ -25,10 +25,11 @@ export type DirectoryMirrorOptions = {
 /** etcd's error code for a watch index that is no longer in its history. */
 const eventIndexClearedCode = 401;
 /** How far back a resumed watch starts. etcd keeps 1,000 events. */
-const replayedEventsMax = 500;
+export const replayedEventsMax = 500;
 /**
  * Each event takes a request, so one read is cheaper than following a burst. A burst is more than
- * `burstEventsMin` events in `burstWindowMs`, plus one for every `entriesPerEvent` entries.
+ * `burstEventsMin` events in `burstWindowMs`, plus one for every `entriesPerEvent` entries. A
+ * backlog that outlasts the window counts too, because a slow machine never reaches that rate.
  */
 const [burstWindowMs, burstEventsMin, entriesPerEvent] = [1_000, 5, 50];
 const removalActions = new Set(['delete', 'compareAndDelete', 'expire']);
@@ -110,9 +111,13 @@ export class DirectoryMirror {
   async #follow(waitIndex: number, signal: AbortSignal): Promise<void> {
     const { etcd, name, onChange } = this.#options;
     const key = this.#keys.path([name]);
+    let isFirst = true;
     for await (const event of etcd.watch(key, { recursive: true, waitIndex, signal })) {
       if (signal.aborted) return;
-      if (!this.#countBurst() && this.#apply(event)) continue;
+      // The event is older than the request for it.
+      const isBacklog = !isFirst && event.node.modifiedIndex <= event.etcdIndex;
+      isFirst = false;
+      if (this.#apply(event, isBacklog)) continue;
       this.invalidate();
       onChange();
       return;
@@ -120,17 +125,19 @@ export class DirectoryMirror {
   }
 
   /** Counts an event, and returns whether it is part of a burst. */
-  #countBurst(): boolean {
+  #countBurst(weight: number, isBacklog: boolean): boolean {
     const nowMs = this.#options.clock.now();
-    if (nowMs - this.#burst.startMs >= burstWindowMs)
+    if (nowMs - this.#burst.startMs >= burstWindowMs) {
+      if (isBacklog) return true;
       this.#burst = { startMs: nowMs, eventCount: 0 };
-    this.#burst.eventCount += 1;
+    }
+    this.#burst.eventCount += weight;
     const entryCount = this.#content.node?.nodes.length ?? 0;
-    return this.#burst.eventCount > burstEventsMin + entryCount / entriesPerEvent;
+    return weight > 0 && this.#burst.eventCount > burstEventsMin + entryCount / entriesPerEvent;
   }
 
   /** Returns false if the directory must be read instead. */
-  #apply({ action, node }: KeyResponse): boolean {
+  #apply({ action, node }: KeyResponse, isBacklog: boolean): boolean {
     const { classify, onChange } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
@@ -138,7 +145,9 @@ export class DirectoryMirror {
     if (root === undefined || !node.key.startsWith(`${root.key}/`) || (node.dir && !isRemoval))
       return false;
     const handling = classify(node, childToward(root, node.key));
-    if (handling === 'read') return false;
+    // fleet 1.0 rewrites ignored keys all the time, which must not cause reads while the watch keeps up.
+    const weight = handling === 'ignore' && !isBacklog ? 0 : 1;
+    if (handling === 'read' || this.#countBurst(weight, isBacklog)) return false;
     const changed =
       handling === 'apply' ? replaceKey(root, node.key, isRemoval ? [] : [node]) : root;
     this.#content = { node: changed, index: node.modifiedIndex };

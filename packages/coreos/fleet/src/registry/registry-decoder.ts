@@ -12,6 +12,10 @@ export class RegistryDecoder {
   readonly #unitFiles: UnitFileStore;
   readonly #logger: Logger;
   #jobs: ReadonlyMap<string, Job> = new Map();
+  #machines: { readonly node: EtcdNode | undefined; readonly byId: SchedulingState['machines'] } = {
+    node: undefined,
+    byId: new Map(),
+  };
   /** Maps each invalid key to the modified index at which it was logged, so that each value is logged once. */
   readonly #loggedInvalidKeys = new Map<string, number>();
 
@@ -24,8 +28,11 @@ export class RegistryDecoder {
     const entries = readJobEntries(jobs.node, this.#onInvalidKey);
     const files = await this.#unitFiles.get(entries.map(({ hash }) => hash));
     this.#jobs = attachUnitFiles(entries, { files, jobs: this.#jobs }, this.#onInvalidKey);
+    const { node } = machines;
+    if (node !== this.#machines.node)
+      this.#machines = { node, byId: readMachines(node, this.#onInvalidKey) };
     return {
-      machines: readMachines(machines.node, this.#onInvalidKey),
+      machines: this.#machines.byId,
       jobs: this.#jobs,
       index: Math.min(jobs.index, machines.index),
     };

@@ -225,6 +225,15 @@ describe('in a large cluster', () => {
     expect(await machines.keepsUnits('m9')).toBe(false);
   });
 
+  it('the next machines take over from silent coordinators', async () => {
+    const machines = new Machines(count);
+    machines.unreachable = coordinators;
+    await machines.advance(ttlMs / 3, []);
+    for (const id of ids.slice(3)) await machines.keepsUnits(id);
+
+    for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
+  });
+
   it('a machine polls for itself in time if the coordinators still reach the store', async () => {
     const machines = new Machines(count);
     await machines.advance((ttlMs * 2) / 3, coordinators);

@@ -2,6 +2,7 @@
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { EtcdApiError } from '@corral/etcd-client';
 import { ClusterView } from '../../src/registry/cluster-view.js';
 import { digestOf } from '../../src/registry/digest.js';
 import { encodeLease } from '../../src/registry/encoding.js';
@@ -151,6 +152,55 @@ it('reads instead of following a burst of changes', async () => {
   await Promise.all(Array.from({ length: 200 }, (_, i) => cluster.addMachine(`new${i}`)));
 
   expect(await catchUp()).toEqual(['machines']);
+});
+
+it('reads instead of slowly working off a backlog', async () => {
+  const joins = Promise.all(Array.from({ length: 8 }, (_, i) => cluster.addMachine(`new${i}`)));
+  connection.beforeEvent = () => joins.then(() => clock.sleep(400));
+  await joins;
+
+  expect(await catchUp()).toEqual(['machines']);
+});
+
+it.each([
+  [0, ['machines']],
+  [5_000, []],
+])(
+  'recovers if the history of a %i ms old watch is cleared, by reading %j',
+  async (ageMs, reads) => {
+    await writeLease();
+    await clock.advance(verifyIntervalMs);
+    await catchUp();
+    await clock.advance(ageMs);
+    connection.beforeEvent = () => {
+      connection.beforeEvent = undefined;
+      return Promise.reject(
+        new EtcdApiError({
+          errorCode: 401,
+          message: '',
+          cause: '',
+          index: 0,
+          status: 400,
+          endpoint: '',
+        }),
+      );
+    };
+
+    await cluster.addMachine('m3');
+    await vi.waitFor(() => expect(connection.beforeEvent).toBeUndefined(), { timeout: 10_000 });
+
+    expect(await catchUp()).toEqual(reads);
+  },
+);
+
+it('offers no digest while it cannot read', async () => {
+  connection.cutKeys = /\/job$/;
+  view.refresh();
+
+  await clock.advance(1_000);
+  await connection.waitUntilIdle();
+
+  expect(view.digest).toBeUndefined();
 });
 
 it('reads after every change while its engine leads', async () => {

@@ -13,6 +13,8 @@ export class StoreConnection {
   /** While set, a watch that gets an event hangs for good, as on a broken connection. */
   hangsWatches = false;
   hangingWatchCount = 0;
+  /** Runs before a watch gets an event, which it can delay or turn into an error. */
+  beforeEvent: (() => Promise<unknown>) | undefined;
   /** The key of each request, except for watches. */
   readonly requestedKeys: string[] = [];
   #inFlight = 0;
@@ -42,6 +44,7 @@ export class StoreConnection {
         this.hangingWatchCount += 1;
         await new Promise(() => undefined);
       }
+      await this.beforeEvent?.();
       yield event;
     }
   }
