@@ -195,7 +195,9 @@ export class LoadedUnits {
   }
 
   async #adoptUnits(): Promise<void> {
-    for (const { name, fragmentPath, activeState } of await this.#options.units.states()) {
+    const { units } = this.#options;
+    const statuses = await units.states(await units.installedNames?.());
+    for (const { name, fragmentPath, activeState } of statuses) {
       if (fragmentPath?.startsWith(fleetUnitDir) !== true) continue;
       if (await this.#hasGlobalFile(name, fragmentPath)) this.#adoptedGlobals.add(name);
       this.#update(name, { isStarted: activeState !== 'inactive' });

@@ -6,7 +6,7 @@ import type { Call } from '@corral/kit';
 import type { LinkScope } from '../files/enable.js';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitErrorCode } from '../files/unit-file.js';
-import { systemctlUnitManager } from '../manager/systemctl.js';
+import { localSystemdUnitManager } from '../manager/local-systemd.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 import { createCallCodec, watchMethod } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
@@ -26,7 +26,7 @@ export const defaultControlSocketPath = '/run/corral/units/socket';
  */
 export function localUnitManager(environment: Environment): UnitManager {
   const path = findControlSocket(environment);
-  return path === undefined ? systemctlUnitManager() : createControlClient(path).units;
+  return path === undefined ? localSystemdUnitManager() : createControlClient(path).units;
 }
 
 export function findControlSocket(environment: Environment): string | undefined {

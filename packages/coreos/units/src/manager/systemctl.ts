@@ -7,11 +7,15 @@ import type { UnitErrorCode } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';
 import { lastLine, runProgram } from '../processes/run-program.js';
 import type { ProgramResult, ProgramRunner } from '../processes/run-program.js';
+import { ChangeTracker, pollIntervalMs } from './change-tracker.js';
 import { parseListUnitsOutput, parseShowOutput, showProperties } from './systemctl-output.js';
-import { formatStates, notFoundStatus } from './unit-manager.js';
 import type { UnitManager, UnitStatus } from './unit-manager.js';
 
 type Systemctl = (...args: readonly string[]) => Promise<ProgramResult>;
+
+/** Where `load` stores unit files. The original fleet uses the same directory. */
+export const fleetUnitDir = '/run/fleet/units/';
+export const runtimeLinkDir = '/run/systemd/system/';
 
 export function systemctlUnitManager(
   run: ProgramRunner = runProgram,
@@ -83,11 +87,21 @@ export function systemctlUnitManager(
 
     onChange(listener) {
       const controller = new AbortController();
-      void watch(units, systemctl, { clock, signal: controller.signal, listener });
+      const tracker = new ChangeTracker({
+        list: () => listUnits(run),
+        states: (names) => units.states(names),
+      });
+      void watch(tracker, { clock, signal: controller.signal, listener });
       return () => controller.abort();
     },
   };
   return units;
+}
+
+export async function listUnits(run: ProgramRunner): Promise<ReadonlyMap<string, string>> {
+  const result = await run('systemctl', ['--all', '--plain', '--no-legend', 'list-units']);
+  throwIfFailed(result);
+  return parseListUnitsOutput(result.output);
 }
 
 /**
@@ -96,10 +110,9 @@ export function systemctlUnitManager(
  */
 const writeFileScript = 'umask 022 && mkdir -p "${1%/*}" && rm -f "$1" && cat >"$1"';
 
-/** Returns where `load` stores the unit's file. The original fleet uses the same directory. */
 function unitFilePath(unit: string): string {
   checkUnitName(unit);
-  return `/run/fleet/units/${unit}`;
+  return `${fleetUnitDir}${unit}`;
 }
 
 /** For a unit from `load`, systemd reports the link, but fleet recognizes its units by their files. */
@@ -108,7 +121,7 @@ async function resolveRuntimeLinks(
   run: ProgramRunner,
 ): Promise<readonly UnitStatus[]> {
   const links = statuses.flatMap(({ fragmentPath = '' }) =>
-    fragmentPath.startsWith('/run/systemd/system/') ? fragmentPath : [],
+    fragmentPath.startsWith(runtimeLinkDir) ? fragmentPath : [],
   );
   if (links.length === 0) return statuses;
   const result = await run('readlink', ['-m', '--', ...links]);
@@ -145,13 +158,9 @@ function parseJobResult({ code, output }: ProgramResult): string {
   throw new UnitError('E_UNIT_MANAGER', lastLine(output), { details: { code } });
 }
 
-/** The original fleet polls systemd at the same interval. */
-const pollIntervalMs = 1_000;
-
 /** Implements `UnitManager.onChange` by polling, because systemctl cannot push changes. */
 async function watch(
-  units: UnitManager,
-  systemctl: Systemctl,
+  tracker: ChangeTracker,
   options: {
     readonly clock: Clock;
     readonly signal: AbortSignal;
@@ -159,37 +168,12 @@ async function watch(
   },
 ): Promise<void> {
   const { clock, signal, listener } = options;
-  const lastStates = new Map<string, string>();
   const notify = (unit: UnitStatus): void => {
-    lastStates.set(unit.name, formatStates(unit));
     if (!signal.aborted) listener(unit);
   };
   while (!signal.aborted) {
     // systemd does not respond while it is reloading or shutting down. The next poll catches up.
-    (await findChangedUnits(units, systemctl, lastStates).catch(() => [])).forEach(notify);
+    (await tracker.findChanges({ mayFilesDiffer: true }).catch(() => [])).forEach(notify);
     await clock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
   }
 }
-
-async function findChangedUnits(
-  units: UnitManager,
-  systemctl: Systemctl,
-  lastStates: ReadonlyMap<string, string>,
-): Promise<readonly UnitStatus[]> {
-  // Listing all units is much cheaper for systemd than showing all their properties.
-  const result = await systemctl('--all', '--plain', '--no-legend', 'list-units');
-  throwIfFailed(result);
-  const currentStates = parseListUnitsOutput(result.output);
-  const changed = [...currentStates.keys()].filter(
-    (name) => currentStates.get(name) !== lastStates.get(name),
-  );
-  // systemd drops stopped units from the list. Query those by name, because they may still have a
-  // unit file.
-  const unlisted = [...lastStates.keys()].filter(
-    (name) => !currentStates.has(name) && lastStates.get(name) !== notFoundState,
-  );
-  const statuses = await units.states([...changed, ...unlisted]);
-  return statuses.filter((unit) => formatStates(unit) !== lastStates.get(unit.name));
-}
-
-const notFoundState = formatStates(notFoundStatus(''));

@@ -49,6 +49,11 @@ export interface UnitManager extends UnitSetup {
    */
   states(units?: readonly string[]): Promise<readonly UnitStatus[]>;
   /**
+   * Lists the units whose files `load` has written, except templates. A manager may provide this so
+   * that callers need not request the states of all units.
+   */
+  installedNames?(): Promise<readonly string[]>;
+  /**
    * Calls `listener` for each existing unit, and again whenever its load, active or sub state
    * changes. Short-lived states may be skipped, but the latest one never is. Returns a function
    * that unsubscribes.

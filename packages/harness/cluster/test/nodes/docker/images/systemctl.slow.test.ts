@@ -1,7 +1,9 @@
 // Runs the unit manager contract tests against real systemd in a container node.
+import { fileURLToPath } from 'node:url';
 import { systemctlUnitManager } from '@corral/units';
 import type { ProgramRunner } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';
+import { build } from 'rolldown';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { execInContainer } from '../../../../src/nodes/docker/exec/exec.js';
 import { detectContainerSupport } from '../detect-containers.js';
@@ -30,6 +32,19 @@ describe.runIf(containers !== undefined)('systemd', () => {
   afterAll(() => node[Symbol.asyncDispose]());
 
   it.each(managerContractTests)('$name', ({ check }) => check(systemctlUnitManager(run)));
+
+  it('reports states and changes to a local program without systemctl, also after a reload and a reexec', async () => {
+    const { output } = await build({
+      input: fileURLToPath(new URL('local-manager-check.ts', import.meta.url)),
+      platform: 'node',
+      resolve: { conditionNames: ['@corral/source', 'import', 'node'] },
+      write: false,
+    });
+
+    const result = await run('node', ['--input-type=module'], { input: output[0].code });
+
+    expect(result).toEqual({ code: 0, output: 'passed\n' });
+  });
 
   it("installs a unit's [Install] links, and leaves no files for an invalid unit", async () => {
     const manager = systemctlUnitManager(run);

@@ -1,0 +1,42 @@
+// Finds the units whose states have changed, by comparing systemd's list of units with the states
+// that a listener was last told.
+import { formatStates, notFoundStatus } from './unit-manager.js';
+import type { UnitStatus } from './unit-manager.js';
+
+export type StateSource = {
+  /** Maps each unit in systemd's memory to its `formatStates`. This is much cheaper than `states`. */
+  readonly list: () => Promise<ReadonlyMap<string, string>>;
+  readonly states: (names: readonly string[]) => Promise<readonly UnitStatus[]>;
+};
+
+/** The original fleet polls systemd at the same interval. */
+export const pollIntervalMs = 1_000;
+const notFoundState = formatStates(notFoundStatus(''));
+
+export class ChangeTracker {
+  readonly #source: StateSource;
+  readonly #lastStates = new Map<string, string>();
+
+  constructor(source: StateSource) {
+    this.#source = source;
+  }
+
+  /** Returns the changes since the last successful call. Calls must not overlap. */
+  async findChanges(options: { readonly mayFilesDiffer: boolean }): Promise<readonly UnitStatus[]> {
+    const listed = await this.#source.list();
+    const names = [...listed.keys()].filter(
+      (name) => listed.get(name) !== this.#lastStates.get(name),
+    );
+    // systemd drops stopped units from the list, so query those by name. A unit that is known to
+    // have stopped can only change with its file.
+    for (const [name, state] of this.#lastStates) {
+      if (listed.has(name) || state === notFoundState) continue;
+      if (options.mayFilesDiffer || !state.endsWith(' inactive dead')) names.push(name);
+    }
+    const changes = (await this.#source.states(names)).filter(
+      (unit) => formatStates(unit) !== this.#lastStates.get(unit.name),
+    );
+    for (const unit of changes) this.#lastStates.set(unit.name, formatStates(unit));
+    return changes;
+  }
+}
