@@ -1,6 +1,6 @@
 // Reads the host's process table from /proc. This finds a unit's processes even after they have
 // left its process group, and gives their IDs inside the unit's PID namespace. (proc(5))
-import { readlinkSync } from 'node:fs';
+import { readlinkSync, statSync } from 'node:fs';
 import { listPids, readProcFile, readProcStat, tryOrUndefined } from '@corral/kit';
 import { tryUnlessExhausted } from '@corral/kit/internal';
 import type { ProcStat } from '@corral/kit';
@@ -22,13 +22,43 @@ const attemptsWithoutDelay = 100;
 const attemptsMax = 300;
 const sleepBuffer = new Int32Array(new SharedArrayBuffer(4));
 
+const kernelThreadFlag = 0x0020_0000;
+const invocationPrefix = 'INVOCATION_ID=';
+
+type ScannedProcess = {
+  /** The inode of /proc/PID, which changes when the PID is reused. */
+  readonly inode: number;
+  readonly isKernelThread: boolean;
+  invocationId?: string | undefined;
+};
+
+/** The last scan's results by PID, so that a unit's stop need not read the environments of all other units. */
+let lastScan = new Map<number, ScannedProcess>();
+
 /** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
 export function findInvocationProcesses(invocationId: string): readonly ProcessInfo[] {
-  const marker = `INVOCATION_ID=${invocationId}`;
-  return listPids().flatMap((pid) => {
-    const entry = readEnvironment(pid).includes(marker) ? readProcess(pid) : undefined;
-    return entry === undefined ? [] : [entry];
+  const scan = new Map<number, ScannedProcess>();
+  const processes = listPids().flatMap((pid) => {
+    const entry = identify(pid);
+    if (entry === undefined) return [];
+    scan.set(pid, entry);
+    // A process without an ID is read again, because it may be a wrapper that gets one at its exec.
+    if (entry.isKernelThread || (entry.invocationId ?? invocationId) !== invocationId) return [];
+    entry.invocationId = readEnvironment(pid)
+      .find((variable) => variable.startsWith(invocationPrefix))
+      ?.slice(invocationPrefix.length);
+    return entry.invocationId === invocationId ? (readProcess(pid) ?? []) : [];
   });
+  lastScan = scan;
+  return processes;
+}
+
+function identify(pid: number): ScannedProcess | undefined {
+  const inode = tryOrUndefined(() => statSync(`/proc/${pid}`).ino);
+  if (inode === undefined) return undefined;
+  const entry = lastScan.get(pid);
+  if (entry?.inode === inode) return entry;
+  return { inode, isKernelThread: ((readLiveStat(pid)?.flags ?? 0) & kernelThreadFlag) !== 0 };
 }
 
 /**
@@ -55,7 +85,7 @@ function hasNoEnvironment(pid: number): boolean {
   const stat = readLiveStat(pid);
   if (stat === undefined) return true;
   const { flags, codeStart, environmentStart: start, environmentEnd: end } = stat;
-  const isKernelThread = (flags & 0x0020_0000) !== 0;
+  const isKernelThread = (flags & kernelThreadFlag) !== 0;
   // The environment is also empty in the middle of an exec. The kernel only sets `codeStart` after
   // that phase, so a nonzero value rules it out.
   const isEmpty = start === end && end !== 0 && codeStart !== 0;
@@ -91,7 +121,8 @@ export function findInSameNamespace(
   if (namespace === undefined) return undefined;
   const isMatch = (pid: number): boolean =>
     readPidNamespace(pid) === namespace && readProcess(pid)?.inside === namespacePid;
-  const hostPid = listPids().find(isMatch);
+  // The process has usually just started.
+  const hostPid = listPids().findLast(isMatch);
   return hostPid === undefined ? undefined : readProcess(hostPid);
 }
 

@@ -262,7 +262,13 @@ function sendSignal(target: number, signal: NodeJS.Signals): void {
  */
 function hasLiveMember(group: number): boolean {
   try {
-    return listPids().some((pid) => readParentAndGroup(pid)?.group === group);
+    const isMember = (pid: number): boolean => readParentAndGroup(pid)?.group === group;
+    if (isMember(group)) return true;
+    // The PIDs of the members usually follow that of their leader.
+    const pids = listPids();
+    return [...pids.filter((pid) => pid > group), ...pids.filter((pid) => pid < group)].some(
+      isMember,
+    );
   } catch {
     return true;
   }

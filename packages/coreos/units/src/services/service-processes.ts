@@ -103,6 +103,8 @@ export class ServiceProcesses {
 
   allExited(): Promise<ProcessExit> {
     const isDone = (): boolean => {
+      // Scan the host's processes only when the known groups have exited.
+      if (this.#liveGroups().length > 0) return false;
       const running = this.#tryList();
       this.#discoverGroups(running ?? []);
       return running !== undefined && this.#liveGroups().length === 0;

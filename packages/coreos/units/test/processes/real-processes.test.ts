@@ -34,6 +34,20 @@ it('lists a process even while it is in the middle of an exec', async () => {
   expect(new Set(counts)).toEqual(new Set([1]));
 });
 
+it('lists a wrapper that gets its invocation ID after an earlier scan', async () => {
+  const invocation = randomUUID();
+  const script = 'read -r id; INVOCATION_ID=$id exec sh -c "echo started; read -r line"';
+  const child = spawn('sh', ['-c', script], { env: { PATH: '/usr/bin:/bin' } });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  expect(findInvocationProcesses(invocation)).toEqual([]);
+
+  child.stdin.write(`${invocation}\n`);
+  await once(child.stdout, 'data');
+
+  expect(findInvocationProcesses(randomUUID())).toEqual([]);
+  expect(findInvocationProcesses(invocation)).toMatchObject([{ pid: child.pid }]);
+});
+
 describe('real processes', () => {
   it('applies the environment, working directory and umask, and logs the output', async () => {
     await using node = createTestNode();
