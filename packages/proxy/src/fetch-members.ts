@@ -1,5 +1,6 @@
 // Fetches the member list from the first peer that has a usable one. Peers are queried in order, but
 // a slow peer only has a head start, so a frozen one does not delay the result by its whole timeout.
+// An address gets one request at a time, so a peer that is only slow is not also tried with TLS.
 import { fetchCluster } from '@corral/etcd-client';
 import type { RemoteCluster } from '@corral/etcd-client';
 import type { Clock, DialOptions, Timer } from '@corral/kit';
@@ -19,10 +20,10 @@ export function fetchMembers(
   peerUrls: readonly string[],
   { clock, dialling: dialOptions, signal, accept }: FetchMembersOptions,
 ): Promise<RemoteCluster | undefined> {
-  const queue = [...new Set(peerUrls)];
+  const queue = new Set(peerUrls);
   const finished = new AbortController();
   const fetchOptions = { timeoutMs: fetchTimeoutMs, ...dialOptions, signal: finished.signal };
-  let pendingCount = 0;
+  const pendingAddresses = new Set<string>();
   let headStart: Timer | undefined;
   return new Promise((resolve) => {
     const finish = (cluster?: RemoteCluster): void => {
@@ -34,15 +35,16 @@ export function fetchMembers(
     const onAbort = (): void => finish();
     const queryNextPeer = (): void => {
       headStart?.cancel();
-      const url = queue.shift();
+      const url = [...queue].find((candidate) => !pendingAddresses.has(withoutScheme(candidate)));
       if (url === undefined) {
-        if (pendingCount === 0) finish();
+        if (pendingAddresses.size === 0) finish();
         return;
       }
-      pendingCount += 1;
-      if (queue.length > 0) headStart = clock.setTimer(headStartMs, queryNextPeer);
+      queue.delete(url);
+      pendingAddresses.add(withoutScheme(url));
+      if (queue.size > 0) headStart = clock.setTimer(headStartMs, queryNextPeer);
       void fetchCluster([url], fetchOptions).then((cluster) => {
-        pendingCount -= 1;
+        pendingAddresses.delete(withoutScheme(url));
         if (finished.signal.aborted) return;
         if (cluster !== undefined && accept(cluster, url)) finish(cluster);
         else queryNextPeer();
@@ -52,4 +54,8 @@ export function fetchMembers(
     if (signal.aborted) finish();
     else queryNextPeer();
   });
+}
+
+function withoutScheme(url: string): string {
+  return url.replace(/^https?:/, '');
 }

@@ -19,6 +19,9 @@ import {
 const fastRefreshMs = 100;
 /** The first of these refreshes come sooner, because a cluster that boots with the proxy is about to be ready. */
 const bootRefreshes = { count: 10, intervalMs: 20 };
+/** After this many of them in a row, they slow down gradually, because the members may be overloaded. */
+const fastRefreshesMax = 30;
+const fastRefreshGrowth = 1.1;
 /**
  * How soon the member list is refreshed after an endpoint fails, since the membership may have
  * changed. Failures cause at most one refresh in this interval.
@@ -60,6 +63,9 @@ export class MemberDirectory {
   #needsCaution = false;
   #timer: Timer | undefined;
   #scheduleCount = 0;
+  /** The number of refreshes in a row after which endpoints were missing. */
+  #incompleteCount = 0;
+  #isRefreshing = false;
   #hasUnpublishedMember = false;
   #isRefreshRequested = false;
   readonly #diagnosedUrls = new Set<string>();
@@ -77,7 +83,12 @@ export class MemberDirectory {
 
   /** Refreshes now, and then periodically. */
   async start(): Promise<void> {
+    this.#isRefreshRequested = false;
+    this.#isRefreshing = true;
     await this.refresh();
+    this.#isRefreshing = false;
+    const isIncomplete = this.#options.endpoints.size === 0 || this.#hasUnpublishedMember;
+    this.#incompleteCount = isIncomplete ? this.#incompleteCount + 1 : 0;
     this.#schedule();
   }
 
@@ -217,7 +228,8 @@ export class MemberDirectory {
   refreshSoon(): void {
     if (this.#closing.signal.aborted || this.#isRefreshRequested) return;
     this.#isRefreshRequested = true;
-    this.#schedule();
+    // A running refresh schedules the next one. Concurrent refreshes would pile up on slow members.
+    if (!this.#isRefreshing) this.#schedule();
   }
 
   close(): void {
@@ -227,21 +239,22 @@ export class MemberDirectory {
 
   #schedule(): void {
     if (this.#closing.signal.aborted) return;
-    const { endpoints, refreshIntervalMs, clock } = this.#options;
+    const { refreshIntervalMs, clock } = this.#options;
     this.#scheduleCount += 1;
-    const fastMs =
-      this.#scheduleCount <= bootRefreshes.count ? bootRefreshes.intervalMs : fastRefreshMs;
     const delayMs = Math.min(
-      endpoints.size === 0 || this.#hasUnpublishedMember ? fastMs : Infinity,
+      this.#incompleteCount > 0 ? this.#fastDelayMs() : Infinity,
       this.#isRefreshRequested ? refreshAfterFailureMs : Infinity,
       this.#needsCaution ? cautiousRefreshMs : Infinity,
       refreshIntervalMs,
     );
     this.#timer?.cancel();
-    this.#timer = clock.setTimer(delayMs, () => {
-      this.#isRefreshRequested = false;
-      void this.refresh().finally(() => this.#schedule());
-    });
+    this.#timer = clock.setTimer(delayMs, () => void this.start());
+  }
+
+  #fastDelayMs(): number {
+    if (this.#scheduleCount <= bootRefreshes.count) return bootRefreshes.intervalMs;
+    const growth = fastRefreshGrowth ** Math.max(0, this.#incompleteCount - fastRefreshesMax);
+    return Math.min(fastRefreshMs * growth, cautiousRefreshMs);
   }
 }
 

@@ -16,6 +16,11 @@ import type {
 } from './connection-pool.js';
 
 const probeTimeoutMs = 1_000;
+/**
+ * How long a probe that has timed out stays pending, so that an overloaded member gets no further probes
+ * and connections. Beyond this, TCP's retransmission backoff would delay noticing that a link works again.
+ */
+const lateResponseTimeoutMs = 4_000;
 /** The interval between probes of a member that is not serving. */
 const probeIntervalMs = 500;
 
@@ -58,6 +63,8 @@ export class MemberProber {
   readonly #pool: ConnectionPool;
   readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
+  /** The members that still owe the response to a probe that has timed out. */
+  readonly #overdueUrls = new Set<string>();
   readonly #busyConnections = new Set<MemberConnection>();
   readonly #streams = new Set<{ readonly url: string; readonly close: () => void }>();
 
@@ -154,6 +161,7 @@ export class MemberProber {
 
   /** Probes a member and stores the result. Concurrent calls for the same URL share one probe. */
   #probe(url: string): Promise<void> {
+    if (this.#overdueUrls.has(url)) return Promise.resolve();
     const probe =
       this.#pending.get(url) ??
       this.#sendProbe(url).then((result) => {
@@ -172,28 +180,36 @@ export class MemberProber {
     const connection = this.#pool.acquire(url, true);
     this.#busyConnections.add(connection);
     return new Promise<ProbeResult>((resolve) => {
-      const timeout = clock.setTimer(probeTimeoutMs, () => {
+      let timeout = clock.setTimer(probeTimeoutMs, () => {
         if (this.#isServing(url)) this.#options.onUnresponsive(url);
+        this.#overdueUrls.add(url);
         resolve({ kind: 'holding', probedAt: clock.now() });
-        connection.close('the probe timed out');
+        timeout = clock.setTimer(lateResponseTimeoutMs, () =>
+          connection.close('the probe timed out'),
+        );
       });
+      const finish = (): void => {
+        timeout.cancel();
+        this.#overdueUrls.delete(url);
+        this.#busyConnections.delete(connection);
+      };
       let text = '';
       const listener: ResponseListener = {
         onChunk({ body, isLast }) {
           text += body.toString();
           if (!isLast) return;
-          timeout.cancel();
+          finish();
           const probe = parseMemberProbe(text);
           if (probe?.serves === false) resolve({ kind: 'holding', probedAt: clock.now() });
           else resolve({ kind: probe?.shouldAvoid === true ? 'avoided' : 'serving', connection });
         },
         onAbort() {
-          timeout.cancel();
+          finish();
           resolve({ kind: 'unreachable' });
         },
       };
       const headers = `host: ${new URL(url).host}\r\n${closeOnChangeHeader}: true\r\n`;
       connection.send(listener, 'GET', `GET ${memberProbePath} HTTP/1.1\r\n${headers}\r\n`);
-    }).finally(() => this.#busyConnections.delete(connection));
+    });
   }
 }

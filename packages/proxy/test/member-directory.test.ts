@@ -366,6 +366,45 @@ describe('refresh scheduling', () => {
     expect([countBeforeInterval, countBeforeEarlyRefresh]).toEqual([3, 3]);
   });
 
+  it('opens one connection to a slow peer, however many requests fail meanwhile', async () => {
+    const slow = await startRawMember((socket) => void socket.resume());
+    const dataDir = createDataDirWith(JSON.stringify({ PeerURLs: [slow.url] }));
+    writeFileSync(join(dataDir, 'proxy', 'cluster-id'), 'aa');
+    const dialedHosts: string[] = [];
+    const dialMap = (host: string): string => {
+      dialedHosts.push(host);
+      return host;
+    };
+    const { directory, clock } = createFixture({ dataDir, dialling: { dialMap } });
+    void directory.start();
+    await waitUntil(() => slow.sockets.size === 1);
+
+    for (let i = 0; i < 18; i += 1) {
+      directory.refreshSoon();
+      await clock.advance(500);
+    }
+
+    expect(dialedHosts).toHaveLength(1);
+  });
+
+  it('slows down to one refresh per second while no member becomes known', async () => {
+    const peerServer = await startPeer(() => []);
+    const { directory, clock } = createFixture({ peerUrls: [peerServer.url] });
+    await directory.start();
+    const countRefreshes = async (durationMs: number): Promise<number> => {
+      const countBefore = peerServer.requests.length;
+      for (let ms = 0; ms < durationMs; ms += 100) {
+        await clock.advance(100);
+        await waitUntil(() => clock.pendingTimers === 1);
+      }
+      return peerServer.requests.length - countBefore;
+    };
+
+    expect(await countRefreshes(2_000)).toBe(20);
+    await countRefreshes(15_000);
+    expect(await countRefreshes(3_000)).toBe(3);
+  });
+
   it('cancels a running refresh on close()', async () => {
     const frozen = await startRawMember((socket) => void socket.resume());
     const { directory, clock, file } = createFixture({ peerUrls: [frozen.url] });

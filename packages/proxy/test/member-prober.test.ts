@@ -17,8 +17,10 @@ const okResponse = (body: string): string =>
  */
 async function startProbedMember(name: string, serves: boolean | 'silent', port = 0) {
   const state = { serves, probes: 0, isSlow: false, requests: 0 };
-  const respondToProbe = (): string | undefined => {
+  const probeSockets = new Set<Socket>();
+  const respondToProbe = (socket: Socket): string | undefined => {
     state.probes += 1;
+    probeSockets.add(socket);
     return state.serves === 'silent'
       ? undefined
       : okResponse(JSON.stringify({ serves: state.serves }));
@@ -28,7 +30,17 @@ async function startProbedMember(name: string, serves: boolean | 'silent', port 
       state.requests += 1;
       if (!state.isSlow) socket.write(okResponse(name));
     });
-  return { state, ...(await startRawMember(respond, { port, respondToProbe })) };
+  /** Responds to the probe that arrived while the member was silent. */
+  const thaw = (): void => {
+    state.serves = true;
+    [...probeSockets].at(-1)?.write(okResponse(JSON.stringify({ serves: true })));
+  };
+  return {
+    state,
+    probeSockets,
+    thaw,
+    ...(await startRawMember(respond, { port, respondToProbe })),
+  };
 }
 
 /** Sends four requests in a row, and returns the names of the members that responded. */
@@ -132,7 +144,7 @@ describe('a request that gets no response', () => {
 
       expect(b.state.requests, 'retries').toBe(0);
       expect(await respondingMembers(url)).toBe('b');
-      a.state.serves = true;
+      a.thaw();
       await clock.advance(500);
       await expect.poll(() => respondingMembers(url), { timeout: 10_000 }).toBe('a,b');
     },
@@ -152,6 +164,37 @@ describe('a request that gets no response', () => {
       expect([duringProbe, await respondingMembers(url)]).toEqual(['a,b', 'a,b']);
     },
   );
+
+  async function timeOutProbe() {
+    const { a, url, clock, client } = await sendToSlowMember(head('PUT /v2/keys/a'), 'silent');
+    client.socket.destroy();
+    await waitUntil(() => a.state.probes === 2);
+    await clock.advance(1_000);
+    return { a, url, clock };
+  }
+
+  it('causes no further probes or connections while the member owes a response', async () => {
+    const { a, url, clock } = await timeOutProbe();
+
+    for (let second = 0; second < 3; second += 1) {
+      await clock.advance(1_000);
+      expect(await respondingMembers(url)).toBe('b');
+    }
+    expect(a.state.probes).toBe(2);
+    a.thaw();
+
+    await expect.poll(() => respondingMembers(url)).toBe('a,b');
+    expect(a.probeSockets.size).toBe(1);
+  });
+
+  it('causes a probe on a new connection if the first one was lost', async () => {
+    const { a, url, clock } = await timeOutProbe();
+
+    a.state.serves = true;
+    await clock.advance(4_000);
+
+    await expect.poll(() => respondingMembers(url)).toBe('a,b');
+  });
 
   it('still avoids a frozen member when failureWaitMs has passed after a timeout', async () => {
     const { a, url, clock, client } = await sendToSlowMember(head('PUT /v2/keys/a'), 'silent');
