@@ -45,6 +45,9 @@ export function resolveCommit(commit: string): string {
     const args = ['rev-parse', '--short', '--verify', '--quiet', `${commit}^{commit}`];
     return execFileSync('git', args, { cwd: repoRoot, encoding: 'utf8' }).trim();
   } catch (error) {
-    throw new Error(`--against ${commit}: this repository has no such commit`, { cause: error });
+    throw new Error(
+      `--against ${commit}: this repository has no such commit, and it is not the directory of a built clone`,
+      { cause: error },
+    );
   }
 }

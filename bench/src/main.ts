@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, release, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { killAllChildren } from './harness/child-processes.js';
 import { measureComponents } from './components.js';
@@ -39,6 +39,11 @@ function prepareOtherSides({ against }: BenchOptions, dir: string): FindOtherSid
   if (against === undefined) {
     const sides = { v2: findNewestEtcdSide('v2'), v3: findNewestEtcdSide('v3') };
     return (api) => sides[api];
+  }
+  const clone = resolve(process.env['INIT_CWD'] ?? '.', against);
+  if (existsSync(join(clone, 'node_modules/.bin/corral'))) {
+    const cloneSide = createCorralSide(basename(clone), clone);
+    return () => cloneSide;
   }
   const name = resolveCommit(against);
   const tree = join(dir, 'tree');

@@ -10,7 +10,7 @@ export type BenchOptions = {
   readonly rounds: number;
   readonly seconds: number;
   readonly scale: number;
-  /** A commit of this repository to compare with instead of etcd. */
+  /** A commit of this repository, or the directory of a built clone, to compare with instead of etcd. */
   readonly against: string | undefined;
   /** The run fails if the CPU time per request exceeds the other side's by more than this fraction. */
   readonly tolerance: number | undefined;
@@ -29,7 +29,7 @@ ${allBenchmarks.map((benchmark) => `  ${benchmark.id.padEnd(16)} ${benchmark.des
   --rounds N          number of rounds for each side (7)
   --seconds N         duration of the load in each round (3)
   --scale S           fraction of the full size, for rows that fill a store or repeat (1)
-  --against COMMIT    compare with Corral's store at that commit instead of etcd
+  --against COMMIT    compare with Corral at that commit, or in the directory of a built clone, instead of etcd
   --tolerance PERCENT fail if a request needs this much more CPU time than on the other side, in two measurements
   --slowest           v3-put only: show where the slowest 1 % of requests wait inside Corral's members
   --trace             v3-put only: print the call stacks of one Put, from socket to socket

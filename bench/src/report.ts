@@ -256,8 +256,10 @@ function toTableLines({ what: description, figures: metrics }: BenchmarkResult):
         `${formatNumber(median(corralValues))}${unit}`,
         otherValues.length === 0 ? '' : formatNumber(median(otherValues)),
       ],
-      // The ratio is not finite for 0 divided by 0, for example.
-      ratio: Number.isFinite(medianRatio(metric)) ? medianRatio(metric).toFixed(2) : '',
+      // There is no ratio for 0 divided by 0, or if the other side failed.
+      ratio: [medianRatio(metric), median(otherValues)].every(Number.isFinite)
+        ? medianRatio(metric).toFixed(2)
+        : '',
       goal: formatGoal(metric.goal, unit),
       verdict: isMet === undefined ? '' : isMet ? 'met' : 'missed',
     };

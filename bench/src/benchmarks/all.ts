@@ -6,6 +6,7 @@ import { kubernetesBenchmarks } from './kubernetes.js';
 import { largeRequestBenchmarks } from './large-requests.js';
 import { loadBenchmarks } from './load.js';
 import { memoryBenchmarks } from './memory.js';
+import { productionBenchmarks } from './production.js';
 import { profileBenchmarks } from './profile.js';
 import { proxyBenchmarks } from './proxy.js';
 import { scaleBenchmarks } from './scale.js';
@@ -25,5 +26,6 @@ export const allBenchmarks: readonly Benchmark[] = [
   ...memoryBenchmarks,
   ...growthBenchmarks,
   ...scaleBenchmarks,
+  ...productionBenchmarks,
   ...largeRequestBenchmarks,
 ];

@@ -9,6 +9,7 @@ import { findRealEtcds, uniqueProcessNumber } from '@corral/kit/testing';
 import { trackChild } from './child-processes.js';
 import { isLeader, waitUntilWritable, retryUntil } from './http.js';
 import type { Api } from './http.js';
+import { clockTicksPerSecond } from './resource-usage.js';
 import { sum } from './statistics.js';
 
 export type { Api } from './http.js';
@@ -21,6 +22,8 @@ export type Side = {
   readonly name: string;
   /** Set only for a real etcd. */
   readonly version?: string;
+  /** The built clone. Set only for Corral. */
+  readonly tree?: string;
   readonly program: readonly string[];
   /** The flags that enable the v3 API in addition to v2. */
   readonly v3Flags: readonly string[];
@@ -29,7 +32,7 @@ export type Side = {
 /** `tree` is a built checkout of this repository. */
 export function createCorralSide(name: string, tree: string): Side {
   const program = [process.execPath, join(tree, 'packages/kv-raft/bin/etcd2.js')];
-  return { name, program, v3Flags: ['--enable-v3'] };
+  return { name, tree, program, v3Flags: ['--enable-v3'] };
 }
 
 export type Member = {
@@ -50,8 +53,6 @@ export type BenchClusterOptions = {
   /** Corral's failover mode, which etcd ignores. Defaults to the program's own default. */
   readonly failover?: 'etcd' | 'quick';
 };
-
-const clockTicksPerSecond = 100;
 
 /**
  * Removed from the members' environment, because it makes every Node process spend 40 ms reading
