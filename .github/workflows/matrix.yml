@@ -13,16 +13,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        # The cluster with many workers runs once on each runtime, because fleet uses only the v2 API.
         include:
-          - { runtime: process, api: v2, failover: etcd }
-          - { runtime: process, api: v3, failover: etcd }
-          - { runtime: process, api: v3, failover: quick }
-          - { runtime: docker, api: v3, failover: etcd }
+          - { runtime: process, api: v2, failover: etcd, workers: 50 }
+          - { runtime: process, api: v3, failover: etcd, workers: 0 }
+          - { runtime: process, api: v3, failover: quick, workers: 0 }
+          - { runtime: docker, api: v3, failover: etcd, workers: 50 }
     steps:
       - uses: actions/checkout@v5
       # Ubuntu's AppArmor denies user namespaces to ordinary users, even in a privileged container.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: tools/ci/in-debian.sh .ci/run matrix --runtime ${{ matrix.runtime }} --api ${{ matrix.api }} --failover ${{ matrix.failover }}
+      - run: tools/ci/in-debian.sh .ci/run matrix --runtime ${{ matrix.runtime }} --api ${{ matrix.api }} --failover ${{ matrix.failover }} --workers ${{ matrix.workers }}
       - uses: actions/upload-artifact@v4
         if: ${{ failure() }}
         with:

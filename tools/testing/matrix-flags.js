@@ -1,7 +1,7 @@
 // Translates the flags of `npm run matrix` into the variables that its tests read.
 
 /**
- * `--api v3` becomes CORRAL_API=v3, and likewise for the runtime, store, failover, seed and minutes.
+ * `--api v3` becomes CORRAL_API=v3, and likewise for the runtime, store, failover, seed, minutes and workers.
  * All other arguments are for vitest.
  *
  * @param {readonly string[]} args
@@ -13,7 +13,7 @@ export function parseMatrixFlags(args) {
   for (let i = 0; i < args.length; i += 1) {
     const arg = args[i] ?? '';
     const [, name, value] =
-      /^--(runtime|api|store|failover|seed|minutes)(?:=(.*))?$/.exec(arg) ?? [];
+      /^--(runtime|api|store|failover|seed|minutes|workers)(?:=(.*))?$/.exec(arg) ?? [];
     if (name === undefined) vitestArgs.push(arg);
     else variables[`CORRAL_${name.toUpperCase()}`] = value ?? args[(i += 1)] ?? '';
   }

@@ -43,7 +43,7 @@ const packaging = e2e(
 const exclusive = e2e('install/macos/*', 'install/newcomer', 'harness/docker-restart');
 /** A starved primary would lose its lease before a test's fault. */
 const patroni = ['examples/patroni/*.test.ts'];
-const long = e2e('faults/{million,overload,repeated-kills,soak}');
+const long = e2e('faults/{many-workers,million,overload,repeated-kills,soak}');
 /** Where the failover stories run units. Those of process nodes need user namespaces. */
 const unitRuntime =
   process.env['CORRAL_RUNTIME'] !== 'docker' &&
@@ -155,7 +155,7 @@ export const testGroups = [
     workers: 2,
     options: faultOptions,
   },
-  // CORRAL_MINUTES sets their duration, and each wait has its own timeout.
+  // CORRAL_MINUTES sets the duration of most, and each wait has its own timeout.
   { name: 'long', tier: 'matrix', files: long, phase: 1, workers: 1, options: { testTimeout: 0 } },
 ];
 
