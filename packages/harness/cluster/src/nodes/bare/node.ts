@@ -66,7 +66,7 @@ export class BareNode implements NodeHandle {
     this.machine = new HostMachine({
       ...options,
       getState: () => this.#state,
-      isStoreRunning: () => this.#member?.pid !== undefined,
+      getStorePid: () => this.#member?.pid,
     });
     this.#reachability = new StoreReachability({
       getUrls: () => [...client, ...peer],

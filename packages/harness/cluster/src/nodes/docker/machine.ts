@@ -9,7 +9,11 @@ import type {
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { Machine } from '../machine/machine.js';
 import type { MachineOptions } from '../machine/machine.js';
-import { confirmationFileName, ruleFileName } from '../machine/preload/rule-file.js';
+import {
+  confirmationFileName,
+  confirmationSignal,
+  ruleFileName,
+} from '../machine/preload/rule-file.js';
 import { createTar, readSingleFile } from './archive/tar.js';
 import type { ArchiveFile } from './archive/tar.js';
 import { containerDisk, machineDir } from './container/container-factory.js';
@@ -39,7 +43,9 @@ const seedPath = `${machineDir}/power-loss-seed`;
 const resultPath = `${machineDir}/power-loss-result`;
 /** Prints the ID of the confirmed rule, or `down`. systemd does not respond early in the boot. */
 const confirmationScript = `pid=$(systemctl show --property=MainPID --value ${storeUnit})
-if [ "\${pid:-0}" = 0 ]; then echo down; else cat ${containerDisk.undoDir}/${confirmationFileName}; fi`;
+if [ "\${pid:-0}" = 0 ]; then echo down; exit; fi
+kill -s ${confirmationSignal.slice('SIG'.length)} "$pid"
+cat ${containerDisk.undoDir}/${confirmationFileName}`;
 const queryTimeoutMs = 10_000;
 
 export class ContainerMachine extends Machine {

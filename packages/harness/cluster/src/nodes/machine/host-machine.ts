@@ -9,12 +9,12 @@ import { Machine } from './machine.js';
 import type { MachineOptions } from './machine.js';
 import { undoUnsyncedChanges } from './preload/power-loss.js';
 import type { DiskLocation } from './preload/power-loss.js';
-import { confirmationFileName, ruleFileName } from './preload/rule-file.js';
+import { confirmationFileName, confirmationSignal, ruleFileName } from './preload/rule-file.js';
 
 export type HostMachineOptions = MachineOptions & {
   readonly root: string;
   readonly getState: () => NodeState;
-  readonly isStoreRunning: () => boolean;
+  readonly getStorePid: () => number | undefined;
   /** Omitted if the node can only run Corral's etcd2. */
   readonly readStoreArgs?: () => readonly string[] | undefined;
 };
@@ -58,10 +58,13 @@ export class HostMachine extends Machine {
   }
 
   protected isConfirmed(ruleId: string): Promise<boolean> {
-    const { getState, isStoreRunning } = this.#options;
+    const { getState, getStorePid } = this.#options;
+    const pid = getStorePid();
+    if (pid === undefined || getState() !== 'running') return Promise.resolve(true);
+    tryOrUndefined(() => process.kill(pid, confirmationSignal));
     const path = join(this.#undoDir, confirmationFileName);
     const confirmedId = tryOrUndefined(() => readFileSync(path, 'utf8'));
-    return Promise.resolve(confirmedId === ruleId || getState() !== 'running' || !isStoreRunning());
+    return Promise.resolve(confirmedId === ruleId);
   }
 
   protected readStoreArgs(): Promise<readonly string[] | undefined> {
@@ -69,8 +72,10 @@ export class HostMachine extends Machine {
   }
 
   protected isPoweredOn(): Promise<boolean> {
-    const { getState, isStoreRunning } = this.#options;
-    return Promise.resolve(['running', 'paused'].includes(getState()) || isStoreRunning());
+    const { getState, getStorePid } = this.#options;
+    return Promise.resolve(
+      ['running', 'paused'].includes(getState()) || getStorePid() !== undefined,
+    );
   }
 
   protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {

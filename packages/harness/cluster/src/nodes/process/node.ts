@@ -116,7 +116,7 @@ export class ProcessNode implements NodeHandle {
     this.machine = new HostMachine({
       ...options,
       getState: () => this.#state,
-      isStoreRunning: () => this.#supervisor?.pidOf(storeUnit) !== undefined,
+      getStorePid: () => this.#supervisor?.pidOf(storeUnit),
       readStoreArgs: () => this.#readStoreArgs(),
     });
   }

@@ -19,6 +19,7 @@ import { findInstallation } from '../../../src/model/installation/installation.j
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
 import type { MachineRule } from '../../../src/model/runtime/machine-faults.js';
 import { HostMachine } from '../../../src/nodes/machine/host-machine.js';
+import { confirmationSignal, ruleAgeMaxMs } from '../../../src/nodes/machine/preload/rule-file.js';
 import { undoLimits } from '../../../src/nodes/machine/preload/undo-log.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
@@ -66,7 +67,7 @@ async function createDisk(nodeBinary = process.execPath, rule: Partial<MachineRu
     clock: systemClock,
     root,
     getState: () => 'killed',
-    isStoreRunning: () => false,
+    getStorePid: () => undefined,
   });
   machine.install();
   if (Object.keys(rule).length > 0) await machine.setRule({ ...healthyMachineRule, ...rule });
@@ -404,4 +405,21 @@ it("is not part of any of Corral's programs", () => {
   expect(hasFaultCode('machine-faults.cjs')).toBe(true);
   expect(programFiles).toEqual(expect.arrayContaining(['etcd/main.cjs', 'etcd2/main.cjs']));
   expect(programFiles.filter((name) => hasFaultCode(`programs/${name}`))).toEqual([]);
+});
+
+it('confirms a new rule as soon as it gets the signal', async () => {
+  const disk = await createDisk();
+  const rule = JSON.stringify({ ...healthyMachineRule, id: 'new' });
+
+  const confirmedId = disk.run(`
+    fs.writeFileSync('../inside/own/machine/rule.json', '${rule}');
+    await new Promise((resolve) => setTimeout(resolve, ${2 * ruleAgeMaxMs}));
+    const keepAlive = setInterval(() => {}, 60_000);
+    process.on('${confirmationSignal}', () => {
+      console.log(fs.readFileSync('../undo/confirmed', 'utf8'));
+      clearInterval(keepAlive);
+    });
+    process.kill(process.pid, '${confirmationSignal}');`);
+
+  expect(confirmedId).toBe('new');
 });

@@ -10,11 +10,17 @@ import { hookFileSystem } from './fs-hooks.js';
 import { NodeDisk } from './node-disk.js';
 import { undoUnsyncedChanges } from './power-loss.js';
 import type { DiskLocation } from './power-loss.js';
-import { confirmationFileName, createRuleReader, ruleFileName } from './rule-file.js';
+import {
+  confirmationFileName,
+  confirmationSignal,
+  createRuleReader,
+  ruleFileName,
+} from './rule-file.js';
 import type { IdentifiedRule } from './rule-file.js';
 import { shiftWallClock } from './wall-clock.js';
 
-const confirmationIntervalMs = 100;
+/** For a store that `confirmationSignal` does not reach, because a wrapper script is its unit's main process. */
+const confirmationIntervalMs = 1_000;
 
 /** `dir` holds the rule. Only the store has a `disk`. */
 export function injectFaults(dir: string, disk?: DiskLocation): void {
@@ -45,5 +51,6 @@ function confirmRules(path: string, getRule: () => IdentifiedRule): void {
     }
   };
   confirm();
+  process.on(confirmationSignal, confirm);
   setInterval(confirm, confirmationIntervalMs).unref();
 }

@@ -7,6 +7,8 @@ import type { MachineRule } from '../../../model/runtime/machine-faults.js';
 export const ruleFileName = 'rule.json';
 /** The file in the undo directory to which the store writes the ID of the rule that it applies. */
 export const confirmationFileName = 'confirmed';
+/** Makes the store confirm its rule at once. A program that has no handler ignores this signal. */
+export const confirmationSignal = 'SIGURG';
 export const ruleAgeMaxMs = 50;
 
 /** A rule without an ID needs no confirmation. */
