@@ -28,7 +28,7 @@ const launchedGraceMs = 500;
 export class StatePublisher {
   readonly #options: StatePublisherOptions;
   readonly #publishTask: PeriodicTask;
-  readonly #unsubscribe: () => void;
+  #unsubscribe: (() => void) | undefined;
   /** The units whose state in the registry may be outdated. */
   readonly #dirty = new Set<string>();
   readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
@@ -39,7 +39,7 @@ export class StatePublisher {
   /** Starts publishing immediately. */
   constructor(options: StatePublisherOptions) {
     this.#options = options;
-    const { clock, ttlMs, units, loaded, logger } = options;
+    const { clock, ttlMs, logger } = options;
     this.#publishTask = new PeriodicTask({
       clock,
       periodMs: ttlMs / 12,
@@ -49,13 +49,19 @@ export class StatePublisher {
       logger,
       failure: 'cannot report the states of units',
     });
-    this.#unsubscribe = units.onChange(({ name }) => {
-      if (loaded.byName.has(name)) this.markChanged(name);
-    });
   }
 
   /** Call this when a unit is added, is removed or changes state. */
   markChanged(unit: string): void {
+    const { units, loaded } = this.#options;
+    // A machine without units has no reason to follow systemd.
+    this.#unsubscribe ??= units.onChange(({ name }) => {
+      if (loaded.byName.has(name)) this.#markDirty(name);
+    });
+    this.#markDirty(unit);
+  }
+
+  #markDirty(unit: string): void {
     this.#dirty.add(unit);
     this.#publishTask.wake();
   }
@@ -68,7 +74,9 @@ export class StatePublisher {
 
   /** Stops publishing, and leaves the states in the registry to expire. */
   async abandon(): Promise<void> {
-    this.#unsubscribe();
+    this.#unsubscribe?.();
+    // A unit that changes later must not subscribe again.
+    this.#unsubscribe = () => undefined;
     for (const { timer } of this.#stopped.values()) timer.cancel();
     await this.#publishTask.close();
   }
