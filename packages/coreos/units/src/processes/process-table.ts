@@ -44,10 +44,12 @@ export function findInvocationProcesses(invocationId: string): readonly ProcessI
     scan.set(pid, entry);
     // A process without an ID is read again, because it may be a wrapper that gets one at its exec.
     if (entry.isKernelThread || (entry.invocationId ?? invocationId) !== invocationId) return [];
-    entry.invocationId = readEnvironment(pid)
+    const id = readEnvironment(pid)
       .find((variable) => variable.startsWith(invocationPrefix))
       ?.slice(invocationPrefix.length);
-    return entry.invocationId === invocationId ? (readProcess(pid) ?? []) : [];
+    // So is one that has only inherited the ID of a systemd unit in which this process runs.
+    entry.invocationId = id === process.env['INVOCATION_ID'] ? undefined : id;
+    return id === invocationId ? (readProcess(pid) ?? []) : [];
   });
   lastScan = scan;
   return processes;
