@@ -24,6 +24,8 @@ const retryMs = 500;
 export class FleetUser {
   /** The desired state of each unit. A change appears here once the registry has accepted it. */
   readonly desiredUnits = new Map<string, DesiredUnit>();
+  /** A unit appears here before it is submitted, because machines may start it before the user gets a response. */
+  readonly globalUnits = new Set<string>();
   readonly #sim: ClientContext;
   readonly #prng: Prng;
   readonly #registry: Registry;
@@ -77,6 +79,7 @@ export class FleetUser {
     const name = `u${this.desiredUnits.size + 1}.service`;
     const roll = this.#prng.next();
     const isGlobal = roll < 0.15;
+    if (isGlobal) this.globalUnits.add(name);
     const zone = roll > 0.7 ? this.#zones[this.#prng.below(this.#zones.length)] : undefined;
     const rules = [
       ...(isGlobal ? ['Global=true'] : []),

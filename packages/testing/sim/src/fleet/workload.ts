@@ -103,7 +103,7 @@ export class FleetWorkload {
     if (!isActive) return;
     verdicts.count('unit started');
     const otherHosts = this.#findHosts(unit).filter((other) => other !== host);
-    const isGlobal = this.#user.desiredUnits.get(unit)?.isGlobal === true;
+    const isGlobal = this.#user.globalUnits.has(unit);
     verdicts.expect(
       otherHosts.length === 0 || isGlobal,
       'a unit runs on one machine',
