@@ -99,7 +99,7 @@ export class HeartbeatSender {
     this.#lastHeartbeatMs = startMs;
     onBeat(startMs);
     if (wasAlive) return;
-    this.#aliveSinceMs = startMs;
+    this.#aliveSinceMs = clock.now();
     logger.info('registered this machine', { machineId: machine().id });
     onAlive();
   }

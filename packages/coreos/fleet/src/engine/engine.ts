@@ -145,7 +145,7 @@ export class Engine {
     // The watch may be hanging, and the wait must not end with a view that lacks a returned machine.
     if (decision.holdReason !== undefined && clock.now() - view.readAtMs >= intervalMs)
       view.refresh();
-    const isDone = await this.#runTasks(decision.tasks);
+    const isDone = await this.#carryOut(decision.tasks, cluster);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
     this.#scheduledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
@@ -165,18 +165,35 @@ export class Engine {
     return isConfirmed && !missing.some((id) => view.latest?.machines.has(id) === true);
   }
 
-  async #runTasks(tasks: readonly SchedulingTask[]): Promise<boolean> {
+  /** Returns false if the lease ended first. */
+  async #carryOut(tasks: readonly SchedulingTask[], cluster: SchedulingState): Promise<boolean> {
+    const { placements } = this.#options;
     // Remove first, because a unit must leave its machine before it can be placed on another.
-    for (const kind of ['remove', 'place'] as const) {
-      const tasksOfKind = tasks.filter((task) => task.kind === kind);
-      for (let offset = 0; offset < tasksOfKind.length; offset += concurrentTasksMax) {
-        if (!this.#options.leadership.isLeading) return false;
-        await Promise.all(
-          tasksOfKind
-            .slice(offset, offset + concurrentTasksMax)
-            .map((task) => this.metrics.measureTask(task.kind, () => this.#runTask(task))),
-        );
-      }
+    const removals = tasks.filter(({ kind }) => kind === 'remove');
+    if (!(await this.#runTasks(removals))) return false;
+    // A lost machine that registers after this check sees the removals. One that registered before it
+    // may have started its units again, so it gets them back.
+    const lostIds = [...new Set(removals.map(({ machineId }) => machineId))].filter(
+      (id) => !cluster.machines.has(id),
+    );
+    const areBack = await Promise.all(lostIds.map((id) => placements.isRegistered(id)));
+    const reversals = removals
+      .filter(({ machineId }) => areBack[lostIds.indexOf(machineId)] === true)
+      .map(({ unit, machineId }) => ({ kind: 'place', unit, machineId }) as const);
+    if (reversals.length === 0) return this.#runTasks(tasks.filter(({ kind }) => kind === 'place'));
+    // This view is outdated, and the next one starts another round.
+    this.#options.view.refresh();
+    return this.#runTasks(reversals);
+  }
+
+  async #runTasks(tasks: readonly SchedulingTask[]): Promise<boolean> {
+    for (let offset = 0; offset < tasks.length; offset += concurrentTasksMax) {
+      if (!this.#options.leadership.isLeading) return false;
+      await Promise.all(
+        tasks
+          .slice(offset, offset + concurrentTasksMax)
+          .map((task) => this.metrics.measureTask(task.kind, () => this.#runTask(task))),
+      );
     }
     return true;
   }

@@ -2,6 +2,7 @@
 // that both believe they are the leader cannot undo each other's work.
 import type { EtcdClient } from '@corral/etcd-client';
 import { RegistryKeys } from './keys.js';
+import { decodeMachine } from './encoding.js';
 
 export class Placements {
   readonly #keys: RegistryKeys;
@@ -14,6 +15,11 @@ export class Placements {
   async place(unit: string, machineId: string): Promise<boolean> {
     const parts = ['job', unit, 'target'];
     return (await this.#keys.write(parts, machineId, { prevExist: false })) !== undefined;
+  }
+
+  async isRegistered(machineId: string): Promise<boolean> {
+    const { node } = await this.#keys.read(['machines', machineId, 'object']);
+    return decodeMachine(node?.value ?? '')?.id === machineId;
   }
 
   /** Unassigns a unit from a machine. Returns false if it is not assigned to that machine. */

@@ -207,36 +207,40 @@ describe('the leading engine', () => {
     );
   });
 
-  it('leaves units on a machine that returns during its poll', async () => {
-    await cluster.submit('a.service', 'launched');
-    await cluster.place('a.service', 'm2');
-    await cluster.addMachine('m1');
-    const clock = new ManualClock();
-    const advanceUntil = (assertion: () => void | Promise<void>): Promise<void> =>
-      vi.waitFor(
-        async () => {
-          await clock.advance(50);
-          await assertion();
-        },
-        { timeout: 10_000, interval: 10 },
-      );
-    let endPoll: ((isConfirmed: boolean) => void) | undefined;
-    const { view } = startEngine('m1', {
-      clock,
-      leaseMs: 60_000,
-      agentTtlMs: 1_000,
-      ruleOutOutage: () => new Promise((resolve) => (endPoll = resolve)),
-    });
-    await advanceUntil(() => expect(endPoll).toBeDefined());
+  it.each([true, false])(
+    'leaves units on a machine that returns during its poll (seen by its watch: %s)',
+    async (isSeen) => {
+      await cluster.submit('a.service', 'launched');
+      await cluster.place('a.service', 'm2');
+      await cluster.addMachine('m1');
+      const clock = new ManualClock();
+      const advanceUntil = (assertion: () => void | Promise<void>): Promise<void> =>
+        vi.waitFor(
+          async () => {
+            await clock.advance(50);
+            await assertion();
+          },
+          { timeout: 10_000, interval: 10 },
+        );
+      let endPoll: ((isConfirmed: boolean) => void) | undefined;
+      const { view, connection } = startEngine('m1', {
+        clock,
+        leaseMs: 60_000,
+        agentTtlMs: 1_000,
+        ruleOutOutage: () => new Promise((resolve) => (endPoll = resolve)),
+      });
+      await advanceUntil(() => expect(endPoll).toBeDefined());
 
-    await cluster.addMachine('m2');
-    await advanceUntil(() => expect(view.latest?.machines.has('m2')).toBe(true));
-    endPoll?.(true);
-    await cluster.submit('b.service', 'launched');
-    await advanceUntil(async () => expect((await readPlacements())['b.service']).toBeDefined());
+      connection.hangsWatches = !isSeen;
+      await cluster.addMachine('m2');
+      if (isSeen) await advanceUntil(() => expect(view.latest?.machines.has('m2')).toBe(true));
+      await cluster.submit('b.service', 'launched');
+      endPoll?.(true);
+      await advanceUntil(async () => expect((await readPlacements())['b.service']).toBeDefined());
 
-    expect((await readPlacements())['a.service']).toBe('m2');
-  });
+      expect((await readPlacements())['a.service']).toBe('m2');
+    },
+  );
 
   it('moves nothing after a store outage until machines have had time to reconnect', async () => {
     await Promise.all([cluster.addMachine('m1'), cluster.addMachine('m2')]);
