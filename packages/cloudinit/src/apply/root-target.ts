@@ -228,10 +228,13 @@ class DirectoryFiles implements RootFiles {
   }
 }
 
-/** Whether `path` is a regular file that the current user owns and that has this content and mode. */
+/** Whether `path` is a regular file of the current user and group, with this content and mode. */
 function isUpToDate(path: string, bytes: Buffer | string, mode: number): boolean {
   const stats = lstatSync(path, { throwIfNoEntry: false });
-  const isOwnedFile = stats?.isFile() === true && stats.uid === process.getuid?.();
+  const isOwnedFile =
+    stats?.isFile() === true &&
+    stats.uid === process.getuid?.() &&
+    stats.gid === process.getgid?.();
   if (!isOwnedFile || stats.size !== Buffer.byteLength(bytes)) return false;
   return (stats.mode & 0o7777) === mode && readFileSync(path).equals(Buffer.from(bytes));
 }
